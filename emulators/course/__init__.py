@@ -8,7 +8,8 @@ The lectures themselves are in a course's `lectures` folder (docs/how-to/courses
 - Comparing a student's file with its template: `provided_templates`, `released_templates`,
   `earlier_templates`, `template_detection`, `provided_code`, `harness`, `unfinished`,
   `unchanged_classes` and `unchanged_code`.
-- Handing out files: `manifest`, `manual`, `editor_settings` and the package `update`.
+- Handing out files: `manifest`, `manual`, `editor_settings`, `module_copies` and the package
+  `update`.
 - Tracking the files that a result depends on: `used_files`.
 """
 

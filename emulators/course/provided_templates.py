@@ -16,6 +16,8 @@ from emulators.course.manifest import (
     Manifest,
     content_digest,
     decode_manifest,
+    encode_manifest,
+    make_manifest_entry,
     normalize_text,
 )
 from emulators.course.released_templates import closest_edition, released_editions
@@ -65,6 +67,26 @@ def template_edition_paths(course: Course, lecture: int) -> list[Path]:
     template = course.template_path(lecture)
     released = released_editions(template.name, course.roots_of(lecture))
     return [template, *(_write_temporary_copy(template.name, text) for text in released)]
+
+
+def editions_for_updates(name: str, roots: Sequence[str]) -> bytes | None:
+    """Return a file of editions that has a template's released texts, and this version's own.
+
+    An update needs the latter to tell a new edition from an instructor's change to an old one.
+    The result is None if no edition of the template `name` is on record.
+    """
+    editions = list(reversed(released_editions(name, roots)))
+    if not editions:
+        return None
+    for root in roots:
+        text = _text_from_manifest(Path(root, TEMPLATE_MANIFEST), name)
+        if text is not None and text not in editions:
+            editions.append(text)
+    entries = {
+        f"{position:02}": make_manifest_entry(f"exercises/{name}", text)
+        for position, text in enumerate(editions, start=1)
+    }
+    return encode_manifest(Manifest(entries, version=""))
 
 
 def _edition_of(name: str, file: Path | str, current: bytes, homes: Sequence[str]) -> bytes:

@@ -22,6 +22,9 @@ from emulators.bootstrap.file_locations import (
 )
 from emulators.course import manual
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
+from emulators.course.editor_settings import RUFF_FILE, RUFF_SETTINGS
+from emulators.course.module_copies import with_links_to_modules
+from emulators.course.provided_templates import editions_for_updates
 from emulators.course.released_templates import editions_file_name
 from emulators.course.template_detection import TRAITS_FILE
 from emulators.course.update.student_folder import release_manifests
@@ -113,6 +116,7 @@ class _Selection:
         for name in _OF_THE_PROJECT:
             if (ours / name).is_file():
                 self._add(name, ours / name)
+        self.contents[RUFF_FILE] = RUFF_SETTINGS
         for name, file in manual.files_for_students(ours):
             self._add(name, file)
         self.contents[manual.CONTENTS_PAGE] = manual.contents_for_students(ours).encode()
@@ -198,6 +202,8 @@ class _Selection:
         self._check_lecture(name)
         is_cut = _is_suite(name) and not self.with_hidden
         content = without_hidden_cases(file) if is_cut else file.read_bytes()
+        if name.startswith("docs/lectures/") and name.endswith(".md"):
+            content = with_links_to_modules(content)  # `new` may have written the course's texts.
         self.contents[name], self.sources[name] = content, file
         if name.startswith("exercises/"):
             self._add_released_editions(name.removeprefix("exercises/"))
@@ -210,10 +216,9 @@ class _Selection:
 
     def _add_released_editions(self, template: str) -> None:
         """Add the earlier texts of a template, with which work that began on them is compared."""
-        name = editions_file_name(template)
-        file = self._find(name)
-        if os.path.isfile(file):
-            self._add(name, file)
+        editions = editions_for_updates(template, self.course.roots)
+        if editions is not None:
+            self.contents[editions_file_name(template)] = editions
 
     def _add_imported(self, imported: ImportedFile, importer: str) -> None:
         if imported.is_parent_package and _declared_by(imported.name) is not None:

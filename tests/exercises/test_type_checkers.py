@@ -1,4 +1,7 @@
-"""With their default settings, pyright finds nothing in a template, nor mypy in a message."""
+"""In a handout, pyright and ruff find nothing in a template, nor mypy in a message."""
+
+import subprocess
+import sys
 
 import pytest
 
@@ -63,3 +66,11 @@ def test_the_only_error_is_a_message_that_lacks_a_field(handout, checker):
 
 def test_what_a_type_checker_accepts_of_messages_runs():
     exec(MESSAGES, {"__name__": __name__})
+
+
+def test_ruff_finds_nothing_in_the_templates_of_a_handout(handout):
+    names = {file.name for file in (ROOT / "exercises").glob("*.py")} - set(changed())
+    files = [f"exercises/{name}" for name in sorted({*names, "exercise42.py"})]
+    ruff = [sys.executable, "-m", "ruff", "check", "--no-cache", "--output-format", "concise"]
+    checked = subprocess.run([*ruff, *files], cwd=handout, capture_output=True, text=True)
+    assert checked.returncode == 0, checked.stdout + checked.stderr

@@ -12,7 +12,7 @@ from emulators.cli.handlers import update_exercises
 from emulators.cli.options.parser import Parser, confirm, simple_parser, warn_of_ignored
 from emulators.commands.example_commands import first_runs
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.editor_settings import editor_settings_files
+from emulators.course.editor_settings import RUFF_FILE, editor_settings_files
 from emulators.course.manifest import MANIFEST_NAME, Manifest, content_digest, encode_manifest
 from emulators.course.update.plan import UpdatePlan
 from emulators.course.update.sources import UpdateSource, read_installed_package
@@ -51,6 +51,8 @@ def _copy(options: argparse.Namespace, folder: StudentFolder) -> None:
     """Copy the files that are missing, and say of which others the package has newer versions."""
     source = read_installed_package()
     given = _given_by_package(folder, source)
+    if given is None or folder.has_own_ruff_settings(given):
+        source = source.without(RUFF_FILE)
     missing = [name for name in source.contents if not folder.exists(name)]
     try:
         for name in missing:
@@ -129,7 +131,8 @@ def parser() -> Parser:
         "--update replaces the files that you have not changed. It merges the new version into "
         "files that you have changed, and keeps your previous version as FILE.old. If a file "
         "cannot be merged, it stays as it is and the new version is saved as FILE.new: copy what "
-        "you need from that file, then delete it.",
+        "you need from that file, then delete it. Work on the template of an earlier release "
+        "never has to be merged.",
     )
     add = made.add_argument
     folder = (

@@ -11,6 +11,7 @@ from difflib import SequenceMatcher
 
 from emulators.base.input_limits import MAX_MERGE_BYTES, MAX_MERGE_LINES
 from emulators.course.manifest import is_text, normalize_text
+from emulators.course.update.name_check import describe_broken_name
 
 _MAX_LINES_COMPARED_EXACTLY = 1000
 """In a longer file, difflib does not start a match at a frequent line, which would be too slow."""
@@ -25,6 +26,8 @@ def three_way_merge(name: str, base: bytes, own: bytes, new: bytes) -> bytes:
     merged = b"".join(_merge_lines(_split_lines(base), _split_lines(own), _split_lines(new)))
     if not _is_well_formed(name, merged):
         raise Unmergeable("merged with yours, it would have a syntax error")
+    if name.endswith(".py") and (problem := describe_broken_name(base, own, new, merged)):
+        raise Unmergeable(problem)
     return match_line_endings(own, merged)
 
 

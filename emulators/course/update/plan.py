@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Literal, NamedTuple
 
+from emulators.course.editor_settings import RUFF_FILE
 from emulators.course.manifest import (
     MANIFEST_NAME,
     Manifest,
@@ -11,6 +12,7 @@ from emulators.course.manifest import (
     content_digest,
     encode_manifest,
 )
+from emulators.course.update.editions import EditionHistory
 from emulators.course.update.merge import Unmergeable, match_line_endings, three_way_merge
 from emulators.course.update.sources import UpdateSource
 from emulators.course.update.student_folder import StudentFolder
@@ -61,6 +63,9 @@ class UpdatePlan:
         self.outcomes: list[FileOutcome] = []
         self.changes: dict[str, bytes | None] = {}
         self._folder = folder
+        if folder.has_own_ruff_settings(given):
+            source = source.without(RUFF_FILE)
+        self._source = source
         old_entries = given.files
         new_entries = source.manifest.files
 
@@ -86,7 +91,8 @@ class UpdatePlan:
         """Plan the update of one file from its `old` manifest entry to the content `new`.
 
         If `new` cannot be merged with the student's changes, it is saved next to the file. Returns
-        the path of such a side copy, from this update or an earlier one, or "" if there is none.
+        the path of such a side copy, from this update or an earlier one, or "" if there is none
+        that the student has to merge.
         """
         current = self._folder.content(name)
         new_digest = content_digest(new)
@@ -96,18 +102,39 @@ class UpdatePlan:
             pass  # It is already up to date.
         elif old and current is not None and self._is_untouched(name, old):
             self._add_change(FileOutcome("replaced", name), match_line_endings(current, new))
-        elif old and old.digest == new_digest:  # Only the student has changed it.
-            return self._remind_of_side_copy(name, old)
+        else:
+            return self._plan_changed_file(name, old, current, new)
+        self._remove_obsolete_side_copy(old)
+        return ""
+
+    def _plan_changed_file(
+        self, name: str, old: ProvidedFile | None, current: bytes | None, new: bytes
+    ) -> str:
+        """Continue `_plan_file` for a file whose `current` content is not the recorded one."""
+        editions = () if current is None else self._source.editions_of(name)
+        history = EditionHistory(name, editions, current or b"", new, old.text if old else None)
+        if current is not None and history.is_untouched and not self._folder.is_link(name):
+            self._add_change(FileOutcome("replaced", name), match_line_endings(current, new))
+        elif old and old.digest == content_digest(new):  # Only the student has changed it.
+            return "" if history.is_superseded else self._remind_of_side_copy(name, old)
         else:
             try:
-                self._plan_merge(name, old, current, new)
+                self._plan_merge(name, old, current, new, history)
             except Unmergeable as reason:
-                return self._plan_side_copy(name, old, new, str(reason))
+                if not history.is_superseded:
+                    return self._plan_side_copy(name, old, new, str(reason))
+                self._plan_reference_copy(name, old, new, history.was_superseded_before)
+                return ""
         self._remove_obsolete_side_copy(old)
         return ""
 
     def _plan_merge(
-        self, name: str, old: ProvidedFile | None, current: bytes | None, new: bytes
+        self,
+        name: str,
+        old: ProvidedFile | None,
+        current: bytes | None,
+        new: bytes,
+        history: EditionHistory,
     ) -> None:
         """Plan to merge `new` into the student's file, with a backup. Raises `Unmergeable`."""
         if self._folder.is_link(name):
@@ -120,6 +147,8 @@ class UpdatePlan:
             raise Unmergeable("the previous new version had not been merged yet")
         if (base := old.text) is None:
             raise Unmergeable("you have changed yours, and this file cannot be merged")
+        if not history.is_based_on_recorded_text:
+            raise Unmergeable("yours is based on another version of the template")
         merged = three_way_merge(name, base, current, new)
         if content_digest(merged) != content_digest(current):
             backup = self._folder.find_free_name(f"{name}.old", current)
@@ -136,6 +165,25 @@ class UpdatePlan:
         self.changes[path] = new
         self.outcomes.append(FileOutcome("beside", name, f"the new version is {path}; {reason}"))
         return path
+
+    def _plan_reference_copy(
+        self, name: str, old: ProvidedFile | None, new: bytes, was_told: bool
+    ) -> None:
+        """Plan to save a new template next to work on an earlier one, which needs no merge.
+
+        If an earlier update has told the student so, this only keeps its copy up to date.
+        """
+        path = old.beside if old and old.beside else f"{name}.new"
+        has_copy = old is not None and self._is_untouched(path, old)
+        if was_told:
+            if has_copy:
+                self._add_change(FileOutcome("replaced", path), new)
+            return
+        if not has_copy:
+            path = self._folder.find_free_name(f"{name}.new", new)
+        self.changes[path] = new
+        note = f"your file still works as it is; the template has changed, and is saved as {path}"
+        self.outcomes.append(FileOutcome("kept", name, note))
 
     def _remind_of_side_copy(self, name: str, old: ProvidedFile) -> str:
         """Remind the student of a new version that an earlier update saved next to the file.

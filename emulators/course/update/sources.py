@@ -11,15 +11,18 @@ from typing import NamedTuple
 
 from emulators.base.input_limits import MAX_HANDOUT_BYTES, too_large_error
 from emulators.base.usage_error import UsageError
-from emulators.bootstrap.course_folders import SUITES_FOLDER, declaration_folders
-from emulators.course import manual
+from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, declaration_folders
+from emulators.course import manual, module_copies
 from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.editor_settings import RUFF_FILE, RUFF_SETTINGS
 from emulators.course.manifest import (
     MANIFEST_NAME,
     Manifest,
     decode_manifest,
     make_manifest_entry,
 )
+from emulators.course.provided_templates import editions_for_updates
+from emulators.course.released_templates import decode_editions, editions_file_name
 from emulators.scenarios.network import scenario_files
 
 _FOR_ALL_LECTURES = ("exercises/*", "exercise_runner*.py", "docs/lectures/README.md")
@@ -35,14 +38,45 @@ class UpdateSource(NamedTuple):
     manifest: Manifest
     contents: Mapping[str, bytes]
 
+    def editions_of(self, name: str) -> tuple[bytes, ...]:
+        """Return the texts that a template has had, newest first. Other files have none."""
+        folder, _, template = name.partition("/")
+        if folder != "exercises" or not template.endswith(".py"):
+            return ()
+        if self.manifest.handed_out:
+            record = self.contents.get(editions_file_name(template))
+        else:  # The installed package does not copy its records into a student's folder.
+            record = editions_for_updates(template, BUILTIN_COURSE.roots)
+        return decode_editions(record) if record else ()
+
+    def without(self, name: str) -> UpdateSource:
+        """Return the same source without one of its files."""
+        entries = {path: entry for path, entry in self.manifest.files.items() if path != name}
+        contents = {path: content for path, content in self.contents.items() if path != name}
+        return UpdateSource(self.manifest._replace(files=entries), contents)
+
 
 def read_installed_package() -> UpdateSource:
     """Return the files that a student of the installed framework works with."""
     root = Path(os.path.realpath(BUILTIN_COURSE.folder))
     contents = {name: file.read_bytes() for name, file in _package_files(root) if file.is_file()}
     contents[manual.CONTENTS_PAGE] = manual.contents_for_students(root).encode()
+    contents[RUFF_FILE] = RUFF_SETTINGS
+    _add_module_copies(root, contents)
     files = {name: make_manifest_entry(name, content) for name, content in contents.items()}
     return UpdateSource(Manifest(files), contents)
+
+
+def _add_module_copies(root: Path, contents: dict[str, bytes]) -> None:
+    """Add a copy of each provided module that a lecture's text links to, and link to the copy."""
+    for number in BUILTIN_COURSE:
+        name = f"docs/lectures/{number:02}.md"
+        if name not in contents:
+            continue
+        for module in module_copies.linked_modules(contents[name]):
+            source = (root / LECTURES_FOLDER / module).read_bytes()
+            contents[f"{module_copies.COPIES_FOLDER}/{module}"] = source
+        contents[name] = module_copies.with_links_to_copies(contents[name])
 
 
 def _package_files(root: Path) -> Iterator[tuple[str, Path]]:

@@ -9,6 +9,7 @@ from pathlib import Path
 from emulators.base.input_limits import MAX_HANDOUT_BYTES, read_bytes
 from emulators.bootstrap.course_folders import LECTURES_FOLDER
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
+from emulators.course.editor_settings import RUFF_FILE
 from emulators.course.manifest import (
     MANIFEST_NAME,
     Manifest,
@@ -32,6 +33,13 @@ class StudentFolder:
     def has_framework(self) -> bool:
         """Whether the folder has its own copy of the framework instead of an installed one."""
         return os.path.isfile(self.path / "emulators" / "__init__.py")
+
+    def has_own_ruff_settings(self, given: Manifest) -> bool:
+        """Return whether ruff is configured by any file other than the one that was `given`."""
+        if self.exists(RUFF_FILE) and RUFF_FILE not in given.files:
+            return True
+        project_settings = self.content("pyproject.toml") or b""
+        return self.exists(".ruff.toml") or b"[tool.ruff" in project_settings
 
     def exists(self, name: str) -> bool:
         """Return whether anything has this name, even a folder or a broken link."""

@@ -60,6 +60,28 @@ def test_new_gives_lectures_exercises_books_and_networks_but_no_answers(installe
     assert "demo.py: no device class" in typed("--list", at="exercises/drafts")
 
 
+@pytest.mark.slow
+def test_a_text_links_to_a_copy_of_provided_code_but_in_a_handout_to_the_module(installed):
+    home, typed = installed
+    typed("new")
+    module = "lecture18_raft/given.py"
+    copy = home / "docs/lectures/provided" / module
+    assert copy.read_bytes() == (ROOT / "lectures" / module).read_bytes()
+    assert f"](provided/{module})" in (home / "docs/lectures/18.md").read_text("utf-8")
+    typed("handout", "../handout", "--lectures", "18")
+    text = (home.parent / "handout/docs/lectures/18.md").read_text("utf-8")
+    assert f"](../../lectures/{module})" in text
+
+
+def test_new_adds_settings_for_ruff_unless_the_student_has_some(installed):
+    home, typed = installed
+    typed("new", "plain")
+    assert (home / "plain/ruff.toml").is_file()
+    (home / "pyproject.toml").write_text("[tool.ruff]\nline-length = 80\n")
+    assert "newer" not in typed("new")
+    assert not (home / "ruff.toml").exists()
+
+
 def test_a_command_in_a_hint_names_the_script_where_it_is(monkeypatch, tmp_path):
     for folder, script in ((tmp_path, ROOT / "exercise_runner.py"), (ROOT, "exercise_runner.py")):
         monkeypatch.chdir(folder)

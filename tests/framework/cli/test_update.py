@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from emulators.course.editor_settings import RUFF_SETTINGS
 from tests.framework.command_line import command, refusal
 
 FILE = "exercises/exercise1.py"
@@ -451,3 +452,120 @@ def test_an_update_that_stopped_halfway_is_finished_by_the_next(term, monkeypatc
 def test_what_is_read_only_stops_the_update_before_it_begins(term, name):
     (term.folder / name).chmod(0o555)
     assert "nothing was changed" in term.refusal({"a.py": b"", FILE: corrected(GIVEN)})
+
+
+# -- merges that are clean, but wrong
+
+PROGRAM = b"import time\n\nLIMIT = 3\n\n\nclass Client: ...\n\n\ndef run():\n    todo()\n"
+MOVED = PROGRAM.replace(b"LIMIT = 3\n\n\nclass Client: ...", b"from given import LIMIT, Client")
+
+
+@pytest.mark.parametrize(
+    ("work", "new", "reason"),
+    [
+        (b"def wait(): time.sleep(1)\n", PROGRAM.replace(b"import time\n", b""), "use time"),
+        (b"LIMIT = 4\n", MOVED, "no longer defines LIMIT"),
+        (b"class Client: patience = 1\n", MOVED, "no longer defines Client"),
+        (b"Client.patience = 1\n", MOVED, "no longer defines Client"),
+    ],
+)
+def test_a_merge_that_would_break_or_ignore_work_is_refused(term, work, new, reason):
+    term.update({FILE: PROGRAM})
+    term.work(PROGRAM + work)
+    assert reason in term.update({FILE: new}, status=1)
+    assert term.files == {FILE: PROGRAM + work, f"{FILE}.new": new}
+
+
+def test_work_that_only_uses_what_has_moved_is_merged(term):
+    work = b"def wait(time): return Client(), LIMIT, time\n"
+    new = MOVED.replace(b"import time\n", b"")
+    term.update({FILE: PROGRAM})
+    term.work(PROGRAM + work)
+    term.update({FILE: new})
+    assert term.files[FILE] == new + work
+
+
+# -- work on the template of an earlier release
+
+EDITIONS = "lectures/released/templates/exercise1.json"
+REWRITTEN = b'"""Rumors."""\n\nCALLS = 3\nDELAY = 1\n\n\ndef run() -> None:\n    todo("call")\n'
+SLOWER = REWRITTEN.replace(b"DELAY = 1", b"DELAY = 2")
+
+
+def release(template, *editions):
+    """Return the files of a handout that has some editions on record, the oldest first."""
+    entries = {str(number): recorded(text) for number, text in enumerate(editions)}
+    record = {"format": 1, "version": "", "handed_out": "", "files": entries}
+    return {FILE: template, EDITIONS: json.dumps(record).encode()}
+
+
+@pytest.fixture
+def superseded(term):
+    term.work(solved(GIVEN))
+    term.update(release(REWRITTEN, GIVEN, REWRITTEN))
+    return term
+
+
+@pytest.mark.parametrize("has_record", [True, False])
+def test_work_on_a_released_template_stays_and_needs_no_merge(term, has_record):
+    term.work(solved(GIVEN))
+    if not has_record:
+        (term.folder / RECORD).unlink()
+    newer = term.handout(release(REWRITTEN, GIVEN, REWRITTEN))
+    said = term.update(newer)
+    assert f"kept      {FILE}: your file still works as it is; the template has changed" in said
+    assert "Copy what" not in said
+    assert (term.files[FILE], term.files[f"{FILE}.new"]) == (solved(GIVEN), REWRITTEN)
+    assert FILE not in term.update(newer)
+
+
+@pytest.mark.parametrize("editions", [(GIVEN, REWRITTEN), (GIVEN, REWRITTEN, SLOWER)])
+def test_a_later_correction_changes_only_the_copy_for_reference(superseded, editions):
+    assert "kept" not in superseded.update(release(SLOWER, *editions))
+    assert (superseded.files[FILE], superseded.files[f"{FILE}.new"]) == (solved(GIVEN), SLOWER)
+
+
+def test_a_copy_for_reference_that_was_deleted_does_not_come_back(superseded):
+    (superseded.folder / f"{FILE}.new").unlink()
+    assert FILE not in superseded.update(release(SLOWER, GIVEN, REWRITTEN))
+    assert superseded.files.keys() == {FILE, EDITIONS}
+    assert superseded.files[FILE] == solved(GIVEN)
+
+
+def test_work_that_has_moved_to_the_new_template_gets_corrections_again(superseded):
+    superseded.work(REWRITTEN.replace(b'todo("call")', b"return 42"))
+    superseded.update(release(SLOWER, GIVEN, REWRITTEN))
+    assert superseded.files[FILE] == SLOWER.replace(b'todo("call")', b"return 42")
+
+
+def test_a_conflict_that_an_earlier_framework_has_reported_is_dropped(term):
+    term.work(solved(GIVEN))
+    term.update({FILE: REWRITTEN}, status=1)
+    assert FILE not in term.update(release(REWRITTEN, GIVEN, REWRITTEN))
+
+
+def test_an_instructors_change_to_a_released_template_is_still_a_conflict(term):
+    term.work(solved(GIVEN))
+    said = term.update(release(with_hint(GIVEN), GIVEN, REWRITTEN), status=1)
+    assert f"beside    {FILE}" in said
+
+
+def test_a_small_change_between_releases_is_merged(term):
+    term.work(solved(GIVEN))
+    term.update(release(corrected(GIVEN), GIVEN, corrected(GIVEN)))
+    assert term.files[FILE] == solved(corrected(GIVEN))
+
+
+def test_an_untouched_released_template_is_replaced_without_a_record(term):
+    (term.folder / RECORD).unlink()
+    assert f"replaced  {FILE}\n" in term.update(release(REWRITTEN, GIVEN, REWRITTEN))
+
+
+# -- the settings for ruff
+
+
+@pytest.mark.parametrize("name", ["ruff.toml", ".ruff.toml", "pyproject.toml"])
+def test_a_students_own_settings_for_ruff_are_not_overridden(term, name):
+    term.work(b"[tool.ruff]\n", name)
+    term.update({FILE: GIVEN, "ruff.toml": RUFF_SETTINGS})
+    assert term.files == {FILE: GIVEN, name: b"[tool.ruff]\n"}
