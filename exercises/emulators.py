@@ -1,27 +1,35 @@
-"""Runs an exercise file that is started by itself, as the Run button of an editor does.
+"""Lets you start an exercise file directly, for example with the Run button of your editor.
 
-`import emulators` in such a file finds this module first, because both are in one folder.
+You do not need to read or change this file. Python searches the folder of the started file first,
+so `import emulators` finds this module, which then replaces itself with the framework.
 """
 
 import os
 import sys
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(HERE)
-sys.path[:] = [ROOT, *(one for one in sys.path if os.path.abspath(one) != HERE), HERE]
-sys.modules.pop("emulators", None)
-for name in getattr(sys, "stdlib_module_names", ()):  # a file here that hides one of Python
-    if os.path.dirname(getattr(sys.modules.get(name), "__file__", None) or "") == HERE:
-        del sys.modules[name]
-__import__("emulators")  # the framework itself
+EXERCISES_FOLDER = os.path.dirname(os.path.abspath(__file__))
+PROJECT_FOLDER = os.path.dirname(EXERCISES_FOLDER)
 
-if __name__ == "__main__":  # python -m emulators, typed in this folder
+# From now on, search the project first and this folder last.
+other_folders = [folder for folder in sys.path if os.path.abspath(folder) != EXERCISES_FOLDER]
+sys.path[:] = [PROJECT_FOLDER, *other_folders, EXERCISES_FOLDER]
+
+# A file in this folder, such as random.py, may have been imported in place of a standard module.
+for name in getattr(sys, "stdlib_module_names", ()):
+    module_file = getattr(sys.modules.get(name), "__file__", None) or ""
+    if os.path.dirname(module_file) == EXERCISES_FOLDER:
+        del sys.modules[name]
+
+sys.modules.pop("emulators", None)
+__import__("emulators")  # This time, Python finds the framework.
+
+if __name__ == "__main__":  # The command was `python -m emulators`, typed in this folder.
     from emulators.__main__ import main
 
     sys.exit(main())
 
 started = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "")
-if os.path.dirname(started) == HERE:
+if os.path.dirname(started) == EXERCISES_FOLDER:
     from emulators.__main__ import run_file
 
     sys.exit(run_file(started))

@@ -171,9 +171,8 @@ def _unreadable(case: Case, submission: Submission, error: BaseException) -> Ver
         case,
         Outcome.COULD_NOT_RUN,
         f"your program has a value that the grader cannot read ({describe(error)}, in "
-        f"`{step.line}`, {place.file}, line {place.line}): the fields of given messages, and "
-        "anything marked “the grader reads this”, must keep the types that they have in the "
-        "template",
+        f"`{step.line}`, {place.file}, line {place.line}): the fields of provided messages, and "
+        "the attributes that the template tells you to keep, must keep their original types",
     )
 
 
