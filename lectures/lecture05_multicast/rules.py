@@ -57,10 +57,11 @@ class RisingProposals(Property):
             self.violated(
                 f"device {event.device} proposes number {number} after delivering "
                 f"{words.format_value(content)}, for which {agreed} "
-                "was proposed (the rule: P = max(A, P) + 1)",
+                "was proposed (rule 5: P = max(A, P) + 1)",
                 self._deliveries[event.device],
                 event,
-                hint="does an agreed number raise A? Or was that content delivered too early?",
+                hint="does an agreed number raise A (rule 7)? Or was that content delivered too "
+                "early (rule 8)?",
                 about=about.message(event, "order"),
             )
 

@@ -399,7 +399,7 @@ def order_is_kept(submission, *names, devices=(3, 5), rules=(), delivery=MostIsD
     submission.stress(runs=40).satisfy(*names, rules=rules)
 
 
-@case(GIVEN, given=True, hint="the rules are in the docstring of the class")
+@case(GIVEN, given=True, hint="the lecture text says what each provided class guarantees")
 def test_a_given_multicast_keeps_its_promise(submission):
     """{algorithm}: it satisfies the properties it promises, as long as no device fails."""
     names = submission.promises
@@ -522,7 +522,7 @@ def demand_a_vote(submission):
     "ISISMulticast",
     bonus=True,
     task="5",
-    hint="is the smallest held-back message delivered once its number is agreed?",
+    hint="is the smallest held-back message delivered once its number is agreed (rule 8)?",
 )
 def test_isis_delivers_everything_once(submission):
     """ISISMulticast: every content is delivered once by every device, after all have voted."""

@@ -1,15 +1,14 @@
 """Reference solution of lecture 5: multicast.
 
-Only what the template leaves open; all else is imported from it. Under each class name: the rule,
-why it is right, and what it costs.
+This file contains only what the template leaves open, and imports the rest. Rule numbers refer to
+docs/lectures/05.md.
 """
 
-from emulators.Medium import Medium
+from emulators.api.students import Medium
 from exercises.exercise5 import (
-    BasicMulticast,  # noqa: F401 (for the scene in docs/lectures/scenes.md)
-    COMulticast,  # noqa: F401 (the same)
+    BasicMulticast,  # noqa: F401 (so that it can be run from this folder)
+    COMulticast,  # noqa: F401 (for the scene in docs/lectures/scenes.md)
     FifoGroupMulticast,
-    Multicaster,  # noqa: F401 (so that --set finds its constants)
     Order,
     ReliableMulticast,
     TOSEQMulticast,
@@ -18,37 +17,40 @@ from exercises.exercise5 import ISISMulticast as ISISWithTies
 
 
 class FifoTOSEQMulticast(TOSEQMulticast):
-    """Total order that is FIFO order too.
+    """Total order that is also FIFO order (task 3).
 
-    Rule: the sequencer gives a number to message k of a sender after it has given one to message
-    k - 1 of that sender. What arrives earlier waits at the sequencer.
+    This changes rule 2: the sequencer numbers a sender's message k only after it has numbered that
+    sender's message k - 1. A message that arrives too early waits at the sequencer.
 
-    Everybody delivers in the order of the numbers, which is the same for all (total), and in which
-    each sender's messages stand as it sent them (FIFO). It costs no message more, only waiting.
+    All devices still deliver in the order of the sequence numbers, and those numbers now respect
+    each sender's order. The change adds some waiting, but no messages.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium, application=None):
         super().__init__(index, number_of_devices, medium, application)
-        self._early = set()  # ids of messages that wait for a number
-        self._next = [1] * number_of_devices  # which message of each sender gets a number next
+        self._early = set()  # the IDs of the messages that are waiting for a sequence number
+        self._next = [1] * number_of_devices  # for each sender, the message to be numbered next
 
-    def give_order(self, message_id: (int, int)) -> None:
+    def give_order(self, message_id: tuple[int, int]) -> None:
         self._early.add(message_id)
         sender, _ = message_id
+        # This message may fill a gap, and so release several later ones.
         while (sender, self._next[sender]) in self._early:
-            first = (sender, self._next[sender])
-            self._early.remove(first)
+            next_id = (sender, self._next[sender])
+            self._early.remove(next_id)
             self._next[sender] += 1
-            super().give_order(first)
+            super().give_order(next_id)
 
 
 class ReliableFifoTOSEQMulticast(FifoTOSEQMulticast):
-    """The same over reliable multicast: is it reliable, and can it become so?
+    """FIFO total order on top of reliable multicast (the last question of task 3).
 
-    Over BasicMulticast it is not: if a sender crashes half way, those that received the message
-    deliver it, and the others know its number and wait for it for ever. Over ReliableMulticast
-    both messages and Orders reach all working devices or none, so all of them deliver the same.
-    What is left is the sequencer: when it crashes, everybody waits, and a new one must be elected.
+    On top of `BasicMulticast`, the algorithm is not reliable. If a sender crashes halfway through
+    a multicast, some devices may deliver its content, while the others know its sequence number
+    and wait for it forever. On top of `ReliableMulticast`, each message and each `Order` reaches
+    either all correct devices or none, so they all deliver the same contents.
+
+    The sequencer is still a single point of failure. If it crashes, a new one must be elected.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium, application=None):
@@ -57,24 +59,23 @@ class ReliableFifoTOSEQMulticast(FifoTOSEQMulticast):
 
 
 class ISISMulticast(ISISWithTies):
-    """ISIS with ties broken.
+    """ISIS that breaks ties (task 5).
 
-    A tie: the largest proposals for two messages are equal, made by two different devices. It can
-    be noticed when votes are counted, and at the latest when held back messages are compared.
+    A tie occurs when the largest proposals for two messages are equal. They then come from two
+    different devices, because no device proposes the same number twice.
 
-    Rule: a place is a pair (number, proposer), compared by the number first. No device proposes a
-    number twice, so no pair is proposed twice, and no two messages get the same place. The largest
-    pair is agreed on, proposer included, and a proposal is held back under its pair as well.
+    So rules 5 to 8 use the pair (number, proposer) in place of the number. Pairs are compared by
+    their numbers first, and no two messages can get the same pair.
     """
 
-    def propose(self, message_id: (int, int), content) -> None:
+    def propose(self, message_id: tuple[int, int], content) -> None:
         super().propose(message_id, content)
         self._order[message_id] = (self._p_seq, self.index)
 
-    def count_votes(self, message_id: (int, int)) -> Order:
+    def count_votes(self, message_id: tuple[int, int]) -> Order:
         return Order(message_id, max(self._votes.pop(message_id)))
 
-    def agree(self, message_id: (int, int), order: (int, int)) -> None:
+    def agree(self, message_id: tuple[int, int], order: tuple[int, int]) -> None:
         number, _ = order
         self._a_seq = max(self._a_seq, number)
         self._order[message_id] = order
@@ -83,19 +84,20 @@ class ISISMulticast(ISISWithTies):
 
 
 class FifoOverlapMulticast(FifoGroupMulticast):
-    """FIFO order for each sender, whichever groups it sends to.
+    """FIFO order for each sender, no matter which groups it sends to (task 4).
 
-    How it is broken: a sender's messages to the two groups are numbered apart, so a device in both
-    groups cannot tell which one came first.
+    `FifoGroupMulticast` numbers a sender's messages separately for each group, so a device in both
+    groups cannot tell which of two messages was sent first.
 
-    Rule ([CDK] 15.4.3): a message carries how many messages its sender has sent to every group. A
-    device looks only at its own groups: the message is the next one when nothing is missing in any
-    of them. It must not wait for messages to groups that it does not belong to.
+    Here, a stamp counts the messages that the sender has sent to every group. A receiver delivers
+    a message once it has delivered all earlier ones in its own groups. It must not wait for
+    messages to any other group, because it will never receive them.
     """
 
     def stamp(self, group: str) -> dict[str, int]:
+        # Return a copy, because the counts may change while the message is in the outbox.
         return dict(self._sent)
 
     def is_next(self, sender: int, group: str, stamp: dict[str, int]) -> bool:
-        self_counted = {**stamp, group: stamp[group] - 1}
-        return all(self._delivered[sender, mine] == self_counted[mine] for mine in self.my_groups())
+        sent_before = {**stamp, group: stamp[group] - 1}  # the stamp counts this message too
+        return all(self._delivered[sender, name] == sent_before[name] for name in self.my_groups())

@@ -261,7 +261,7 @@ def test_the_note_on_a_zero_names_the_variable_once(tmp_path):
 @pytest.mark.parametrize(
     ("lecture", "algorithm", "variable"),
     [
-        (5, "BasicMulticast", "BasicMulticast.time"),  # the template imports `time`
+        (5, "BasicMulticast", "BasicMulticast.random"),  # the template imports `random`
         (6, "King", "King._consensus"),  # `SimpleRequester._consensus` is provided
         (7, "Bully", "FAILED"),
     ],

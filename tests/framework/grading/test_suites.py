@@ -120,7 +120,8 @@ def test_routers_that_never_stop_leave_no_check_open_for_which_a_flood_would_be_
 
 def test_a_total_order_that_is_given_gets_no_points(tmp_path):
     text = (EXERCISES / "exercise5.py").read_text(encoding="utf-8")
-    text = text.replace('todo("total order that is FIFO order too")', "print(message_id)")
+    task = """todo("FifoTOSEQMulticast: preserve each sender's order")"""
+    text = text.replace(task, "print(message_id)")
     (tmp_path / "exercise5.py").write_text(text, encoding="utf-8")
     made = judging(5, tmp_path)
     total, fifo = map(

@@ -34,6 +34,6 @@ def test_a_pinger_that_does_not_wait_for_the_pongs_is_told(tmp_path):
 
 
 def test_a_multicast_whose_deliveries_cannot_be_seen_is_not_blamed(tmp_path):
-    text = (EXERCISES / "exercise5.py").read_text(encoding="utf-8")
+    text = (EXERCISES.parent / "lectures/lecture05_multicast/given.py").read_text(encoding="utf-8")
     (tmp_path / "exercise5.py").write_text(text.replace("deliver", "hand_up"), encoding="utf-8")
     assert reasons(5, "BasicMulticast", exercises=tmp_path, max_time=5) == []
