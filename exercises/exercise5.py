@@ -116,11 +116,11 @@ class FifoGroupMulticast(BasicMulticast):
     def my_groups(self) -> list[str]:
         return [group for group, members in self._groups.items() if self.index in members]
 
-    def send(self, content) -> None:
-        """Multicast a content to one of this device's groups, chosen at random."""
+    def send(self, message) -> None:
+        """Multicast the application's message to one of this device's groups, chosen at random."""
         group = random.choice(self.my_groups())
         self._sent[group] += 1
-        self._outbox.append((group, self.stamp(group), content))
+        self._outbox.append((group, self.stamp(group), message))
 
     def send_to_all(self, content) -> None:
         """Send an entry of the outbox to the members of its group. `run` calls this method."""
@@ -153,7 +153,7 @@ class FifoGroupMulticast(BasicMulticast):
         return None
 
     def stamp(self, group: str) -> dict[str, int]:
-        """Return the stamp for a new message to a group. `_sent` already counts that message."""
+        """Return the stamp for a new message to a group. `_sent` already includes that message."""
         return {group: self._sent[group]}
 
     def is_next(self, sender: int, group: str, stamp: dict[str, int]) -> bool:

@@ -5,6 +5,9 @@ does not recognize the type of a message, it passes the message up through `forw
 docs/lectures/05.md shows the layers of one device.
 """
 
+# The published signatures of `send` and `deliver` use both `content` and `message` as the name.
+# pyright: reportIncompatibleMethodOverride=false
+
 from __future__ import annotations
 
 import random
@@ -23,7 +26,7 @@ _MAX_CONTENTS_SHOWN = 12
 class MulticastListener:
     """The layer above a multicast: an application, or another multicast."""
 
-    def deliver(self, content: Any, /) -> None:
+    def deliver(self, content: Any) -> None:
         """Accept a content from the layer below, exactly as its sender passed it to `send`."""
         raise NotImplementedError
 
@@ -39,7 +42,7 @@ class MulticastListener:
 class MulticastService:
     """The layer below an application: a multicast."""
 
-    def send(self, content: Any, /) -> None:
+    def send(self, content: Any) -> None:
         """Multicast a content to every device in the group, including this one."""
         raise NotImplementedError
 
@@ -179,6 +182,10 @@ class LayeredMulticast(MulticastListener, MulticastService, Device):
     def run(self) -> None:
         """Run the layer below, which calls `deliver` and `forward` as messages arrive."""
         self._b_multicast.run()
+
+    def deliver(self, message: Any) -> None:
+        """Handle what a device has passed to `self._b_multicast.send`."""
+        raise NotImplementedError
 
     def forward(self, message: MessageStub) -> None:
         """Pass a message on to the application."""
