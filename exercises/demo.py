@@ -1,33 +1,26 @@
 """Lecture 0: ping and pong, a first look at a device.
 
-The rules
-    Device 0 sends one ping to every other device.
-    A device that receives a ping answers it with a pong, and is done.
-    Device 0 is done when every other device has answered.
+Device 0 sends a ping to every other device, and each of them replies with a pong.
+This program is complete. Read it, starting at `PingPong.run`, and then change it.
 
-Source: the smallest case of request and reply, see [CDK] section 5.2 (Coulouris, Dollimore,
-Kindberg, Blair: Distributed Systems, 5th edition).
-
-Messages
-    PingMessage     is_ping tells whether it is a ping (True) or a pong (False)
-
-Given: everything. Read it, run it, change it.
-
-Run it with, for instance
+Run it:
     python3 exercise_runner.py --lecture 0 --algorithm PingPong --type async --devices 3
+
+The rules and tasks are in docs/lectures/00.md.
 """
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from dataclasses import dataclass
+
+from emulators.api.students import Device, Medium, MessageStub
+
+# Keep these names, because the checks and the window read them: PingMessage and its is_ping.
 
 
-class PingMessage(MessageStub):  # keep this name: the grader reads it
-    """A ping or a pong. A message must always name its sender and its destination."""
+@dataclass(eq=False)
+class PingMessage(MessageStub):
+    """A ping or a pong. Create one with `PingMessage(sender, destination, is_ping)`."""
 
-    def __init__(self, sender: int, destination: int, is_ping: bool) -> None:
-        super().__init__(sender, destination)
-        self.is_ping = is_ping
+    is_ping: bool
 
     def __str__(self) -> str:
         text = "ping" if self.is_ping else "pong"
@@ -35,21 +28,21 @@ class PingMessage(MessageStub):  # keep this name: the grader reads it
 
 
 class PingPong(Device):
-    """Device 0 sends pings, all others answer."""
+    """Device 0 sends the pings, and all the other devices reply."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._is_ping = index == 0  # is this the device that sends the pings?
-        self._rec_ping = 0  # pings received so far
-        self._rec_pong = 0  # pongs received so far
+        self._is_ping = index == 0  # whether this device sends the pings
+        self._rec_ping = 0  # the number of pings received so far
+        self._rec_pong = 0  # the number of pongs received so far
 
     def run(self) -> None:
-        """The life of the device: when this method returns, the device has stopped."""
+        """Every device runs this method once, and stops when the method returns."""
         if self._is_ping:
             self.send_pings()
         while not self.is_done():
             message = self.medium.receive()
-            if message is None:  # nothing here now: let time pass
+            if message is None:  # No message has arrived yet, so let time pass.
                 self.medium.wait_for_next_round()
             else:
                 self.handle(message)
@@ -72,7 +65,7 @@ class PingPong(Device):
         return self._rec_ping == 1
 
     def print_result(self) -> None:
-        """One line for the end of the run."""
+        """The framework calls this method on each device after the run."""
         if self._is_ping:
             others = self.number_of_devices - 1
             print(f"Device {self.index}: got {self._rec_pong} of {others} pongs")

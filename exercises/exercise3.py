@@ -1,32 +1,19 @@
-"""Lecture 3: clocks. The rules are in docs/lectures/03.md.
+"""Lecture 3: clocks.
 
-Logical clocks put events into an order. The given `Chatter` sends and receives a few messages, and
-asks your methods for the stamp of each of these events. It keeps the results in `stamps` and
-`earlier`: the grader reads these, so give other names to attributes of your own.
+Devices have no common clock. Logical clocks order events without one, and clock synchronization
+keeps a device's physical clock close to the true time.
 
-    WallClocks     given, and wrong: stamps events with the device's own clock
-    LamportClocks  task 4: begin here
-    VectorClocks   tasks 5 and 6
+Complete `LamportClocks` (task 4), `VectorClocks` (tasks 5 and 6), `CristianClient` (task 7) and
+`NtpClient` (task 8). Search for TODO.
 
-Physical clocks tell the time. Device 0 is a given server with the true time. All others are
-clients whose clocks, `self.medium.now`, are wrong and drift. A client's corrected clock is
-`self.medium.now + self.correction`; the grader reads it once a second. All times are seconds.
-
-    Cristian       task 7: complete CristianClient
-    Ntp            task 8: complete NtpClient
-
-    Request(sender, SERVER, number)  asks for the time; you choose the number
-    Answer                           has that `number`, and the server's times `received` and `sent`
-    self.pause(seconds)              waits, and drops what comes meanwhile
-
-To do: look for `todo(`. The given code is in lectures/lecture03_time.
-
+Run it:
     python3 exercise_runner.py --lecture 3 --algorithm LamportClocks --type async --devices 3
+
+The rules and tasks are in docs/lectures/03.md.
+The base classes, messages and servers are provided in lectures/lecture03_time.
 """
 
-from emulators.Medium import Medium
-from emulators.System import System
-from emulators.todo import todo
+from emulators.api.students import Medium, System, todo
 from lectures.lecture03_time.chat import Chatter, ComparingChatter
 from lectures.lecture03_time.time_service import (
     SERVER,
@@ -37,18 +24,16 @@ from lectures.lecture03_time.time_service import (
     TimeServer,
 )
 
-__all__ = ["SERVER", "Answer", "Request"]
+# Keep these names, because the grader reads them: the classes and methods below, and correction.
+# The base classes use the attributes stamps and earlier, so choose other names for your own.
 
-INTERVAL = 5.0  # seconds from setting the clock to asking again
-SAMPLES = 4  # Ntp: answers of which the best is used
-TIMEOUT = 0.6  # Ntp: seconds after which a request is given up
-
-
-# --- logical clocks -----------------------------------------------------------------------------
+INTERVAL = 5.0  # seconds for which a client pauses after correcting its clock
+SAMPLES = 4  # the number of samples that an NTP client takes for each correction
+TIMEOUT = 0.6  # seconds for which an NTP client waits for a reply
 
 
 class WallClocks(Chatter):
-    """Each event is stamped with what the clock of its device shows."""
+    """An example that does not work: it stamps each event with the device's physical clock."""
 
     def stamp_send(self) -> float:
         return round(self.medium.now, 3)
@@ -58,72 +43,69 @@ class WallClocks(Chatter):
 
 
 class LamportClocks(Chatter):
-    """Each event is stamped with a number that is larger than those of its causes."""
+    """Stamps each event with a number that is larger than the stamps of its causes."""
 
-    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.time = 0
 
     def stamp_send(self) -> int:
-        """Return the stamp for sending a message. The message will carry it."""
-        todo("LamportClocks.stamp_send: move the clock on")
+        """Return the stamp of a send event. The message carries this stamp."""
+        todo("LamportClocks.stamp_send: advance the clock")  # TODO (task 4, rule 2)
         return self.time
 
     def stamp_receive(self, stamp: int) -> int:
-        """Return the stamp for receiving a message that carries `stamp`."""
-        todo("LamportClocks.stamp_receive: move the clock past both causes")
+        """Return the stamp for the receipt of a message that carries `stamp`."""
+        todo("LamportClocks.stamp_receive: update the clock")  # TODO (task 4, rules 1 and 2)
         return self.time
 
 
 class VectorClocks(ComparingChatter):
-    """Each event is stamped with how many events of each device it knows of."""
+    """Stamps each event with a vector that counts the known events of every device."""
 
-    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.vector = [0] * number_of_devices
 
     def stamp_send(self) -> list[int]:
-        """Return the stamp for sending a message. The message will carry a copy of it."""
-        todo("VectorClocks.stamp_send: count this event")
+        """Return the stamp of a send event. The message carries a copy of this stamp."""
+        todo("VectorClocks.stamp_send: count this event")  # TODO (task 5, rule 4)
         return self.vector
 
     def stamp_receive(self, stamp: list[int]) -> list[int]:
-        """Return the stamp for receiving a message that carries `stamp`."""
-        todo("VectorClocks.stamp_receive: learn what the sender knew, and count this event")
+        """Return the stamp for the receipt of a message that carries `stamp`."""
+        todo("VectorClocks.stamp_receive: update the vector")  # TODO (task 5, rules 3 and 4)
         return self.vector
 
     def happened_before(self, first: list[int], second: list[int]) -> bool:
-        """Return whether the event with the stamp `first` happened before that with `second`."""
-        todo("VectorClocks.happened_before: compare two stamps")
+        """Return whether the event stamped `first` happened before the event stamped `second`."""
+        todo("VectorClocks.happened_before: compare two stamps")  # TODO (task 6, rule 5)
         return False
 
 
-# --- physical clocks ----------------------------------------------------------------------------
-
-
 class CristianClient(TimeClient):
-    """A client that sets its clock by the server's answer and the round trip."""
+    """A client that corrects its clock using the server's reply and the round-trip time."""
 
     def keep_time(self) -> None:
-        """Ask the server, set `self.correction`, pause, and so on for ever."""
+        # TODO (task 7, rules 6 to 8): Write an infinite loop that sets self.correction.
         todo("CristianClient.keep_time: ask the server, and correct the clock")
 
 
 class Cristian(System):
-    """Cristian's method, with a server that answers at once."""
+    """Runs Cristian's method. Device 0 is a server that replies immediately."""
 
     roles = {TimeServer: 1, CristianClient: ...}
 
 
 class NtpClient(TimeClient):
-    """A client that sets its clock by the best of several samples of four time stamps."""
+    """A client that corrects its clock using the best of several samples."""
 
     def keep_time(self) -> None:
-        """Take SAMPLES samples, set `self.correction` by the best, pause, and so on for ever."""
-        todo("NtpClient.keep_time: take samples, and correct the clock by the best")
+        # TODO (task 8, rules 9 to 12): Write an infinite loop that sets self.correction.
+        todo("NtpClient.keep_time: take samples, and correct the clock using the best one")
 
 
 class Ntp(System):
-    """The method of NTP, with a busy server, and messages that may be late or lost."""
+    """Runs NTP. Device 0 is a busy server, and messages may be late or lost."""
 
     roles = {BusyTimeServer: 1, NtpClient: ...}

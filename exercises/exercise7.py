@@ -1,90 +1,39 @@
 """Lecture 7: replication, and the Bully algorithm that chooses a new primary.
 
-In passive replication one device, the primary, does the work and the others are backups. When the
-primary fails, the backups must agree on which of them takes its place: an election.
+When the primary of a replicated service fails, the backups must elect a new one. The Bully
+algorithm elects the device with the largest index among those that are still alive.
 
-The Bully algorithm (Garcia-Molina 1982; [CDK] 15.3, page 660): the living device with the
-largest index becomes the leader, by telling all smaller ones to be quiet.
+Write `start_election`, `handle_vote` and `check_silence` in `Bully` (task 3). Search for TODO.
 
-- A device that notices that there is no leader starts an ELECTION: it asks all with a larger
-  index. The largest of all need not ask anybody: it announces itself at once.
-- A device asked by a smaller one sends an ANSWER ("be quiet, I am alive") and starts an election
-  of its own, unless it has done so already.
-- If one of them answers, the device waits for the announcement of a leader.
-- If none answers for PATIENCE rounds, it is the largest one alive: it announces itself as
-  COORDINATOR to all smaller devices.
-- A device that hears of a coordinator has found its leader, and is done.
-- If it hears of none for several times PATIENCE rounds, it starts an election, or starts it
-  again: whoever took over must have failed.
-
-"Silent for PATIENCE rounds" has to mean "failed". That is true if the delay of messages has a
-bound, as in the sync network, or in async with the usual latency.
-
-Messages: `Vote`. What it means is in its two fields and in who sent it:
-
-| message     | `vote()`            | `decided()` | from                 |
-| ----------- | ------------------- | ----------- | -------------------- |
-| election    | index of the sender | False       | a smaller device     |
-| answer      | index of the sender | False       | a larger device      |
-| coordinator | index of the leader | True        | the leader           |
-
-Given: the message, `largest`, the frame of `run`. To do: `start_election`, `handle_vote` and
-`check_silence`. Look for `todo(`.
-
+Run it:
     python3 exercise_runner.py --lecture 7 --algorithm Bully --type sync --devices 5
-    python3 exercise_runner.py --lecture 7 --algorithm Bully --type async --devices 5
-    python3 exercise_runner.py --lecture 7 --algorithm Bully --devices 5 --set FAILED=4
+
+The rules and tasks are in docs/lectures/07.md.
+The message is provided in lectures/lecture07_bully/given.py.
 """
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from emulators.todo import todo
+from emulators.api.students import Device, Medium, MessageStub, todo
+from lectures.lecture07_bully.given import Vote
 
-# Each of these can be changed for a run: --set STARTER=3
-# Keep the names STARTER and FAILED: the grader reads them.
-STARTER = 0  # the device that notices first that there is no leader; -1: all at the same time
-FAILED = -1  # the device that has failed and does nothing; -1: all are alive
-PATIENCE = 25  # rounds of silence after which the larger devices count as failed
+# Keep these names, because the grader reads them: Vote, STARTER, FAILED, Bully and its _leader.
 
-
-class Vote(MessageStub):  # the grader reads this, with its two fields
-    """An election, an answer or the announcement of a coordinator: see the table above."""
-
-    def __init__(self, sender: int, destination: int, vote: int, decided: bool):
-        super().__init__(sender, destination)
-        self._vote = vote
-        self._decided = decided
-
-    def vote(self):
-        return self._vote
-
-    def decided(self):
-        return self._decided
-
-    def __str__(self):
-        if self._decided:
-            meaning = f"coordinator is {self._vote}"
-        else:
-            meaning = "election" if self.source < self.destination else "answer"
-        return f"Vote {self.source} -> {self.destination}: {meaning}"
+# You can change these constants for a single run, for example with --set FAILED=4.
+STARTER = 0  # the device that starts the first election, or -1 for all devices at once
+FAILED = -1  # a device that has failed before the run starts, or -1 for none
+PATIENCE = 25  # the number of rounds for which a device waits for an answer
 
 
 class Bully(Device):
-    """The Bully algorithm. To complete."""
+    """A device that takes part in an election."""
 
-    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._leader = None  # the index of the leader, when it is known; the grader reads this
-        self._election = False  # have I started an election?
-        self._shut_up = False  # did a larger device answer?
-        self._silence = 0  # rounds since something happened in my election
+        self._leader: int | None = None  # the index of the leader, once it is known
+        self._election = False  # whether this device has started an election
+        self._shut_up = False  # whether a larger device has answered in this election
+        self._silence = 0  # `run` adds 1 in every round; reset it when a new wait begins
 
-    def largest(self):
-        """Whether no device has a larger index than this one."""
-        return self.index == max(self.medium.ids)
-
-    def run(self):
+    def run(self) -> None:
         if self.index == FAILED:
             return
         if STARTER in (self.index, -1):
@@ -96,23 +45,26 @@ class Bully(Device):
             self._silence += 1
             self.check_silence()
 
-    def start_election(self):
-        """Ask all larger devices; the largest one announces itself."""
-        # TODO: send the right votes, and note that an election was started: _election,
-        # _shut_up and _silence. The announcement is needed in check_silence as well.
+    def start_election(self) -> None:
+        """Start an election, or restart one."""
+        # TODO (task 3, rule 1): Send the votes, and update _election, _shut_up and _silence.
+        # Put the announcement in a separate method, because check_silence needs it too.
         todo("Bully.start_election: ask the larger devices")
 
-    def handle_vote(self, message: Vote):
-        """Do what the message asks for: it is an election, an answer or a coordinator."""
-        # TODO: see the rules and the table at the top of this file.
-        todo("Bully.handle_vote: react to an election, an answer, a coordinator")
+    def handle_vote(self, message: Vote) -> None:
+        """Handle a vote from another device."""
+        # TODO (task 3, rules 2, 3 and 5): Use message.decided() and message.source.
+        todo("Bully.handle_vote: handle an election message, an answer or an announcement")
 
-    def check_silence(self):
-        """See whether somebody must have failed. Called once per round."""
-        # TODO: I asked, and nobody answered for PATIENCE rounds: I am the leader. No coordinator
-        # came for several times PATIENCE rounds: start an election, even if it is my first.
-        todo("Bully.check_silence: become the leader, or start again")
+    def check_silence(self) -> None:
+        """Check for a timeout. This is called after the votes of each round have been handled."""
+        # TODO (task 3, rules 4 and 6): Do nothing if the leader is already known.
+        todo("Bully.check_silence: become the leader or start an election after a timeout")
 
-    def print_result(self):
-        leader = "knows no leader" if self._leader is None else f"the leader is {self._leader}"
-        print(f"Device {self.index}: {leader}")
+    def largest(self) -> bool:
+        """Return whether this device has the largest index, counting failed devices too."""
+        return self.index == max(self.medium.ids)
+
+    def print_result(self) -> None:
+        result = "knows no leader" if self._leader is None else f"the leader is {self._leader}"
+        print(f"Device {self.index}: {result}")

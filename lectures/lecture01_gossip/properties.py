@@ -154,7 +154,7 @@ class NothingInvented(Property):
             self.violated(
                 f"device {device} passes on {listed}, which it has never received",
                 event,
-                hint="a message may carry only what its sender knows at that moment",
+                hint="a message may carry only what its sender knows at that moment (rule 3)",
                 about=about.message(event, "secrets"),
             )
 

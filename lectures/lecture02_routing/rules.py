@@ -79,7 +79,7 @@ class OfferRule(Property):
                 f"{hop}, which {offered}",
                 event,
                 hint="the next hop is the neighbor that made the offer, and the destination is "
-                "one link farther from this device than from that neighbor",
+                "one link farther from this device than from that neighbor (rule 3)",
                 about=about.value(event.device, "routing_table", to),
             )
 
@@ -175,7 +175,7 @@ class WholeMerge(Property):
                     f"device {to} in the same table",
                     merge.event,
                     hint="one table can bring several updates: go through all its rows, and "
-                    "collect the changes in one table before you return it",
+                    "collect the changes in one table before you return it (rule 4)",
                     about=[about.value(device, "routing_table", to), about.ignored(merge.event)],
                 )
                 return

@@ -216,7 +216,7 @@ class Comparison(_OfStamps):
         elif second in self.past[first]:
             truth, hint = "the second event is a cause", "which of the two has to be smaller?"
         else:
-            truth, hint = "the events are concurrent", "every entry counts"
+            truth, hint = "the events are concurrent", "every entry counts (rule 5)"
         call = f"happened_before({written(self.stamps[first])}, {written(self.stamps[second])})"
         stamps = (frozen(self.stamps[name]) for name in (first, second))
         answering = about.call(device, "happened_before", *stamps)

@@ -42,7 +42,7 @@ class NewNumbers(Property):
             self.violated(
                 f"device {event.device} "
                 f"sends a second request with number {words.format_value(number)} before the "
-                "first is answered (rule 1 of NTP: each request has a new number)",
+                "first is answered (rule 9: each request has a new number)",
                 before,
                 event,
                 hint="the first answer may just be late, and its round trip would then look short",

@@ -1,4 +1,4 @@
-"""Given code of lecture 3: time servers, their messages, and the frame of a client."""
+"""Provided code of lecture 3: the time servers, their messages, and the base class of a client."""
 
 from __future__ import annotations
 
@@ -10,12 +10,13 @@ from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 SERVER = 0
 """The index of the time server."""
 DURATION = 60
-"""Seconds for which the server works. Then the run ends."""
-_MOMENT = 0.001
+"""The server runs for this many seconds, and then the run ends."""
+_TOLERANCE = 0.001
+"""A wait ends when no more than this many seconds remain, which allows for rounding errors."""
 
 
 class Request(MessageStub):
-    """Asks the server what time it is. The answer repeats its `number`."""
+    """Asks the server what time it is. The reply carries the same `number`."""
 
     def __init__(self, sender: int, destination: int, number: Any = 0) -> None:
         super().__init__(sender, destination)
@@ -26,7 +27,7 @@ class Request(MessageStub):
 
 
 class Answer(MessageStub):
-    """What the server's clock showed when it `received` a request, and when it `sent` this."""
+    """A reply, with the times at which the server `received` the request and `sent` the reply."""
 
     def __init__(self, sender: int, destination: int, number: Any, received: float, sent: float):
         super().__init__(sender, destination)
@@ -35,42 +36,45 @@ class Answer(MessageStub):
         self.sent = sent
 
     def __str__(self) -> str:
-        times = " to ".join(dict.fromkeys(f"{time:.2f}" for time in (self.received, self.sent)))
+        received = f"{self.received:.2f}"
+        sent = f"{self.sent:.2f}"
+        times = sent if sent == received else f"{received} to {sent}"
         return f"Answer {self.source} -> {self.destination}: #{self.number}, {times}"
 
 
 class TimeServer(Device):
-    """A server whose clock has the true time, and which answers at once."""
+    """A server that has the true time and replies immediately."""
 
     time_unit = "seconds"
 
     def run(self) -> None:
-        """Answer the requests that come in `DURATION` seconds."""
-        while (left := DURATION - self.medium.now) > _MOMENT:
-            if (request := self.medium.wait_for_message(left)) is not None:
+        """Reply to requests for `DURATION` seconds."""
+        while (remaining := DURATION - self.medium.now) > _TOLERANCE:
+            request = self.medium.wait_for_message(remaining)
+            if request is not None:
                 self.handle(request)
 
     def handle(self, request: Request) -> None:
-        """See to it that a request is answered."""
+        """Reply to a request."""
         self.answer(request.source, request.number, self.medium.now)
 
     def answer(self, client: int, number: Any, received: float) -> None:
-        """Send the answer to a request that came at the time `received`."""
+        """Send the reply to a request that arrived at the time `received`."""
         self.medium.send(Answer(self.index, client, number, received, self.medium.now))
 
     def appearance(self) -> dict[str, Any]:
-        """Return what the picture shows of the server."""
+        """Return the server's name and shape in the visualization."""
         return {"name": "server", "shape": "square"}
 
 
 class BusyTimeServer(TimeServer):
-    """A server that needs up to 0.3 seconds to answer."""
+    """A server that takes up to 0.3 seconds to reply."""
 
     _WAITS = (0.2, 0.3, 0.02, 0.25, 0.1, 0.3, 0.15)
     _requests = 0
 
     def handle(self, request: Request) -> None:
-        """Answer a request a little later."""
+        """Reply to a request after a short delay."""
         wait = self._WAITS[self._requests % len(self._WAITS)]
         self._requests += 1
         answer = partial(self.answer, request.source, request.number, self.medium.now)
@@ -78,35 +82,36 @@ class BusyTimeServer(TimeServer):
 
 
 class TimeClient(Device):
-    """A device with a wrong clock, whose user reads the corrected clock once a second."""
+    """A device with an inaccurate clock. Its user reads the corrected clock once a second."""
 
     time_unit = "seconds"
-    serves = True  # its user, for as long as the run lasts
+    serves = True  # A client serves its user until the run ends, so it need not terminate.
     lingers = 0.0
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self.correction = 0.0  # seconds to add to its own clock
+        self.correction = 0.0  # the seconds to add to the device's own clock
 
     def keep_time(self) -> None:
-        """Ask the server again and again, and keep `correction` up to date."""
+        """Ask the server repeatedly, and keep `correction` up to date."""
         raise NotImplementedError(f"{type(self).__name__} has no method keep_time")
 
     def pause(self, seconds: float) -> None:
-        """Do nothing for some seconds. Messages that come meanwhile are dropped."""
+        """Wait for some seconds, and discard any messages that arrive in the meantime."""
         end = self.medium.now + seconds
-        while (left := end - self.medium.now) > _MOMENT:
-            self.medium.wait_for_message(left)
+        while (remaining := end - self.medium.now) > _TOLERANCE:
+            self.medium.wait_for_message(remaining)
 
     def corrected_time(self) -> float:
-        """Return what the corrected clock shows."""
+        """Return the time that the corrected clock shows."""
         return self.medium.now + self.correction
 
     def run(self) -> None:
-        """Keep the time while the user reads it."""
+        """Start the user's regular readings, and keep the clock synchronized."""
         self.medium.set_timer(1, self._read_clock)
         self.keep_time()
-        self.medium.wait_for_message_from(())  # for ever: the user goes on
+        # If `keep_time` returns, wait forever, so that the user can still read the clock.
+        self.medium.wait_for_message_from(())
 
     def _read_clock(self) -> None:
         invoke(self, "clock")
@@ -114,9 +119,9 @@ class TimeClient(Device):
         self.medium.set_timer(1, self._read_clock)
 
     def appearance(self) -> dict[str, Any]:
-        """Return what the picture calls this client."""
+        """Return the client's name in the visualization."""
         return {"name": f"client {self.index}"}
 
     def print_result(self) -> None:
-        """Print the last correction."""
+        """Print the most recent correction."""
         print(f"Device {self.index}: corrects its clock by {self.correction:+.3f} s")

@@ -253,7 +253,7 @@ describe("a student of lecture 1", () => {
     await student.chooseInPlayer("#first"); // the start has no line of its own
     await page.locator(".marked-line", { hasText: "message = self.medium.receive()" }).waitFor({ state: "detached" });
     await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
-    assert.ok(await page.locator(".cm-line", { hasText: "# A first conversation" }).isVisible());
+    assert.ok(await page.locator(".cm-line", { hasText: "Replace this example" }).isVisible());
   });
 
   test("is shown the line of a syntax error", async () => {

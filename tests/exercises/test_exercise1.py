@@ -50,7 +50,7 @@ def after(state, pair, two_ways):
 def test_the_template_has_one_conversation_and_says_what_is_missing(kind, size):
     result = run(1, "Gossip", kind, devices=size, seed=size)
     assert (result.ended, result.failures) == ("done", [])
-    assert result.todos == ["Gossip.run: go on until every device knows every secret"]
+    assert result.todos == ["Gossip.run: continue until every device knows every secret"]
     for device in result.devices:
         assert device._secrets == {device.index, (device.index - 1) % size}
 

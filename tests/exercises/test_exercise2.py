@@ -162,12 +162,12 @@ def test_a_merge_may_send_early_postpone_tables_and_skip_detours(algorithm, tmp_
 # -- the two completion rules
 
 
-def test_in_async_rule_1_speaks_too_early_and_rule_2_exactly_once():
+def test_in_async_rule_a_holds_too_early_and_rule_b_exactly_once():
     too_early = 0
     for seed in range(4):
         devices = solved("TableRip", "async", seed=seed, latency=(0, 0.5)).devices
-        too_early += sum(d.complete_by_rule_1 > 1 for d in devices)
-        assert [d.complete_by_rule_2 for d in devices] == [1] * 10
+        too_early += sum(d.complete_by_rule_a > 1 for d in devices)
+        assert [d.complete_by_rule_b for d in devices] == [1] * 10
     assert too_early > 0
 
 

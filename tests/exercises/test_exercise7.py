@@ -63,23 +63,23 @@ HEARTBEATS = """
             for _ in range(50):
                 self.medium.wait_for_next_round()
 
-    def start_election(self):"""
+    def start_election(self) -> None:"""
 KEEPS_LISTENING = """
     def run(self):
         super().run()
         while True:
             self.handle_vote(self.medium.wait_for_message())
 
-    def start_election(self):"""
+    def start_election(self) -> None:"""
 LATE_ELECTION = """
         if self._is_asked and not self._election and self._silence > 12:
             self.start_election()
         elif self._election and not self._shut_up"""
 VARIANTS = {
-    "the leader sends heartbeats": {"\n    def start_election(self):": HEARTBEATS},
-    "the devices keep listening": {"\n    def start_election(self):": KEEPS_LISTENING},
+    "the leader sends heartbeats": {"\n    def start_election(self) -> None:": HEARTBEATS},
+    "the devices keep listening": {"\n    def start_election(self) -> None:": KEEPS_LISTENING},
     "a device that is asked waits before it starts its own election": {
-        "    def start_election(self):": "    _is_asked = False\n\n    def start_election(self):",
+        "    def start_election(": "    _is_asked = False\n\n    def start_election(",
         "if not self._election:\n                self.start_election()": "self._is_asked = True",
         "\n        if self._election and not self._shut_up": LATE_ELECTION,
     },

@@ -13,7 +13,7 @@ from lectures.lecture01_gossip.properties import (
 )
 
 CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices would take too long
-RING = "the neighbors are index - 1 and index + 1, modulo the number of devices"
+RING = "the neighbors are index - 1 and index + 1, modulo the number of devices (rule 5)"
 BRIEF = {"max_time": 20, "max_messages": 3_000}
 
 
@@ -277,7 +277,8 @@ class NothingKnownInAdvance(Property):
             self.violated(
                 f"device {index} has {known} secrets in _secrets when it can know only {possible}",
                 event,
-                hint="a device starts with its own secret, and learns the others from messages",
+                hint="a device starts with only its own secret (rule 1), and learns the others "
+                "from messages",
                 about=about.value(index, "secrets"),
             )
 

@@ -689,10 +689,10 @@ def test_the_rule_says_when_a_table_is_complete(submission):
     needs=[test_the_rule_says_when_a_table_is_complete],
     after=[test_the_tables_are_right],
     parts=RULE,
-    hint="rule 1 counts rows; what does rule 2 know about a ring?",
+    hint="rule A counts rows; what does rule B know about a ring?",
 )
 def test_the_rule_never_says_so_too_early(submission):
-    """`routing_table_complete` returns False while a distance is still wrong (rule 2)."""
+    """`routing_table_complete` returns False while a distance is still wrong (rule B)."""
     history, own_tables = table_history()
 
     def never_complete_too_early(run):

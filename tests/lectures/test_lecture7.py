@@ -198,7 +198,7 @@ def somebody_else_starts(run):
         "device 0, the starter, has failed, and nobody else starts an election",
         *run.trace.of("crash"),
         hint="after a long silence, a device starts an election, even if it has not held one "
-        "before",
+        "before (rule 6)",
         about=about.missing(None, "Vote"),
     )
 

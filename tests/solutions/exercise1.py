@@ -1,29 +1,29 @@
 """Lecture 1, reference solution: gossip on a complete graph and on a ring.
 
-How many messages are enough for n devices?
+Each class needs this many messages for n devices:
 
-    Gossip              everybody tells everybody                   n * (n - 1)
-    ImprovedGossip      device 0 collects, then spreads             2n - 2
+    Gossip              every device sends to every other device    n * (n - 1)
+    ImprovedGossip      device 0 collects, and then distributes     2n - 2
     TelephoneGossip     calls, in which both sides speak            2n - 4 calls for n >= 4
-    RingGossip          who learns something tells both neighbors   grows with n * n
-    ImprovedRingGossip  one message, almost twice around the ring   2n - 2
+    RingGossip          new secrets go to both neighbors            grows with n * n
+    ImprovedRingGossip  almost two laps around the ring             2n - 2
 
-Fewer than 2n - 2 messages are never enough. Take the moment at which some device is the first to
-know everything. From each of the other n - 1 devices a message has been received by then, or its
-secret could not have left it. From then on each of the other n - 1 devices still has to receive a
-message, because it does not know everything yet. No message is counted twice.
+No algorithm can use fewer than 2n - 2 messages. Consider the first time that some device knows
+every secret. By then, a message from each of the other n - 1 devices has been received, because
+otherwise that device's secret could not have spread. Each of those n - 1 devices must also receive
+a message afterward, because it does not know every secret yet. No message is counted twice.
 
-The well-known result 2n - 4 counts telephone calls: both sides learn what the other side knows.
-A call takes two messages, one in each direction, so 2n - 4 calls are 4n - 8 messages.
+The well-known bound of 2n - 4 counts telephone calls, in which each side learns what the other
+knows. A call takes one message in each direction, so 2n - 4 calls take 4n - 8 messages.
 """
 
-from emulators.Medium import Medium
+from emulators.api.students import Medium
 from exercises.exercise1 import Gossip as Template
 from exercises.exercise1 import GossipMessage
 
 
 class Gossip(Template):
-    """Scenario 1, plain: everybody tells everybody. n * (n - 1) messages."""
+    """Task 1: every device sends its secret to every other device."""
 
     def run(self) -> None:
         for other in self.medium.ids:
@@ -33,11 +33,11 @@ class Gossip(Template):
             self.listen()
 
     def tell(self, other: int) -> None:
-        """Send all I know to one device."""
+        """Send all known secrets to one device."""
         self.medium.send(GossipMessage(self.index, other, self._secrets))
 
     def listen(self) -> int:
-        """Wait for a message, learn its secrets, and say who sent it."""
+        """Wait for a message, learn its secrets, and return its sender."""
         message = self.medium.receive()
         while message is None:
             self.medium.wait_for_next_round()
@@ -50,7 +50,7 @@ class Gossip(Template):
 
 
 class ImprovedGossip(Gossip):
-    """Scenario 1 with as few messages as possible: device 0 collects, then spreads. 2n - 2."""
+    """Tasks 2 and 3: device 0 collects all the secrets, and then sends them to the others."""
 
     def run(self) -> None:
         if self.index == 0:
@@ -67,37 +67,41 @@ class ImprovedGossip(Gossip):
 
 
 def telephone_calls(number_of_devices: int) -> list[tuple[int, int]]:
-    """Who calls whom, in this order.
+    """Return the calls in order, as pairs of a caller and a callee.
 
-    All others call device 0. Devices 0, 1, 2 and 3 then need only four calls to know everything:
-    0-1 and 2-3, then 0-2 and 1-3. Device 0 calls all others back. (n - 4) + 4 + (n - 4) calls.
-    With fewer than four devices there is no such square, and 2n - 3 calls are needed.
+    First, every device from 4 upward calls device 0. Devices 0 to 3 then need only four calls to
+    learn everything: 0-1 and 2-3, followed by 0-2 and 1-3. Finally, device 0 calls the first group
+    back. That makes (n - 4) + 4 + (n - 4) calls. With fewer than four devices, there is no such
+    square, and 2n - 3 calls are needed.
     """
     if number_of_devices < 4:
         collect = [(other, 0) for other in range(1, number_of_devices)]
-        return collect + [(0, other) for other in range(1, number_of_devices - 1)]
+        spread = [(0, other) for other in range(1, number_of_devices - 1)]
+        return collect + spread
     others = range(4, number_of_devices)
+    collect = [(other, 0) for other in others]
     square = [(0, 1), (2, 3), (0, 2), (1, 3)]
-    return [(other, 0) for other in others] + square + [(0, other) for other in others]
+    spread = [(0, other) for other in others]
+    return collect + square + spread
 
 
 class TelephoneGossip(Gossip):
-    """Scenario 1 with calls: a message and its answer. 2n - 4 calls for n >= 4.
+    """Gossip with telephone calls, each of which consists of a message and its reply.
 
-    Every device takes part in its calls in the order of the list. Who calls too early waits:
-    the message stays remembered until its turn has come.
+    Every device takes part in its calls in the order of `telephone_calls`. If a call arrives too
+    early, the callee remembers it, and replies when it is that call's turn.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._early: list[int] = []  # senders whose message came before its turn
+        self._early: list[int] = []  # the senders of messages that arrived before their turn
 
     def run(self) -> None:
-        for caller, called in telephone_calls(self.number_of_devices):
+        for caller, callee in telephone_calls(self.number_of_devices):
             if self.index == caller:
-                self.tell(called)
-                self.listen_to(called)
-            elif self.index == called:
+                self.tell(callee)
+                self.listen_to(callee)
+            elif self.index == callee:
                 self.listen_to(caller)
                 self.tell(caller)
 
@@ -108,7 +112,7 @@ class TelephoneGossip(Gossip):
 
 
 class RingGossip(Gossip):
-    """Scenario 2, plain: who learns something new tells both neighbors."""
+    """Task 1b: a device sends to both neighbors whenever it learns a new secret."""
 
     def run(self) -> None:
         self.tell_neighbors()
@@ -119,7 +123,7 @@ class RingGossip(Gossip):
                 self.tell_neighbors()
 
     def tell_neighbors(self) -> None:
-        # With two devices, left and right are the same one: a set holds it once.
+        # With two devices, both neighbors are the same device. The set removes the duplicate.
         for neighbor in sorted({self.left(), self.right()}):
             self.tell(neighbor)
 
@@ -131,17 +135,17 @@ class RingGossip(Gossip):
 
 
 class ImprovedRingGossip(RingGossip):
-    """Scenario 2 with as few messages as possible. 2n - 2.
+    """Task 2b: the secrets travel around the ring almost twice.
 
-    First lap, 0 -> 1 -> ... -> n-1: each device adds its secret, the last one knows everything.
-    Second lap, n-1 -> 0 -> ... -> n-2: everybody hears everything.
+    On the first lap, 0 -> 1 -> ... -> n-1, each device adds its secret, so the last device learns
+    all of them. The second lap, n-1 -> 0 -> ... -> n-2, brings them to all the other devices.
     """
 
     def run(self) -> None:
         last = self.number_of_devices - 1
         if self.index != 0:
             self.listen()
-        self.tell(self.right())  # the last device begins the second lap with this message
+        self.tell(self.right())  # For the last device, this message starts the second lap.
         if self.index != last:
             self.listen()
             if self.index != last - 1:

@@ -1,62 +1,61 @@
 """Lecture 2, reference solution: RIP on a ring.
 
-What each class shows:
+The classes build on each other:
 
-    TableRip               the ring, the merge, and how often each rule says "complete"
-    RipCommunication       … and every device sends a message to the opposite side of the ring
-    HastyRip               … and stops as soon as it has got its own: others wait for ever
-    TerminatingRip         … and stops when nobody needs it any more
-    LinkFailureRip         the link between the last device and device 0 fails
-    NegativeCostRip        the link between 0 and 1 costs -1: the distances sink for ever
-    NegativeCostNoEchoRip  … the same, but nobody listens to an echo of its own rows
+    TableRip               builds the ring, merges tables, and compares rules A and B (tasks 1 to 4)
+    RipCommunication       also sends a message to the opposite side of the ring (task 5)
+    HastyRip               stops once its own message has arrived, which strands others (task 6)
+    TerminatingRip         stops when no other device needs it anymore (task 6)
+    NegativeCostRip        has a link that costs -1, so the distances decrease forever (task 7)
+    NegativeCostNoEchoRip  has the same link, but ignores routes that lead back to it (task 7)
+    LinkFailureRip         recovers when the link between device 0 and the last one fails (task 8)
 """
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub
 from exercises.exercise2 import RipCommunication as Template
 from exercises.exercise2 import RipMessage, RoutableMessage, Table, in_words
 
-# The given messages belong to this file as well.
+# The test suite looks for the provided messages in this module.
 __all__ = ["RipMessage", "RoutableMessage"]
 
 
 def every_destination_known(table: Table, number_of_devices: int) -> bool:
-    """Rule 1: there is a row for every other device. It may still be a detour."""
+    """Rule A: there is a route to every other device, although it may be a detour."""
     return len(table) >= number_of_devices - 1
 
 
 def no_detour(table: Table, number_of_devices: int) -> bool:
-    """Rule 2: rule 1, and no row is longer than half the ring.
+    """Rule B: rule A holds, and no route is longer than half the ring.
 
-    On a ring there are two ways to a destination, d links and n - d links. The shorter one has at
-    most n / 2 links, and a way with at most n / 2 links is a shortest one. So on a ring this rule
-    is exact. It uses the shape of the network, so it is of no use in the Internet.
+    A ring has two routes to each destination, with d and n - d links. A route is therefore a
+    shortest one if and only if it has at most n / 2 links, which makes this rule exact. But the
+    rule relies on the shape of the network, so it would not work on the Internet.
     """
     farthest = max(distance for _, distance in table.values())
     return every_destination_known(table, number_of_devices) and farthest <= number_of_devices / 2
 
 
 class TableRip(Template):
-    """RIP on a ring, for links that all cost 1 and never fail."""
+    """RIP on a ring whose links all cost 1 and never fail."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
-        Device.__init__(self, index, number_of_devices, medium)  # not the line of the template
-        left, right = (index - 1) % number_of_devices, (index + 1) % number_of_devices
-        self.neighbors = sorted({left, right})  # a set: with two devices both are the same
-        self.routing_table = {i: (i, self.cost(i)) for i in self.neighbors}
-        self.complete_by_rule_1 = 0  # how often the table appeared to be complete
-        self.complete_by_rule_2 = 0
+        # Skip the template's constructor, which connects the devices in a line.
+        Device.__init__(self, index, number_of_devices, medium)
+        left = (index - 1) % number_of_devices
+        right = (index + 1) % number_of_devices
+        self.neighbors = sorted({left, right})  # With two devices, left and right are the same.
+        self.routing_table = {other: (other, self.cost(other)) for other in self.neighbors}
+        self.complete_by_rule_a = 0  # how often the table appeared to be complete
+        self.complete_by_rule_b = 0
 
     def cost(self, neighbor: int) -> int:
-        """What the link to this neighbor costs."""
+        """Return the cost of the link to a neighbor."""
         return 1
 
     def merge_tables(self, src: int, table: Table) -> Table | None:
-        """Every row is an offer: the destination through `src`, at its distance and this link.
+        """Accept every offer of a new or shorter route (rules 3 and 4).
 
-        I take it when I have no row for the destination, or a longer one. Distances only ever
-        sink, so a table that was overtaken on its way does no harm.
+        Distances can only decrease, so an old table that arrives late does no harm.
         """
         merged = dict(self.routing_table)
         for destination, (_, distance) in table.items():
@@ -69,9 +68,9 @@ class TableRip(Template):
 
     def routing_table_complete(self) -> bool:
         if every_destination_known(self.routing_table, self.number_of_devices):
-            self.complete_by_rule_1 += 1
+            self.complete_by_rule_a += 1
         if no_detour(self.routing_table, self.number_of_devices):
-            self.complete_by_rule_2 += 1
+            self.complete_by_rule_b += 1
             return True
         return False
 
@@ -79,20 +78,20 @@ class TableRip(Template):
         self.medium.log("routing table is complete")
 
     def print_result(self) -> None:
-        counts = f"{self.complete_by_rule_1} times by rule 1, {self.complete_by_rule_2} by rule 2"
-        print(f"Device {self.index}: complete {counts}: {in_words(self.routing_table)}")
+        counts = f"{self.complete_by_rule_a} by rule A, {self.complete_by_rule_b} by rule B"
+        print(f"Device {self.index}: completions: {counts}; {in_words(self.routing_table)}")
 
 
 class RipCommunication(TableRip):
-    """A message to the opposite side of the ring, once the table is complete.
+    """Sends a message to the opposite side of the ring once the table is complete.
 
-    The other devices may not be ready yet. The message arrives all the same: the next hop made the
-    offer, so it has a row, and rows never go away.
+    The message arrives even if the other tables are still incomplete. The next hop must have a
+    route, because it offered one, and routes are never removed.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self.received: list[RoutableMessage] = []  # messages that were for me
+        self.received: list[RoutableMessage] = []  # the messages delivered to this device
 
     def use_network(self) -> None:
         opposite = (self.index + self.number_of_devices // 2) % self.number_of_devices
@@ -107,33 +106,33 @@ class RipCommunication(TableRip):
 
 
 class HastyRip(RipCommunication):
-    """Stops right after its own message. What it should have passed on stays in its inbox."""
+    """Stops as soon as its own message arrives, and so fails to forward later messages."""
 
     def may_stop(self) -> bool:
         return len(self.received) > 0
 
 
 class QuitMessage(MessageStub):
-    """Everybody is done: pass this on, and stop."""
+    """Tells a device that all devices are done, so it can forward this message and stop."""
 
     def __str__(self) -> str:
         return f"QuitMessage {self.source} -> {self.destination}"
 
 
 class TerminatingRip(RipCommunication):
-    """Stops when no device needs this one any more.
+    """Stops when no other device needs this one anymore.
 
-    1. A device whose table is complete and whose message has come reports "done" to device 0.
-    2. Device 0 counts. With n reports, all tables are complete and no RoutableMessage is under way.
-    3. Then device 0 sends a QuitMessage to its neighbors and stops. Who gets a QuitMessage passes
-       it on and stops too.
+    A device reports "done" to device 0 once its table is complete and its message has arrived.
+    When device 0 has n reports, all tables are complete and no RoutableMessage is in transit. It
+    then sends a QuitMessage to its neighbors and stops. Each device that receives a QuitMessage
+    forwards it and stops too.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self.ready = False  # my table is complete
-        self.greeted = False  # my message has come
-        self.reports = 0  # only device 0 counts
+        self.ready = False  # whether the table is complete
+        self.greeted = False  # whether the message for this device has arrived
+        self.reports = 0  # Only device 0 receives reports.
         self.quit = False
 
     def use_network(self) -> None:
@@ -174,19 +173,21 @@ class TerminatingRip(RipCommunication):
 
 
 class LinkFailureRip(TableRip):
-    """The link between the last device and device 0 fails after a while. The ring becomes a line.
+    """After a while, the link between the last device and device 0 fails, leaving a line.
 
-    Rows can get worse now, so the full protocol is needed:
-    1. A device whose link fails sets all rows through it to infinity, and sends its table.
-    2. The next hop of a row knows better: its offer is taken even if it is worse.
-    3. Tables are sent regularly as well. Else a table that was overtaken on its way could undo
-       rule 2, and nobody would ever put it right.
-    4. A row that leads back to me is no offer, it counts as infinite. Else two devices could send
-       a message to and fro, each in the belief that the other one knows a way.
-    5. Infinity is n: no way without a circle has more than n - 1 links.
+    Routes can now get worse, so this class needs the full protocol:
+
+    - When a link fails, the devices at its ends set the distance of every route over that link to
+      infinity, and send their tables.
+    - An offer from a route's next hop is accepted even if it is worse than the current route.
+    - Tables are also sent at regular intervals. Otherwise, an old table that arrives late could
+      restore an outdated route, and nothing would ever correct it.
+    - An offer that leads back through this device counts as infinite. Otherwise, two devices could
+      pass a message back and forth, each believing that the other has a route.
+    - Infinity is n, because a route without a cycle has at most n - 1 links.
     """
 
-    PERIOD = 5  # rounds between two regular tables
+    PERIOD = 5  # the number of rounds between regular updates
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
@@ -199,7 +200,7 @@ class LinkFailureRip(TableRip):
         for now in range(1, self.lifetime):
             self.medium.wait_for_next_round()
             for message in self.medium.receive_all():
-                if message.source in self.neighbors:  # else it was on the link that failed
+                if message.source in self.neighbors:  # Messages on the failed link are lost.
                     self.handle_ingoing(message)
             if now == self.failure:
                 self.first_link_fails()
@@ -233,27 +234,32 @@ class LinkFailureRip(TableRip):
 
 
 class NegativeCostRip(TableRip):
-    """The link between devices 0 and 1 costs -1, all others cost 1.
+    """The link between devices 0 and 1 costs -1, and all other links cost 1.
 
-    To go over this link and back costs -2, and makes every way "shorter". Each of the two devices
-    takes the other one's rows, which are its own rows with -1: the tables never converge.
+    Crossing this link and coming back costs -2, which makes any route "shorter". The two devices
+    keep accepting their own routes back from each other, so the tables never converge.
     """
 
     def cost(self, neighbor: int) -> int:
         return -1 if {self.index, neighbor} == {0, 1} else 1
 
     def use_network(self) -> None:
-        """Rule 2 says nothing useful here: distances are no numbers of links any more."""
+        """Do nothing. Rule B is meaningless here, because distances no longer count links."""
 
 
 class NegativeCostNoEchoRip(NegativeCostRip):
-    """The same link, but a row that leads back to me is no offer ([CDK]: `Rr.link ≠ n`).
+    """Ignores offers that lead back through this device (`Rr.link ≠ n` in [CDK]).
 
-    No way turns around on the spot any more. A circle can only go around the whole ring, which
-    costs (n - 1) - 1, and that is positive from three devices on: the tables converge. With two
-    devices there is nothing to learn. With a cost below -(n - 1) they would not converge either.
+    A route can no longer double back, so the only cycle is the whole ring. That cycle costs
+    (n - 1) - 1, which is positive for three or more devices, so the tables converge. With two
+    devices, there is nothing to learn. If the link cost less than -(n - 1), even this class would
+    not converge.
     """
 
     def merge_tables(self, src: int, table: Table) -> Table | None:
-        offers = {to: row for to, row in table.items() if row[0] != self.index}
+        offers = {
+            destination: (next_hop, distance)
+            for destination, (next_hop, distance) in table.items()
+            if next_hop != self.index
+        }
         return super().merge_tables(src, offers)

@@ -1,9 +1,9 @@
-"""Lecture 3, reference solution: Lamport and vector clocks, Cristian's method and that of NTP."""
+"""Lecture 3, reference solution: Lamport and vector clocks, Cristian's method, and NTP."""
 
 from typing import NamedTuple
 
 import exercises.exercise3 as given
-from emulators.System import System
+from emulators.api.students import System
 from exercises.exercise3 import INTERVAL, SAMPLES, TIMEOUT, WallClocks
 from lectures.lecture03_time.time_service import (
     SERVER,
@@ -13,11 +13,12 @@ from lectures.lecture03_time.time_service import (
     TimeServer,
 )
 
+# The provided example can be run from this module too.
 __all__ = ["WallClocks"]
 
 
 class LamportClocks(given.LamportClocks):
-    """Each event is stamped with a number that is larger than those of its causes."""
+    """Stamps each event with a number larger than the stamps of its causes (rules 1 and 2)."""
 
     def stamp_send(self) -> int:
         self.time += 1
@@ -29,7 +30,7 @@ class LamportClocks(given.LamportClocks):
 
 
 class VectorClocks(given.VectorClocks):
-    """Each event is stamped with how many events of each device it knows of."""
+    """Stamps each event with a count of the known events of every device (rules 3 to 5)."""
 
     def stamp_send(self) -> list[int]:
         return self.count_event()
@@ -49,7 +50,7 @@ class VectorClocks(given.VectorClocks):
 
 
 class CristianClient(TimeClient):
-    """A client that sets its clock by the server's answer and the round trip."""
+    """Corrects its clock using the server's reply and the round-trip time (rules 6 to 8)."""
 
     def keep_time(self) -> None:
         while True:
@@ -62,45 +63,50 @@ class CristianClient(TimeClient):
 
 
 class Cristian(System):
-    """Cristian's method, with a server that answers at once."""
+    """Runs Cristian's method. Device 0 is a server that replies immediately."""
 
     roles = {TimeServer: 1, CristianClient: ...}
 
 
 class Sample(NamedTuple):
-    """What one exchange has measured."""
+    """The measurements from one request and its reply."""
 
     round_trip: float
     offset: float
 
 
 class NtpClient(TimeClient):
-    """A client that sets its clock by the best of several samples of four time stamps."""
+    """Corrects its clock using the best of several samples (rules 9 to 12)."""
 
-    number = 0  # of the last request
+    number = 0  # the number of the most recent request
 
     def keep_time(self) -> None:
         while True:
             samples: list[Sample] = []
             while len(samples) < SAMPLES:
-                if (sample := self.take_sample()) is not None:
+                sample = self.take_sample()
+                if sample is not None:
                     samples.append(sample)
             self.correction = min(samples, key=lambda sample: sample.round_trip).offset
             self.pause(INTERVAL)
 
     def take_sample(self) -> Sample | None:
-        """Ask the server once. Return None if no answer to this request comes in time."""
+        """Ask the server once. Return None if the reply to this request does not arrive in time."""
         self.number += 1
         t1 = self.medium.now
         self.medium.send(Request(self.index, SERVER, self.number))
         while (answer := self.medium.wait_for_message(TIMEOUT)) is not None:
             if answer.number == self.number:
-                t2, t3, t4 = answer.received, answer.sent, self.medium.now
-                return Sample((t4 - t1) - (t3 - t2), ((t2 - t1) + (t3 - t4)) / 2)
+                t2 = answer.received
+                t3 = answer.sent
+                t4 = self.medium.now
+                round_trip = (t4 - t1) - (t3 - t2)
+                offset = ((t2 - t1) + (t3 - t4)) / 2
+                return Sample(round_trip, offset)
         return None
 
 
 class Ntp(System):
-    """The method of NTP, with a busy server, and messages that may be late or lost."""
+    """Runs NTP. Device 0 is a busy server, and messages may be late or lost."""
 
     roles = {BusyTimeServer: 1, NtpClient: ...}

@@ -5,65 +5,65 @@ from exercises.exercise7 import PATIENCE, Vote
 
 
 class Bully(given.Bully):
-    """The living device with the largest index becomes the leader."""
+    """The live device with the largest index becomes the leader."""
 
-    def start_election(self):
-        """Ask all larger devices. The largest one knows the result already."""
+    def start_election(self) -> None:
+        """Ask all larger devices. The largest device announces itself right away (rule 1)."""
         self._election = True
         self._shut_up = False
         self._silence = 0
         if self.largest():
             self.announce()
-        for i in self.medium.ids:
-            if i > self.index:
-                self.medium.send(Vote(self.index, i, self.index, False))
+        for other in self.medium.ids:
+            if other > self.index:
+                self.medium.send(Vote(self.index, other, self.index, decided=False))
 
-    def announce(self):
-        """Tell all smaller devices that I am the leader."""
+    def announce(self) -> None:
+        """Become the leader, and announce that to all smaller devices."""
         self._leader = self.index
-        for i in self.medium.ids:
-            if i < self.index:
-                self.medium.send(Vote(self.index, i, self.index, True))
+        for other in self.medium.ids:
+            if other < self.index:
+                self.medium.send(Vote(self.index, other, self.index, decided=True))
 
-    def handle_vote(self, message: Vote):
+    def handle_vote(self, message: Vote) -> None:
         if self._leader is not None:
             return
         if message.decided():
-            # A coordinator: found.
+            # Rule 5: this is an announcement.
             self._leader = message.vote()
         elif message.vote() < self.index:
-            # An election: be quiet, I am alive; and an election of my own, unless it is going on.
-            self.medium.send(Vote(self.index, message.source, self.index, False))
+            # Rule 2: this is an election message from a smaller device.
+            self.medium.send(Vote(self.index, message.source, self.index, decided=False))
             if not self._election:
                 self.start_election()
         else:
-            # An answer: somebody larger takes over.
+            # Rule 3: this is an answer, so a larger device takes over.
             self._shut_up = True
             self._silence = 0
 
-    def check_silence(self):
+    def check_silence(self) -> None:
         if self._leader is not None:
             return
         if self._election and not self._shut_up and self._silence > PATIENCE:
-            # I asked, and nobody larger is alive.
+            # Rule 4: no larger device has answered.
             self.announce()
         elif self._silence > 4 * PATIENCE:
-            # Somebody larger was alive, and failed before it could announce a leader.
+            # Rule 6: the starter or the winner must have failed before the announcement.
             self.start_election()
 
 
 class BullyWithLateFailure(Bully):
-    """The largest device answers for a few rounds, and fails before it announces itself."""
+    """The largest device answers for a few rounds, but fails before it announces itself."""
 
-    def announce(self):
+    def announce(self) -> None:
         if not self.largest():
             super().announce()
 
-    def check_silence(self):
+    def check_silence(self) -> None:
         if not self.largest():
             super().check_silence()
         elif self._silence > 5:
-            self._leader = self.index  # ends its run: it has failed
+            self._leader = self.index  # This ends `run`, which simulates the failure.
 
-    def appearance(self):
+    def appearance(self) -> dict[str, str]:
         return {"role": "failed"} if self.largest() and self._leader is not None else {}
