@@ -117,17 +117,17 @@ class VoteRules(_Rules):
                 before = self._last_yes[device]
                 holder = before.envelope.destination
                 does = f"says Yes to device {other} while device {holder} has its vote"
-                self._report(does, "rule Request: a voter has one vote", before, event)
+                self._report(does, "the rule for Request: a voter has one vote", before, event)
             elif self.wanted[pair] < 0:
                 does = f"says Yes to device {other}, which has no open request"
-                self._report(does, "rule Request: one Yes for each request", event)
+                self._report(does, "the rule for Request: one Yes per request", event)
             self._last_yes[device] = event
         elif kind == "Relinquish":
             self.inquiries[pair] -= 1
             self.votes[pair] = self.votes.get(pair, 0) - 1
             if self.inquiries[pair] < 0:
                 does = f"gives device {other} its vote back more often than it was asked to"
-                self._report(does, "rule Inquire: one Relinquish for each Inquire", event)
+                self._report(does, "the rule for Inquire: one Relinquish per Inquire", event)
 
     def on_enter(self, event: Event) -> None:
         """Report a device that enters without the vote of one that it has asked."""
@@ -136,7 +136,7 @@ class VoteRules(_Rules):
                 self.votes[device, voter] -= 1
                 if self.votes[device, voter] < 0:
                     does = f"enters without the vote of device {voter}"
-                    self._report(does, "rule Yes: the whole quorum must vote", event)
+                    self._report(does, "the rule for Yes: the whole quorum must vote", event)
 
     def _report(self, does: str, rule: str, *events: Event) -> None:
         step = events[-1]
@@ -159,7 +159,7 @@ class VoteRulesOnChannel(VoteRules):
     name = VoteRules.name
     sentence = VoteRules.sentence
     is_numbered = True
-    hint = "rule 4 of the channel: a copy keeps its number, and its receiver handles only one"
+    hint = "rules 1 and 4: a copy keeps its number, and a message is handled only once"
 
 
 class ChannelRules(_Rules):

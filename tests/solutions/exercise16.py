@@ -1,33 +1,35 @@
-"""Lecture 16, reference solution: Sanders' algorithm on channels that lose messages.
+"""Lecture 16, reference solution: Sanders' algorithm on a network that loses messages.
 
-    ReliableSanders     reliable channels below the algorithm: numbers, answers, repetition
+Task 1. Two devices in the same column have that column in common. Of two different columns, at most
+one is the short last one. The other has a device in every row, so it crosses the row of the other
+device, and the device at the crossing belongs to both quorums.
 
-Answers to the questions about Sanders:
+Task 2.
 
-- Any two coteries intersect. Two devices of one column share it. Of two different columns only one
-  can be the last, shorter one. The other has all rows; where it crosses the row of the other device
-  stands a member of both coteries.
-- ME1: each member of the intersection says Yes to one device at a time. It says Yes to another one
-  only after Release or Relinquish, and who relinquishes is not inside and has one vote too few.
-- ME2: the request with the smallest (timestamp, index) of all gets every vote. A voter either has
-  given its vote to it, or has asked for the vote back; who waits gives it back, who is inside
-  leaves. A later request has a larger timestamp, so each request is the smallest at some time.
-- Late messages do no harm. An Inquire of an old request has an old timestamp. An Inquire that
-  overtakes its own Yes makes the number of votes one too small until the Yes comes, never too
-  large. A new Request that overtakes the Release of the one before waits in the queue.
-- One lost message stops it: a voter whose Yes, Relinquish or Release is lost never votes again, and
-  every coterie has a member in the coterie of those that wait for it.
+- ME1: Two quorums have a voter in common, and it votes for one device at a time. It votes again
+  only after a Release or a Relinquish. A device that relinquishes is not inside, and is then at
+  least one vote short.
+- ME2: The request with the smallest (timestamp, index) eventually gets every vote that it needs.
+  Each of its voters has either voted for it or asked for the vote back. A waiting device returns
+  the vote, and a device that is inside eventually leaves. Later requests have larger timestamps, so
+  every request is eventually served or becomes the smallest.
+- Late messages do no harm. An Inquire about an earlier request has an old timestamp, and is
+  ignored. If an Inquire overtakes its Yes, the count of votes is one too low until the Yes arrives,
+  but it is never too high. A new Request that overtakes the previous Release waits in the queue.
 
-Why the channel below is reliable: a message is sent again until it is answered, so one copy arrives
-(stubborn link); the receiver knows the numbers it has handled, so it handles one copy only (perfect
-link). [Cachin, Guerraoui, Rodrigues: Introduction to Reliable and Secure Distributed Programming,
-2.4.] Received itself is never answered or repeated: if it is lost, the message comes again and is
-answered again.
+Task 4. One lost message can block every device. A voter whose Yes, Relinquish or Release is lost
+never votes again. The devices that wait for it hold on to other votes, and every quorum intersects
+theirs.
+
+`ReliableSanders` resends a message until it is acknowledged, so at least one copy arrives. The
+receiver remembers which messages it has handled, so it handles at most one copy. The result is a
+perfect link (Cachin, Guerraoui and Rodrigues, Introduction to Reliable and Secure Distributed
+Programming, section 2.4). A Received is never acknowledged or resent: if it is lost, the message
+arrives again and is acknowledged again.
 """
 
 import exercises.exercise16 as template
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Medium, MessageStub
 from exercises.exercise16 import Maekawa, Received, Sanders
 
 __all__ = ["Maekawa", "ReliableSanders", "Sanders"]
@@ -39,17 +41,18 @@ MEASURES = template.MEASURES
 
 
 class ReliableSanders(Sanders):
-    """Numbers what it sends, repeats it until it is answered, and drops second copies."""
+    """Numbers its messages, resends them until they are acknowledged, and drops duplicates."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.number = 0  # of our last message
-        self.unanswered: dict[int, tuple[int, MessageStub]] = {}  # number -> when sent, message
+        self.number = 0  # the number of the latest message
+        # Each unacknowledged message, by number, with the round in which it was last sent.
+        self.unanswered: dict[int, tuple[int, MessageStub]] = {}
         self.handled: set[tuple[int, int]] = set()  # (source, number)
 
     def send(self, message: MessageStub):
         if message.destination != self.index:
-            self.number += 1
+            self.number += 1  # rule 1
             message.number = self.number
             self.unanswered[self.number] = (self.current, message)
         super().send(message)
@@ -63,16 +66,17 @@ class ReliableSanders(Sanders):
                 yield message
 
     def send_again(self):
-        for number, (sent, message) in self.unanswered.items():
-            if self.current - sent >= RESEND_AFTER:
+        """Resend the messages whose acknowledgments are overdue (rule 2)."""
+        for number, (sent_at, message) in self.unanswered.items():
+            if self.current - sent_at >= RESEND_AFTER:
                 self.unanswered[number] = (self.current, message)
                 self.medium.send(message)
 
     def is_new(self, message: MessageStub) -> bool:
-        """Answer a message from the network, and say whether it is the first copy."""
+        """Acknowledge a message (rule 3), and return whether it is the first copy (rule 4)."""
         self.medium.send(Received(self.index, message.source, message.number))
-        name = (message.source, message.number)
-        if name in self.handled:
+        key = (message.source, message.number)
+        if key in self.handled:
             return False
-        self.handled.add(name)
+        self.handled.add(key)
         return True

@@ -1,41 +1,46 @@
-"""Lecture 4, reference solution: a token ring that survives failures, and work that goes on beside.
+"""Lecture 4, reference solution: a token ring that survives failures, and work in a thread.
 
-    HeartbeatTokenRing      bonus: failure detection, a new token for a lost one, joining
-    AsyncCentralised, AsyncTokenRing, AsyncRicartAgrawala, AsyncMaekawa, AsyncSuzukiKasami
-                            extracurricular: do_work() returns at once, release() is called later
+Task 1. Each device has a vector rn, in which rn[j] is the highest request number that it has
+received from device j. The token has a vector ln, in which ln[j] is the number of j's latest
+request that has been served. Device j has an outstanding request if rn[j] = ln[j] + 1.
 
-Answers to the questions about SuzukiKasami:
+Task 2.
 
-- rn[j], in each device: the highest request number heard of from j. ln[j], in the token: the number
-  of j's last request that is served. A request of j is open if and only if rn[j] = ln[j] + 1.
-- A request can arrive after it was granted: it goes to n-1 devices, and the holder may answer
-  before the slowest copy arrives. The late copy has s <= ln[j] for whoever holds the token, so it
-  is not open and changes nothing.
-- Only the holder can tell which requests are open, because ln travels with the token.
-- The queue grows when the holder leaves: it appends every open request that is not yet in it. Each
-  device stands in it at most once. It shrinks by one whenever the token is sent.
-- ME1: there is one token. ME2: every request reaches the holder of the moment or is in the rn of a
-  later one, and nobody can overtake in the queue, so at most n-1 others go first. ME3 does not
-  hold: the queue is filled in index order, whatever happened before.
-- 0 or n messages per entry (n-1 requests and the token, which carries n numbers). Delay to enter:
-  none with the token, otherwise a request and a token. From one device to the next: one message.
-- A lost request: its sender waits for ever, unless it repeats it (the number makes that harmless).
-  A lost token, or a holder that fails: nobody enters any more. Remedy: detect it, elect one device,
-  collect rn and ln from all that are alive, and make exactly one new token.
+- A request can arrive after it has been granted. It is sent to n - 1 devices, and the holder may
+  pass the token on before the slowest copy arrives. By the time the receiver of that copy gets the
+  token, ln[j] has caught up with its number, so the copy has no effect.
+- Only the holder can tell which requests are outstanding, because ln travels with the token.
+- The queue grows when the holder leaves and appends the devices with outstanding requests. A device
+  is in the queue at most once. Whenever the token is sent, its receiver is no longer in the queue.
 
-Messages per entry of the others: Centralised 3, RicartAgrawala 2(n-1), Maekawa 3 times the size of
-the voting set, TokenRing 1 (all want to enter) and more (few do), without bound.
+Task 3.
 
-The deadlock of Maekawa with 3 devices in a grid of width 2: the voting sets are {0, 1, 2}, {0, 1}
-and {0, 2}. All ask at the same time. Device 0 votes for 1, device 1 for 0, device 2 for itself. Now
-device 0 waits for the votes of 0 and 2, device 1 for that of 1, and device 2 for that of 0.
+- ME1 holds because there is only one token. ME2 holds because every request eventually reaches the
+  current holder or a later one, and at most n - 1 devices are then ahead of it in the queue. ME3
+  does not hold, because the queue is filled in the order of the indices.
+- An entry costs no messages if the device has the token, and otherwise n: the n - 1 requests and
+  the token, which carries n numbers. In that case, entering takes two message delays if there is no
+  contention. Handing over from one device to the next takes one.
+- If a request is lost, its sender may wait forever unless it resends the request, which is harmless
+  because of its number. If the token is lost or its holder fails, no device can enter again. To
+  recover, detect the loss, elect one device, collect the state of all live devices, and create
+  exactly one new token.
+- Centralised needs 3 messages per entry, RicartAgrawala 2(n - 1), and Maekawa 3 for each member of
+  the voting set. TokenRing needs 1 if all devices want to enter, and arbitrarily many if few do.
+
+Task 4. With 3 devices, the grid has width 2, and the voting sets are {0, 1, 2}, {0, 1} and {0, 2}.
+Suppose that all devices ask at the same time, and that device 0 votes for 1, device 1 for 0, and
+device 2 for itself. Then device 0 waits for the votes of 0 and 2, device 1 for the vote of 1, and
+device 2 for the vote of 0.
+
+Task 5 is solved by `HeartbeatTokenRing`, and task 6 by the classes whose names start with `Async`.
 """
 
 import threading
 import time
+from dataclasses import dataclass
 
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Medium, MessageStub, System
 from exercises.exercise4 import (
     Coordinator,
     Maekawa,
@@ -46,72 +51,63 @@ from exercises.exercise4 import (
     TokenRing,
 )
 
-# All times in virtual seconds; in a sync network a round lasts 0.1.
-CRASHES = {1: 2.0}  # device 1 fails at the first moment after 2.0 at which it has the token
-CRASH_WITH_TOKEN = True  # False: it fails at 2.0, wherever the token is
-JOINS = {2: 4.0}  # device 2 is not there at the start, and joins at 4.0
+# All times are in virtual seconds. In a synchronous network, a round lasts 0.1 seconds.
+CRASHES = {1: 2.0}  # Device 1 fails as soon as it has the token after this time.
+CRASH_WITH_TOKEN = True  # If this is False, it fails at that time, wherever the token is.
+JOINS = {2: 4.0}  # Device 2 is absent at the start, and joins at this time.
 HEARTBEAT_EVERY = 0.25
-SUSPECT_AFTER = 1.5  # a device that is silent for so long has failed
-TOKEN_LOST_AFTER = 2.0  # a token that does not move for so long is lost
+SUSPECT_AFTER = 1.5  # A device that is silent for this long counts as failed.
+TOKEN_LOST_AFTER = 2.0  # A token that does not move for this long counts as lost.
 
 
+@dataclass
 class Heartbeat(MessageStub):
-    """I am alive, and this is the newest token that I know of."""
+    """Shows that its sender is alive, and carries the newest token stamp that the sender knows."""
 
-    def __init__(self, sender: int, destination: int, newest: tuple[int, int]):
-        super().__init__(sender, destination)
-        self.newest = newest
-
-    def __str__(self):
-        return f"Heartbeat {self.source} -> {self.destination}: newest token {self.newest}"
+    newest: tuple[int, int]
 
 
 class Join(MessageStub):
-    """I am new: take me into the ring."""
-
-    def __str__(self):
-        return f"Join {self.source} -> {self.destination}"
+    """Asks the receiver to add the sender to its ring."""
 
 
+@dataclass
 class NumberedToken(MessageStub):
-    """The right to enter. Its stamp: (generation, how often it was passed on)."""
+    """The token. Its stamp consists of its generation and the number of times it was passed on."""
 
-    def __init__(self, sender: int, destination: int, stamp: tuple[int, int]):
-        super().__init__(sender, destination)
-        self.stamp = stamp
-
-    def __str__(self):
-        return f"NumberedToken {self.source} -> {self.destination}: {self.stamp}"
+    stamp: tuple[int, int]
 
     def appearance(self):
         return {"holds": ["token"]}
 
 
 class HeartbeatTokenRing(TokenRing):
-    """A token ring with failure detection. A device fails by returning from run, and stays away.
+    """A token ring with failure detection. A device fails permanently by returning from `run`.
 
-    - Each device sends heartbeats to all in its ring. Who is silent for SUSPECT_AFTER is taken out
-      of the ring; who is heard for the first time is taken in.
-    - The token goes to the next larger device of the ring, and from the largest to the smallest.
-    - The token has a stamp that grows whenever it is passed on, and heartbeats carry the newest
-      stamp that their sender knows of. As long as the token moves, everybody hears of newer stamps.
-    - No newer stamp for TOKEN_LOST_AFTER: the token is lost. The smallest device of the ring makes
-      a new one, with a higher generation. An older token that turns up again is dropped.
-    - To join: send JOIN to all. Who gets it takes the sender into its ring, and its heartbeats tell
-      the new device who else is there.
-    This rests on time: messages and critical sections must be short against the two limits.
-    Otherwise a device that is only slow counts as failed, and there may be two tokens.
+    Step 1: Each device sends heartbeats to the other members of its ring, and removes any member
+    that is silent for SUSPECT_AFTER. The token goes to the member with the next larger index, and
+    from the largest to the smallest.
+
+    Step 2: The token's stamp increases each time it is passed on, and heartbeats spread the newest
+    stamp. If the stamp does not increase for TOKEN_LOST_AFTER, the smallest member creates a token
+    of the next generation. An older token that turns up again is dropped.
+
+    Step 3: A new device sends Join to all the others. Any message from an unknown device adds it
+    to the receiver's ring, so the new device learns about the others from their heartbeats.
+
+    Message delays and critical sections must be short compared with the two timeouts. Otherwise, a
+    slow device counts as failed, and there may be two tokens.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        at_start = [other for other in self.medium.ids if other not in JOINS]
-        self._has_token = self.index == at_start[0]
+        initial_members = [other for other in self.medium.ids if other not in JOINS]
+        self._has_token = self.index == initial_members[0]
         self._now = time.monotonic()
-        self._last_heard = {other: self._now for other in at_start if other != self.index}
-        self._newest = (0, 0)  # stamp of the newest token we know of
-        self._moved_at = self._now  # when we heard of it
-        self._beat_at = 0.0  # when we sent our last heartbeats
+        self._last_heard = {other: self._now for other in initial_members if other != self.index}
+        self._newest = (0, 0)  # the newest known stamp of the token
+        self._moved_at = self._now  # when this device learned of that stamp
+        self._beat_at = 0.0  # when it last sent heartbeats
         self._status = "alive"
 
     def run(self):
@@ -122,7 +118,7 @@ class HeartbeatTokenRing(TokenRing):
             self.handle_messages()
             if self.fails_now():
                 self._status = "failed"
-                self.medium.log("fails" + (" with the token" if self._has_token else ""))
+                self.medium.log("fails with the token" if self._has_token else "fails")
                 return
             self.remove_silent_devices()
             self.replace_lost_token()
@@ -144,11 +140,11 @@ class HeartbeatTokenRing(TokenRing):
         return ring[(ring.index(self.index) + 1) % len(ring)]
 
     def join(self):
-        self._status = "not yet there"
+        self._status = "not started"
         while time.monotonic() < JOINS[self.index]:
             self.medium.wait_for_next_round()
         self._status = "alive"
-        self.medium.receive_all()  # what came while we were not there
+        self.medium.receive_all()  # Discard the messages that arrived before the start.
         self._last_heard = {}
         self._moved_at = time.monotonic()
         self.medium.log("joins")
@@ -166,34 +162,34 @@ class HeartbeatTokenRing(TokenRing):
         for other in self.ring():
             if other != self.index and self._now - self._last_heard[other] > SUSPECT_AFTER:
                 del self._last_heard[other]
-                self.medium.log(f"takes device {other} out of the ring")
+                self.medium.log(f"removes device {other} from the ring")
 
     # -- the token
 
     def handle_messages(self):
         for message in self.medium.receive_all():
             if message.source not in self._last_heard:
-                self.medium.log(f"takes device {message.source} into the ring")
+                self.medium.log(f"adds device {message.source} to the ring")
             self._last_heard[message.source] = self._now
             if isinstance(message, Heartbeat):
-                self.hear_of_token(message.newest)
+                self.record_stamp(message.newest)
             elif isinstance(message, NumberedToken) and message.stamp >= self._newest:
-                self.hear_of_token(message.stamp)
+                self.record_stamp(message.stamp)
                 self._has_token = True
 
-    def hear_of_token(self, stamp: tuple[int, int]):
+    def record_stamp(self, stamp: tuple[int, int]):
         if stamp > self._newest:
             self._newest = stamp
             self._moved_at = self._now
-            self._has_token = False  # the one we may have is older
+            self._has_token = False  # Any token that this device holds is out of date.
 
     def replace_lost_token(self):
         lost = not self._has_token and self._now - self._moved_at > TOKEN_LOST_AFTER
         if lost and self.index == self.ring()[0]:
             generation, _ = self._newest
-            self.hear_of_token((generation + 1, 0))
+            self.record_stamp((generation + 1, 0))
             self._has_token = True
-            self.medium.log(f"makes a new token, generation {generation + 1}")
+            self.medium.log(f"creates a new token, generation {generation + 1}")
 
     def use_token(self):
         if self.has_work and self._has_token:
@@ -204,9 +200,9 @@ class HeartbeatTokenRing(TokenRing):
 
     def release(self):
         if self.successor() == self.index:
-            return  # alone: keep the token
+            return  # This device is the only member, so it keeps the token.
         generation, passed_on = self._newest
-        self.hear_of_token((generation, passed_on + 1))
+        self.record_stamp((generation, passed_on + 1))
         self._has_token = False
         self.medium.send(NumberedToken(self.index, self.successor(), self._newest))
 
@@ -218,13 +214,13 @@ class HeartbeatTokenRing(TokenRing):
 
 
 class AsyncWork:
-    """Put before a mutex algorithm: do_work() starts a thread, which calls release() at its end.
+    """A mixin whose `do_work` starts a thread, which does the work and then calls `release`.
 
-    What had to be modified in the algorithms:
-    - The device goes on while it works: it answers requests, votes, and queues who has to wait. So
-      it must know that it is inside: `_busy`, or it would enter once more.
-    - `release` runs in another thread than `handle_messages`. A request that came between "answer
-      all who wait" and "state = RELEASED" would be queued and never answered: hence the lock.
+    The algorithms need two changes:
+
+    - A device keeps running while it works, so it needs `_busy` to avoid entering a second time.
+    - `release` and `handle_messages` run in different threads, so they share a lock. Without it, a
+      request that arrives in the middle of `release` could be deferred and never answered.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
@@ -240,7 +236,7 @@ class AsyncWork:
             self.medium.wait_for_next_round()
 
     def step(self):
-        """Ask to enter, or begin to work, if it is time to."""
+        """Ask to enter or start working, if it is time to do so."""
         raise NotImplementedError
 
     def do_work(self):
@@ -265,19 +261,17 @@ class AsyncRequester(AsyncWork, Requester):
             self.do_work()
 
 
-class AsyncCentralised:
-    """Device 0 is the coordinator, all others ask it."""
+class AsyncCentralised(System):
+    """Device 0 is the coordinator. It never works, so only the requesters have to change."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
-        kind = Coordinator if index == 0 else AsyncRequester
-        return kind(index, number_of_devices, medium)
+    roles = {Coordinator: 1, AsyncRequester: ...}
 
 
 class AsyncTokenRing(AsyncWork, TokenRing):
     """Keeps the token while it works."""
 
     def step(self):
-        wants_to_enter = self.has_work  # from now on it waits for the token
+        wants_to_enter = self.has_work  # A device can find work while the token is elsewhere.
         if self._has_token and not self._busy:
             if wants_to_enter:
                 self.do_work()
@@ -286,7 +280,7 @@ class AsyncTokenRing(AsyncWork, TokenRing):
 
 
 class AsyncRicartAgrawala(AsyncWork, RicartAgrawala):
-    """While it works its state is HELD, so requests are queued until release()."""
+    """Stays in the state HELD while it works, so it defers all requests until `release`."""
 
     def step(self):
         if self.has_work and self._state == State.RELEASED:
@@ -296,7 +290,7 @@ class AsyncRicartAgrawala(AsyncWork, RicartAgrawala):
 
 
 class AsyncMaekawa(AsyncWork, Maekawa):
-    """Votes also while it works. It can still deadlock: see Maekawa."""
+    """Keeps handling messages while it works. Like `Maekawa`, it can deadlock."""
 
     def step(self):
         if self.has_work and self._state == State.RELEASED:
@@ -306,7 +300,7 @@ class AsyncMaekawa(AsyncWork, Maekawa):
 
 
 class AsyncSuzukiKasami(AsyncWork, SuzukiKasami):
-    """Hears of requests while it works; `_requested` keeps it from giving the token away."""
+    """Records requests while it works. `_requested` keeps it from giving the token away."""
 
     def step(self):
         if self.has_work and not self._requested:

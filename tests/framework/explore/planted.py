@@ -88,6 +88,15 @@ _TWICE, _ONCE_EACH = {"CONTENTS": 2}, {"CONTENTS": 1}
 _ONE_TALKS = {"SENDERS": (1,)}
 _WALKS = {"strategy": "random"}
 _ORDER = ("total_order",)
+_WINS_WITH_A_LARGER_VOTE = """
+class ChangRoberts(ChangRoberts):
+    def handle_vote(self, message):
+        if not message.decided() and message.vote() >= self.index:
+            self._leader = self.index
+            self._pass_on(self.index, True)
+        else:
+            super().handle_vote(message)
+"""
 _FAILING_IN_ROUNDS: dict[str, Any] = {
     "type": "sync",
     "takes": "seconds",
@@ -143,7 +152,7 @@ PLANTED = [
     ),
     _template(
         *("Chang-Roberts, two are decided for", 4, "ChangRoberts", 3, _LEADER),
-        edits=(("elif message.vote() == self.index:", "elif message.vote() >= self.index:"),),
+        edits=(("class NoLock(", f"{_WINS_WITH_A_LARGER_VOTE}class NoLock("),),
     ),
     Planted("idle_token_is_kept", 4, "SuzukiKasami", 2),
     Planted("late_request_undoes_a_newer_one", 4, "SuzukiKasami", 3, takes="minutes"),

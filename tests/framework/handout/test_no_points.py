@@ -40,8 +40,11 @@ TEMPLATES = {f"exercises/{BUILTIN_COURSE[lecture].file}.py": lecture for lecture
 """The lecture of each template that has a suite."""
 GIVEN_ELSEWHERE = {
     ("exercises/exercise4.py", 7): {"the_largest_becomes_the_leader"},
+    ("lectures/lecture04_mutual_exclusion/leader_election.py", 7): {
+        "the_largest_becomes_the_leader"
+    },
 }
-"""Templates with an algorithm that does the task of another lecture, and a case that shows it:
+"""Files with an algorithm that does the task of another lecture, and a case that shows it:
 Bully is the bonus task of lecture 7."""
 
 
