@@ -126,11 +126,12 @@ class ProvidedCode:
         return not any(_calls_base(node, member) for node in file.definitions(part))
 
     def _members_of_harness(self, name: str) -> list[str]:
-        """Return the members of a class of the template, or of one of its per-run modules."""
-        if name in self.template.classes:
-            return [_member(part) for part in self.template.members(name)]
-        definitions = classes_in_lineage(self._path, name)
-        return _members_of(definitions[0]) if definitions else []
+        """Return a class's own members, and those that it gets from the per-run modules."""
+        members = [_member(part) for part in self.template.members(name)]
+        for definition in classes_in_lineage(self._path, name):
+            if definition.name not in self.template.classes:
+                members += _members_of(definition)
+        return members
 
     def _is_deleted(self, part: str, file: FileParts) -> bool:
         """Return whether a file has deleted a part of the template that it should still have."""
@@ -224,7 +225,9 @@ class ProvidedCode:
             return False  # Most solutions add fields to the message classes.
         # A graded class is normally a task. The exception is one that only chooses the class of
         # each device: a `System` does so in its table of roles, and other classes in `__new__`.
-        assigns_roles = "System" in ancestors or f"{name}.__new__" in self.template.bindings
+        lineage = classes_in_lineage(self._path, name)
+        is_factory = any("__new__" in _members_of(ancestor) for ancestor in lineage)
+        assigns_roles = "System" in ancestors or is_factory
         return assigns_roles or name not in graded
 
     def _is_import(self, part: str) -> bool:
