@@ -57,7 +57,7 @@ def _channels(constant: Constant) -> dict[str, Any]:
 
 LECTURE = Lecture(
     "Snapshots of a bank (Chandy and Lamport)",
-    algorithms={"Bank": Algorithm(requires=_requires)},
+    algorithms={"Bank": Algorithm(requires=_requires), "BaseBank": Algorithm(only_extended=True)},
     promises=(
         "conservation",
         "consistent_cut",
@@ -86,7 +86,7 @@ LECTURE = Lecture(
     ),
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
     properties=_properties,
-    harness=("Master", "Observer", "TRANSFERS", "SNAPSHOTS"),
+    harness=("Master", "Observer", "TRANSFERS", "SNAPSHOTS", "Bank.master_settings"),
     editable=("Bank.node", "SCRIPT"),
     reads=("Transfer", "balance", "records", "SNAPSHOTS", "TRANSFERS", "SCRIPT", "FIFO"),
     picture=PICTURE,

@@ -1,4 +1,8 @@
-"""Nodes, observer and messages of the bank in lecture 13, which its master commands."""
+"""The base class of the bank's nodes in lecture 13, and the observer that collects their records.
+
+The master and the observer control the nodes with `Command` messages, to which the nodes respond
+with a `Reply`. For the exercise, you need only `Record` and the first few methods of `Node`.
+"""
 
 from __future__ import annotations
 
@@ -12,9 +16,7 @@ from emulators.api.students import Device, MessageStub
 
 
 class Command(MessageStub):
-    """Message with a command: the name of a method, and its arguments. `name` and `arguments`
-    are those of a method of the receiver.
-    """
+    """Tells the receiver to call one of its methods. The `name` "Send" stands for `_send`."""
 
     def __init__(self, sender: int, destination: int, name: str, arguments: list[Any]) -> None:
         super().__init__(sender, destination)
@@ -27,9 +29,9 @@ class Command(MessageStub):
 
 
 class Reply(MessageStub):
-    """Message with the result of a command.
+    """The result of a command.
 
-    `sent` are the destinations of the transfers and tokens that it made the node send, one each.
+    `sent` lists the destination of each transfer or token that the command made the node send.
     """
 
     def __init__(
@@ -46,14 +48,14 @@ class Reply(MessageStub):
 
 
 class CommandingDevice(Device):
-    """Base class of devices that send commands and wait for the replies."""
+    """The base class of devices that send commands and wait for the replies."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Any) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._kept: list[Any] = []  # what came while a reply was waited for
+        self._kept: list[Any] = []  # other messages that arrived during the wait for a reply
 
     def ask(self, device: int, name: str, *arguments: Any) -> Any:
-        """Send a command, wait for its reply and return that."""
+        """Send a command, wait for the reply, and return it."""
         self.medium.send(Command(self.index, device, name, list(arguments)))
         while True:
             message: Any = self.medium.wait_for_message()
@@ -62,19 +64,20 @@ class CommandingDevice(Device):
             self._kept.append(message)
 
     def next_message(self) -> Any:
-        """Return the next message that arrived while the device waited for a reply."""
+        """Return the oldest message that `ask` has set aside, or else wait for a new one."""
         return self._kept.pop(0) if self._kept else self.medium.wait_for_message()
 
 
-_MOST_AMOUNT = 100
-_BURST = 4  # transfers at once, with a long backlog
+_MAX_AMOUNT = 100
+_BURST = 4  # how many transfers a node makes at once when a test asks for a long backlog
 
 
 class Record:
-    """Record of a node for one snapshot: its balance, and the messages in its channels.
+    """What one node has recorded for one snapshot.
 
-    `balance`: its own. `channels`: for each node, the amounts that were on their way from there.
-    `open`: the channels that are still being recorded; the record is complete when there is none.
+    `balance` is the node's balance at the time. `channels[source]` lists the amounts that were in
+    transit from the node `source`. `open` is the set of nodes whose channels are still being
+    recorded, and the record is complete when that set is empty.
     """
 
     def __init__(self, balance: int, sources: list[int]) -> None:
@@ -84,40 +87,41 @@ class Record:
 
 
 class Node(Device):
-    """Node of the bank; the exercise writes what it does with money and snapshot tokens.
+    """The base class of `BankNode`, which adds the handling of money and snapshot tokens.
 
-    In a script a message waits in its channel until the master says Receive. Without a script a
-    node sends money by itself, and takes every message as soon as it arrives. In a live run a
-    person asks for transfers and snapshots, and a node sends each complete record to the observer.
+    With a script, each message stays in its channel until the master sends the command Receive.
+    Without one, a node makes random transfers and handles each message as soon as it arrives. In a
+    live run, the user asks for transfers and snapshots, and a node sends each complete record to
+    the observer.
     """
 
     _is_by_hand = False
-    _reported: frozenset[int] = frozenset()  # snapshots whose records the observer has been sent
+    _reported: frozenset[int] = frozenset()  # snapshots whose records were sent to the observer
 
     def __init__(self, index: int, number_of_devices: int, medium: Any) -> None:
         super().__init__(index, number_of_devices, medium)
-        self.number = index  # of the node, in a script
-        self.balance = 0  # the grader reads this
-        self.others: list[int] = []  # the other nodes: there is a channel to and from each
-        self.records: dict[int, Record] = {}  # by snapshot; the grader reads this
-        self._commanders: list[int] = []  # in a script, master and observer
+        self.number = index  # the node's number in the script
+        self.balance = 0
+        self.others: list[int] = []  # the other nodes, each with a channel in both directions
+        self.records: dict[int, Record] = {}  # by the number of the snapshot
+        self._commanders: list[int] = []  # the master and the observer, if there is a script
         self._is_created = False
-        self._sent: list[int] = []  # destinations of what was sent since the last reply
-        self._seen: set[int] = set()  # snapshots of which a token has come, or begun here
-        self._cuts: set[int] = set()  # snapshots whose cut was noted
+        self._sent: list[int] = []  # the destination of each message sent since the last reply
+        self._seen: set[int] = set()  # snapshots that started here, or whose token has arrived
+        self._cuts: set[int] = set()  # snapshots whose cut has been added to the trace
         self._transfers_left = 0
         self._master = index
         self._is_open = True
 
-    # -- for the exercise
+    # -- methods that the exercise calls or overrides
 
     def record(self, snapshot: int) -> None:
-        """Record the balance for a snapshot, and begin to record all incoming channels."""
+        """Record the balance for a snapshot, and start recording all incoming channels."""
         self.records[snapshot] = Record(self.balance, self.others)
         self._note_cuts()
 
     def send_money(self, destination: int, amount: int) -> None:
-        """Send `amount` to another node."""
+        """Send `amount` to another node. The exercise overrides this."""
         raise NotImplementedError
 
     def handle(self, message: MessageStub) -> None:
@@ -125,13 +129,13 @@ class Node(Device):
         raise NotImplementedError
 
     def begin_snapshot(self, snapshot: int) -> None:
-        """Begin a snapshot, as its first node. The exercise overrides this."""
+        """Start a new snapshot at this node. The exercise overrides this."""
         raise NotImplementedError
 
-    # -- the loop
+    # -- the main loop
 
     def run(self) -> None:
-        """Carry out commands and receive messages, until the bank is closed."""
+        """Execute commands and receive messages until the bank is closed."""
         self._count_what_is_sent()
         while self._is_open:
             message = self._next()
@@ -146,9 +150,9 @@ class Node(Device):
                 self._report_records()
 
     def _count_what_is_sent(self) -> None:
-        """Count the messages sent to each channel, so that the master knows which are empty.
+        """Keep track of the messages on each channel, so that the master knows which are empty.
 
-        A node is free to send in its own way, so this cannot be left to a method of ours.
+        The exercise calls `medium.send` directly, so that is the method that has to be wrapped.
         """
         send = self.medium.send
 
@@ -160,9 +164,9 @@ class Node(Device):
         self.medium.send = counted  # type: ignore[method-assign]
 
     def _next(self) -> Any:
-        """Wait for a message and return it; return None when it is time to send money.
+        """Return the next message, or None if there is none and the node has transfers to make.
 
-        In a script only commands are received: what comes from other nodes stays in its channel.
+        With a script, only commands are received. Messages from other nodes stay in their channels.
         """
         if self._commanders:
             return self.medium.wait_for_message_from(self._commanders)
@@ -171,10 +175,13 @@ class Node(Device):
         return self.medium.wait_for_message()
 
     def _take(self, message: Any) -> list[Any]:
-        """Handle a message from a channel; return its class, its number, and whether that is
-        new.
+        """Handle a message from another node, and return a description of it for the master.
+
+        The description consists of the name of its class, its amount or snapshot number, and
+        whether it is this node's first token of a snapshot.
         """
-        amount, snapshot = getattr(message, "amount", None), getattr(message, "snapshot", -1)
+        amount = getattr(message, "amount", None)
+        snapshot = getattr(message, "snapshot", -1)
         is_first = amount is None and snapshot not in self._seen
         self.handle(message)
         self._note_cuts()
@@ -183,7 +190,7 @@ class Node(Device):
         return [type(message).__name__, snapshot if amount is None else amount, is_first]
 
     def _note_cuts(self) -> None:
-        """Record in the trace that a new snapshot contains this node's state."""
+        """Add a cut to the trace for each record that is new."""
         for snapshot in self.records.keys() - self._cuts:
             self._cuts.add(snapshot)
             self.medium.cut(snapshot)
@@ -192,12 +199,12 @@ class Node(Device):
         sent, self._sent = self._sent, []
         self.medium.send(Reply(self.index, command.source, command.name, list(values), sent))
 
-    # -- commands: each is answered by a reply of its name
+    # -- commands, whose replies have the same name as the command
 
     def _create(
         self, command: Command, number: int, balance: int, others: list[int], by: list[int]
     ) -> None:
-        """Start the node; `by` are master and observer of a script, if there is one."""
+        """Set up the node. `by` lists the master and the observer if there is a script."""
         self._commanders = by
         self._is_created = True
         self.number = number
@@ -210,7 +217,7 @@ class Node(Device):
         self._reply(command)
 
     def _send(self, command: Command, destination: int, amount: int) -> None:
-        """Send money to another node; reply with the balance if it is too small."""
+        """Send money if there is enough. Reply with whether there was, and with the balance."""
         if amount > self.balance:
             self._reply(command, False, self.balance)
             return
@@ -223,7 +230,8 @@ class Node(Device):
         self._reply(command, *self._take(message))
 
     def _begin(self, command: Command, snapshot: int) -> None:
-        if not (self._is_by_hand and snapshot in self._seen):  # a person was quicker
+        is_started_by_user = self._is_by_hand and snapshot in self._seen
+        if not is_started_by_user:
             self._begin_here(snapshot)
         self._reply(command)
 
@@ -236,7 +244,11 @@ class Node(Device):
         self._reply(command, *self._record_of(snapshot))
 
     def _record_of(self, snapshot: int) -> list[Any]:
-        """Return a snapshot, whether it has a record, its balance, its channels and those open."""
+        """Return a record as the values of a reply.
+
+        These are the number of the snapshot, whether the record exists, its balance, its channels,
+        and the channels that are still open.
+        """
         record = self.records.get(snapshot)
         if record is None:
             return [snapshot, False, 0, [], []]
@@ -257,7 +269,7 @@ class Node(Device):
     # -- without a script
 
     def _transfer_now_and_then(self) -> None:
-        """Send money to a random node in every second round."""
+        """Send money to a random node, on average in every other round."""
         if self._is_by_hand:
             self._transfers_left = 0
             self._say_done()
@@ -271,7 +283,7 @@ class Node(Device):
         self._transfers_left -= 1
         if self.balance > 0:
             other = mix.node(self.others[draw(self, len(self.others))], self.others)
-            usual = 1 + draw(self, min(self.balance, _MOST_AMOUNT))
+            usual = 1 + draw(self, min(self.balance, _MAX_AMOUNT))
             self.send_money(other, mix.value(usual, min(self.balance, 10), empty=self.balance))
 
     def _say_done(self) -> None:
@@ -280,29 +292,30 @@ class Node(Device):
     # -- in a live run
 
     def go_by_hand(self) -> None:
-        """Leave transfers and snapshots to a person."""
+        """Leave transfers and snapshots to the user."""
         self._is_by_hand = True
 
     @property
     def is_in_business(self) -> bool:
-        """Whether the master has created and connected all nodes, and has told this one so."""
+        """Whether the master has set up all nodes, and has told this one to start."""
         return self._master != self.index
 
     def take_snapshot(self) -> None:
-        """Begin the first snapshot that this node has not heard of; others may begin it, too."""
+        """Start a snapshot with the next number. Another node may choose the same number."""
         self._begin_here(1 + max(self._seen | self._cuts, default=0))
         self._report_records()
 
     def _report_records(self) -> None:
         for snapshot in sorted(self.records.keys() - self._reported):
-            if not (values := self._record_of(snapshot))[-1]:
+            values = self._record_of(snapshot)
+            still_open = values[-1]
+            if not still_open:
                 self._reported |= {snapshot}
-                self.medium.send(
-                    Reply(self.index, self.number_of_devices - 2, "Record", values, [])
-                )
+                observer = self.number_of_devices - 2
+                self.medium.send(Reply(self.index, observer, "Record", values, []))
 
     def appearance(self) -> dict[str, str]:
-        """Return the name of the node, which has its number in the script."""
+        """Name the node after its number in the script."""
         return {"name": f"node {self.number}" if self._is_created else f"device {self.index}"}
 
     def print_result(self) -> None:
@@ -312,14 +325,14 @@ class Node(Device):
 
 
 class Observer(CommandingDevice):
-    """Device that starts snapshots and collects their records, when the master says so."""
+    """The device that starts snapshots and collects their records on behalf of the master."""
 
-    _records: tuple[Reply, ...] = ()  # those that nodes have sent in a live run
+    _records: tuple[Reply, ...] = ()  # the records that nodes have sent in a live run
     totals: Mapping[int, tuple[Any, Any]] = MappingProxyType({})
-    """By complete snapshot of a live run: the money in the nodes, and that in the channels."""
+    """The money in the nodes and in the channels, for each complete snapshot of a live run."""
 
     def run(self) -> None:
-        """Carry out commands until the bank is closed."""
+        """Execute commands until the bank is closed."""
         while True:
             command = self.next_message()
             if isinstance(command, Reply) and command.name == "Record":
@@ -336,46 +349,55 @@ class Observer(CommandingDevice):
         return {"text": "observer", "shape": "diamond", "name": "observer"}
 
     def _add_up(self, record: Reply) -> None:
-        """Keep the record of a node; with the last one of a snapshot, log its money."""
+        """Store the record of a node. If it completes a snapshot, log the total."""
         self._records += (record,)
         snapshot = record.values[0]
-        found = {
-            record.source: record.values for record in self._records if record.values[0] == snapshot
+        records = {
+            reply.source: reply.values for reply in self._records if reply.values[0] == snapshot
         }
-        balances = [balance for _, _, balance, _, _ in found.values()]
-        channels = [channel for *_, own, _ in found.values() for channel in own]
-        amounts = [amount for _, *caught in channels for amount in caught]
+        balances = []
+        amounts = []
+        for _snapshot, _exists, balance, channels, _still_open in records.values():
+            balances.append(balance)
+            for _source, *in_transit in channels:
+                amounts += in_transit
         are_amounts = all(isinstance(amount, Number) for amount in (*balances, *amounts))
-        if len(found) == self.index and are_amounts:
-            kept, on_its_way = sum(balances), sum(amounts)
-            self.totals = {**self.totals, snapshot: (kept, on_its_way)}
+        number_of_nodes = self.index  # the observer comes right after the nodes
+        if len(records) == number_of_nodes and are_amounts:
+            in_nodes = sum(balances)
+            in_channels = sum(amounts)
+            self.totals = {**self.totals, snapshot: (in_nodes, in_channels)}
             self.medium.log(
-                f"snapshot {snapshot} has {kept} in nodes and {on_its_way} in channels, "
-                f"together {kept + on_its_way}"
+                f"snapshot {snapshot} has {in_nodes} in nodes and {in_channels} in channels, "
+                f"together {in_nodes + in_channels}"
             )
 
     def _begin(self, snapshot: int, node: int) -> tuple[list[Any], list[int]]:
-        """Let a node begin a snapshot; return the messages that it sent."""
+        """Tell a node to start a snapshot, and pass on the destinations of its tokens."""
         return [], self.ask(node, "Begin", snapshot).sent
 
     def _start(self, snapshot: int, node: int) -> tuple[list[Any], list[int]]:
-        """Let a node begin a snapshot without waiting, so that several overlap."""
+        """Tell a node to start a snapshot, but do not wait, so that snapshots can overlap."""
         self.medium.send(Command(self.index, node, "Begin", [snapshot]))
         return [], []
 
     def _collect(
-        self, snapshot: int, nodes: list[int], patience: int
+        self, snapshot: int, nodes: list[int], rounds_left: int
     ) -> tuple[list[Any], list[int]]:
-        """Collect the records of all nodes; ask again for incomplete ones, for some rounds.
+        """Collect the records of all nodes. Ask again for incomplete ones while rounds are left.
 
-        Returns what each of them replied: is there a record, its balance, its channels, those open.
+        The result has a list for each node: its index, whether it has a record, the balance, the
+        channels, and the channels that are still open.
         """
         replies = []
         for node in nodes:
-            _, is_there, *values = self.ask(node, "Collect", snapshot).values
-            while patience and not (is_there and not values[-1]):
-                patience -= 1
+            while True:
+                reply = self.ask(node, "Collect", snapshot)
+                _, exists, balance, channels, still_open = reply.values
+                is_complete = exists and not still_open
+                if is_complete or not rounds_left:
+                    break
+                rounds_left -= 1
                 self.medium.wait_for_next_round()
-                _, is_there, *values = self.ask(node, "Collect", snapshot).values
-            replies.append([node, is_there, *values])
+            replies.append([node, exists, balance, channels, still_open])
         return replies, []

@@ -1,7 +1,6 @@
-"""Master of the bank in lecture 13, and the parser for its script of commands.
+"""The master of the bank in lecture 13, and the parser for the scripts that it executes.
 
-``#`` begins a comment; blank lines are skipped.
-Without a script, the grader reads or sets TRANSFERS to choose how often each node sends money.
+A script has one command per line. ``#`` starts a comment, and blank lines are skipped.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from lectures.lecture13_bank.nodes import Command, CommandingDevice
 
 
 class Syntax(NamedTuple):
-    """Arguments of a command in the script: how many numbers it needs, and what they mean."""
+    """The names of a command's `arguments`, of which the first `least` are required."""
 
     least: int
     arguments: tuple[str, ...]
@@ -36,9 +35,9 @@ COMMANDS = {
 
 @dataclass(frozen=True)
 class Line:
-    """One command of the script: the number of its line, its text and its arguments.
+    """One command of a script, with its line number and its text.
 
-    `problem` says what is wrong with it as it is written, or nothing.
+    `problem` describes a syntax error, and is empty if there is none.
     """
 
     number: int
@@ -60,8 +59,8 @@ def parsed(script: str) -> list[Line]:
 
 def nodes(script: str) -> int:
     """Return the number of nodes that a script creates."""
-    found = {line.arguments[0] for line in parsed(script) if _creates(line)}
-    return len(found)
+    numbers = {line.arguments[0] for line in parsed(script) if _creates(line)}
+    return len(numbers)
 
 
 def _creates(line: Line) -> bool:
@@ -69,7 +68,7 @@ def _creates(line: Line) -> bool:
 
 
 def _line(number: int, text: str) -> Line:
-    name, *given = text.split()
+    name, *operands = text.split()
     syntax = COMMANDS.get(name)
     if syntax is None:
         hint = words.closest_match(name, COMMANDS)
@@ -78,10 +77,10 @@ def _line(number: int, text: str) -> Line:
             f"; did you mean {hint}?" if hint else f"; the commands are {', '.join(COMMANDS)}"
         )
         return Line(number, text, name, problem=problem)
-    if not syntax.least <= len(given) <= len(syntax.arguments):
+    if not syntax.least <= len(operands) <= len(syntax.arguments):
         return Line(number, text, name, problem=f"the syntax is {usage(name)}")
     arguments = []
-    for word, meaning in zip(given, syntax.arguments, strict=False):
+    for word, meaning in zip(operands, syntax.arguments, strict=False):
         if not _is_number(word):
             problem = f"'{meaning}' must be a whole number, 0 or more, not {word}"
             return Line(number, text, name, problem=problem)
@@ -94,7 +93,7 @@ def _is_number(word: str) -> bool:
 
 
 def usage(name: str) -> str:
-    """Return how to write a command, such as ``Send FROM TO [AMOUNT]``."""
+    """Return how to write a command, such as ``Receive to [from]``."""
     least, arguments = COMMANDS[name]
     needed = arguments[:least]
     optional = [f"[{meaning}]" for meaning in arguments[least:]]
@@ -102,17 +101,14 @@ def usage(name: str) -> str:
 
 
 PATIENCE = 500
-"""Rounds that the observer waits for records to be complete, where the nodes run freely."""
-
+"""How many rounds the observer waits for the records of a snapshot if there is no script."""
 
 Lack = tuple[int, bool, list[int]]
-"""A node whose record is not complete, whether it has one, and the channels that are open."""
+"""An incomplete record: its node, whether it exists at all, and the channels that are open."""
 
 
 class CommandError(Exception):
-    """Raised for a command that cannot be carried out; `ends` also cancels the later ones.
-    `ends`: neither can those that follow.
-    """
+    """Raised for a command that cannot be executed. If `ends` is true, the script stops there."""
 
     def __init__(self, text: str, ends: bool = False) -> None:
         super().__init__(text)
@@ -121,9 +117,9 @@ class CommandError(Exception):
 
 @dataclass
 class Snapshot:
-    """Snapshot of the bank: who began it, which nodes take part, and what they recorded.
+    """A snapshot: the node that started it, the nodes that take part, and what they recorded.
 
-    `money` is what all nodes together had when they were created.
+    `money` is the sum of the opening balances of those nodes.
     """
 
     starter: int
@@ -135,34 +131,34 @@ class Snapshot:
     tokens: int = 0
 
     def collect(self, replies: list[Any]) -> list[Lack]:
-        """Store the records of all nodes; return those that are incomplete, if any."""
-        lacking = []
-        for node, is_there, balance, channels, still_open in replies:
-            if not is_there or still_open:
-                lacking.append((node, is_there, still_open))
+        """Store the records of all nodes, and return those that are incomplete."""
+        incomplete = []
+        for node, exists, balance, channels, still_open in replies:
+            if not exists or still_open:
+                incomplete.append((node, exists, still_open))
             self.balances[node] = balance
             for source, *amounts in channels:
                 self.channels[source, node] = sum(amounts)
-        self.is_collected = not lacking
-        return lacking
+        self.is_collected = not incomplete
+        return incomplete
 
     @property
     def is_complete(self) -> bool:
-        """Whether the snapshot is complete: a token has arrived on every channel."""
+        """Whether a token has arrived on every channel."""
         return self.tokens == len(self.nodes) * (len(self.nodes) - 1)
 
     @property
     def total(self) -> int:
-        """Sum of money in the snapshot, in nodes and in channels."""
+        """All the money in the snapshot, both in nodes and in channels."""
         return sum(self.balances.values()) + sum(self.channels.values())
 
 
 class Master(CommandingDevice):
-    """Device that carries out the script of commands, one after another.
+    """The device that sets up the bank and executes the commands of a `script` one by one.
 
-    `script` is a text; where it is empty, `number` nodes have `balance` each, send `transfers`
-    amounts each, and `snapshots` snapshots are taken meanwhile. Where it is `strict`, mistakes in
-    the script are a failure of the run.
+    If the script is empty, each node starts with `balance` and makes `transfers` random transfers,
+    and `snapshots` snapshots are taken in the meantime. If `strict` is true, an invalid command in
+    the script makes the run fail.
     """
 
     _is_by_hand = False
@@ -186,18 +182,18 @@ class Master(CommandingDevice):
         self._observer = observer
         self._script = script
         self._free = (balance, transfers, snapshots)
-        self._nodes: dict[int, int] = {}  # the number of a node in the script -> its device
-        self._numbers: dict[int, int] = {}  # the other way round
-        self._waiting: dict[tuple[int, int], int] = {}  # messages in the channel between devices
+        self._nodes: dict[int, int] = {}  # each node's device index, by its number in the script
+        self._numbers: dict[int, int] = {}  # the reverse mapping
+        self._waiting: dict[tuple[int, int], int] = {}  # how many messages each channel holds
         self._snapshots: list[Snapshot] = []
         self._money = 0
         self._is_started = False
         self._is_over = False
         self._is_strict = strict
-        self._mistakes: list[int] = []  # lines of the script
+        self._mistakes: list[int] = []  # the line numbers of invalid commands
 
     def run(self) -> None:
-        """Carry out the script, or let the nodes send money freely; then close the bank."""
+        """Execute the script, or let the nodes make random transfers. Then close the bank."""
         if self._script:
             self._do_script()
         else:
@@ -208,13 +204,14 @@ class Master(CommandingDevice):
         if not self._is_over:
             self._close()
         if self._mistakes and self._is_strict:
-            lines = f"line{'s' * (len(self._mistakes) > 1)} {words.listed(self._mistakes)}"
+            noun = "line" if len(self._mistakes) == 1 else "lines"
+            lines = f"{noun} {words.listed(self._mistakes)}"
             raise StudentError(
                 f"the script has mistakes in {lines}", "see the message below each invalid command"
             )
 
     def go_by_hand(self) -> None:
-        """Begin no more snapshots, keep the bank open, and drop a script that has not begun."""
+        """Start no more snapshots, keep the bank open, and drop a script that has not started."""
         self._is_by_hand = True
         if not self._is_started:
             self._script = ""
@@ -235,22 +232,22 @@ class Master(CommandingDevice):
             print(line.text)
             try:
                 self._do(line)
-            except CommandError as misuse:
+            except CommandError as error:
                 self._mistakes.append(line.number)
-                then = "the script ends here" if misuse.ends else "the script continues"
-                print(f"line {line.number}: {misuse}; {then}")
-                if misuse.ends:
+                outcome = "the script ends here" if error.ends else "the script continues"
+                print(f"line {line.number}: {error}; {outcome}")
+                if error.ends:
                     return
 
     def _do(self, line: Line) -> None:
         if self._is_over:
             raise CommandError(
-                f"{line.name} cannot follow KillAll, which has closed the bank", True
+                f"{line.name} cannot follow KillAll, which has closed the bank", ends=True
             )
         if line.problem:
             raise CommandError(line.problem)
         if not self._is_started and line.name != "StartMaster":
-            raise CommandError(f"StartMaster has to come first, not {line.name}", True)
+            raise CommandError(f"StartMaster has to come first, not {line.name}", ends=True)
         getattr(self, f"_{_snake_case(line.name)}")(*line.arguments)
 
     def _start_master(self) -> None:
@@ -263,21 +260,23 @@ class Master(CommandingDevice):
             raise CommandError(f"node {number} already exists")
         self._check_nothing_is_open()
         device = len(self._nodes)
-        others, by = list(self._nodes.values()), [self.index, self._observer]
-        self.ask(device, "Create", number, balance, others, by if self._script else [])
+        others = list(self._nodes.values())
+        commanders = [self.index, self._observer] if self._script else []
+        self.ask(device, "Create", number, balance, others, commanders)
         for other in self._nodes.values():
             self.ask(other, "Connect", device)
-        self._nodes[number], self._numbers[device] = device, number
+        self._nodes[number] = device
+        self._numbers[device] = number
         self._money += balance
 
     def _check_nothing_is_open(self) -> None:
-        """Raise an error for a new node while a snapshot is incomplete."""
+        """Raise `CommandError` if a snapshot is incomplete, because no node can join then."""
         for number, snapshot in enumerate(self._snapshots, start=1):
             if not snapshot.is_collected and self._lacking(number, replace(snapshot)):
                 raise CommandError(f"snapshot {number} is not complete, so no node can join yet")
 
     def _node(self, number: int) -> int:
-        """Return the device index of a node. Raises an error for a node that does not exist."""
+        """Return the device index of a node. Raises `CommandError` if there is no such node."""
         if number not in self._nodes:
             known = ", ".join(map(str, sorted(self._nodes))) or "none"
             raise CommandError(f"there is no node {number}; existing nodes: {known}")
@@ -290,9 +289,10 @@ class Master(CommandingDevice):
         return source, destination
 
     def _note_sent(self, source: int, sent: list[int]) -> None:
-        for destination in filter(self._numbers.__contains__, sent):  # observers have no channels
-            channel = (source, destination)
-            self._waiting[channel] = self._waiting.get(channel, 0) + 1
+        for destination in sent:
+            if destination in self._numbers:  # only nodes have channels
+                channel = (source, destination)
+                self._waiting[channel] = self._waiting.get(channel, 0) + 1
 
     def _send(self, sender: int, receiver: int, amount: int) -> None:
         source, destination = self._ends(sender, receiver)
@@ -300,8 +300,9 @@ class Master(CommandingDevice):
             raise CommandError(f"the amount must be at least 1, not {amount}")
         reply = self.ask(source, "Send", destination, amount)
         self._note_sent(source, reply.sent)
-        if not reply.values[0]:
-            print(f"ERR_SEND node {sender} has {reply.values[1]}, not {amount}")
+        is_sent, balance = reply.values
+        if not is_sent:
+            print(f"ERR_SEND node {sender} has {balance}, not {amount}")
 
     def _receive(self, receiver: int, sender: int | None = None) -> None:
         destination = self._node(receiver)
@@ -325,7 +326,7 @@ class Master(CommandingDevice):
         return sorted(channel for channel, count in self._waiting.items() if count)
 
     def _take(self, source: int, destination: int) -> None:
-        """Let a node receive a message from a channel, and print its content."""
+        """Tell a node to receive a message from a channel, and print that message."""
         reply = self.ask(destination, "Receive", source)
         self._waiting[source, destination] -= 1
         self._note_sent(destination, reply.sent)
@@ -338,7 +339,7 @@ class Master(CommandingDevice):
         if is_first:
             print(f"{sender} {kind} -1{_suffix_of(value)}")
 
-    # -- snapshots; their numbers count from 1
+    # -- snapshots, which are numbered from 1
 
     def _begin_snapshot(self, number: int) -> None:
         node = self._node(number)
@@ -348,7 +349,7 @@ class Master(CommandingDevice):
         print(f"Started by Node {number}{_suffix_of(len(self._snapshots))}")
 
     def _snapshot(self, number: int | None) -> tuple[int, Snapshot]:
-        """Return the snapshot with a number, or the last one."""
+        """Return the number and the snapshot that a command refers to, by default the latest."""
         if not self._snapshots:
             raise CommandError("no snapshot has been started: use BeginSnapshot first")
         number = len(self._snapshots) if number is None else number
@@ -365,14 +366,15 @@ class Master(CommandingDevice):
             lack = self._lack(*lacking[0])
             raise CommandError(f"snapshot {number} is not complete: {lack}; use ReceiveAll first")
 
-    def _lacking(self, number: int, snapshot: Snapshot, patience: int = 0) -> list[Lack]:
-        """Collect a snapshot; return which records are incomplete."""
-        asked = self.ask(self._observer, "Collect", number, snapshot.nodes, patience)
-        return snapshot.collect(asked.values)
+    def _lacking(self, number: int, snapshot: Snapshot, rounds: int = 0) -> list[Lack]:
+        """Collect a snapshot, waiting for at most `rounds`, and return the incomplete records."""
+        reply = self.ask(self._observer, "Collect", number, snapshot.nodes, rounds)
+        return snapshot.collect(reply.values)
 
-    def _lack(self, node: int, is_there: bool, still_open: list[int]) -> str:
+    def _lack(self, node: int, exists: bool, still_open: list[int]) -> str:
+        """Describe what an incomplete record is missing."""
         name = self._numbers[node]
-        if not is_there:
+        if not exists:
             return f"node {name} has not recorded its balance"
         return (
             f"node {name} waits for the token on channel {self._numbers[still_open[0]]} -> {name}"
@@ -388,9 +390,9 @@ class Master(CommandingDevice):
         for device in devices:
             print(f"Node {self._numbers[device]} = {snapshot.balances[device]}")
         print("---Channel states")
-        for one, other in permutations(devices, 2):
-            amount = snapshot.channels.get((one, other), 0)
-            print(f"channel({self._numbers[one]}->{self._numbers[other]}) = {amount}")
+        for source, destination in permutations(devices, 2):
+            amount = snapshot.channels.get((source, destination), 0)
+            print(f"channel({self._numbers[source]}->{self._numbers[destination]}) = {amount}")
 
     def _kill_all(self) -> None:
         self._close()
@@ -407,7 +409,7 @@ class Master(CommandingDevice):
                 self.medium.wait_for_next_round()
             if self._is_by_hand:
                 break
-            node = mix.node(self._draw(len(self._nodes)), [*self._nodes])
+            node = mix.node(self._draw(len(self._nodes)), list(self._nodes))
             self._snapshots.append(Snapshot(node, list(self._nodes.values()), self._money))
             start = [len(self._snapshots), node]
             self.medium.send(Command(self.index, self._observer, "Start", start))
@@ -418,27 +420,31 @@ class Master(CommandingDevice):
     def _wait_until_all_are_done(self) -> None:
         done = 0
         while done < len(self._nodes):
-            done += getattr(self.next_message(), "name", "") == "Done"
+            if getattr(self.next_message(), "name", "") == "Done":
+                done += 1
 
     def appearance(self) -> dict[str, str]:
         """Return the label of the master in the window."""
         return {"text": "master", "shape": "square", "name": "master"}
 
     def print_result(self) -> None:
-        """Print for each snapshot the money in nodes and in channels."""
+        """Print how much money each snapshot has found in nodes and in channels."""
         for number, snapshot in enumerate(self._snapshots, start=1):
             print(f"Snapshot {number}, begun by node {self._numbers[snapshot.starter]}: ", end="")
             if not snapshot.is_collected:
                 complete = "complete, but not collected (use CollectState)"
                 print(complete if snapshot.is_complete else "not complete")
                 continue
-            nodes, total = sum(snapshot.balances.values()), snapshot.total
-            print(f"{nodes} in nodes, {total - nodes} in channels, together {total}", end="")
-            print(f" of {snapshot.money}")
+            in_nodes = sum(snapshot.balances.values())
+            in_channels = snapshot.total - in_nodes
+            print(
+                f"{in_nodes} in nodes, {in_channels} in channels, "
+                f"together {snapshot.total} of {snapshot.money}"
+            )
 
 
 def _suffix_of(snapshot: int) -> str:
-    """Return the number of a snapshot as text; empty for the first one."""
+    """Return a suffix that names a snapshot, or an empty string for the first snapshot."""
     return "" if snapshot == 1 else f" (snapshot {snapshot})"
 
 

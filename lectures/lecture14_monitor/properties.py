@@ -5,7 +5,7 @@ from __future__ import annotations
 from emulators.api.lectures import Event, Property, about
 
 MOST_ENTRIES = 2
-"""So often may a device enter while all know that another one waits. A queue allows it once."""
+"""How often a device may enter while all know that another is waiting. A queue allows it once."""
 
 
 class OneToken(Property):
@@ -124,8 +124,8 @@ class NoStarvation(Property):
                         f"device {other} starves: every device has received its request, but "
                         f"device {device} enters {entries[device]} times while it still waits",
                         *(past for past in self._events[other] if past.device in (other, device)),
-                        hint="the device that has waited longest goes first: append to the "
-                        "token's queue, and take its head",
+                        hint="rule 4: append waiting devices to the token's queue, and serve "
+                        "the one at its head",
                         about=self._subjects(other, device),
                     )
 

@@ -6,10 +6,10 @@ from typing import Any
 
 from emulators.api.lectures import Event, Property, about, words
 
-_REQUEST = "rule “request”: add one to your own rn, send this number to all others, and wait"
-_OPEN = "rules “on request” and “release”: the token goes to a device whose request is open"
-_SERVED = "rule “release”: ln[me] = rn[me], so ln[j] is the last request of j that was served"
-_QUEUE = "rules “on request” and “release”: rn[j] never decreases, and every open request is queued"
+_REQUEST = "rule 1: add one to your own entry in rn, send that number to all others, and wait"
+_OPEN = "rules 2 and 4: the token goes to a device whose request is open"
+_SERVED = "rule 4: set ln[i] = rn[i], so that ln holds the last served request of each device"
+_QUEUE = "rules 2 and 4: rn[j] never decreases, and every open request is queued"
 
 
 class RequestRule(Property):
@@ -180,7 +180,7 @@ class TokenRules(Property):
                     self._report_forgotten(event, other)
 
     def _note_use_of_queue(self, queue: Any) -> None:
-        """Find out whether the program uses the queue as the rule "release" does."""
+        """Find out whether the program uses the queue as rule 4 does."""
         self.has_queue |= bool(queue)
         waiting = list(self.waiting)  # the items of the queue need not be hashable
         if any(item not in waiting for item in queue):

@@ -91,13 +91,26 @@ LECTURE = Lecture(
             devices=_WITH_A_LEADER.devices, assumes=_WITH_A_LEADER, properties=_of_a_leader
         ),
         "Server": Algorithm(only_extended=True),
+        "BaseNode": Algorithm(only_extended=True),
+        "BaseGateway": Algorithm(only_extended=True),
+        "BaseNetwork": Algorithm(only_extended=True),
     },
     promises=("linearizable", "own_stamps", "majorities", "write_back"),
     properties=_properties,
     survives=("loss", "duplicate", "delay", "partition", "crash"),
     assumes=_ANY_DELAY,
     limits=Limits(rounds=5000, time=500.0, messages=1_000_000),
-    harness=("Gateway", "Client"),
+    harness=(
+        "Gateway",
+        "BaseGateway",
+        "ReplicationNetwork.gateway",
+        "Client",
+        # A file that redefined one of these would mislead the suite about the clients.
+        "NUMBER_OF_CLIENTS",
+        "OPERATIONS_PER_CLIENT",
+        "SHARE_OF_READS",
+        "LONGEST_BREAK",
+    ),
     editable=("ReplicationNetwork.node", "level", "ROUTING"),
     reads=(
         *("ClientReadRequest", "ClientWriteRequest", "LeaderMessage"),
@@ -108,7 +121,7 @@ LECTURE = Lecture(
     picture=PICTURE,
     workload=_workload,
     network=_of_the_level,
-    data=("exercises/server.py",),
+    data=("exercises/server.py",),  # files that are based on earlier templates import it
     commands={
         "game": Command(
             "command:Game",

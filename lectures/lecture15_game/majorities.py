@@ -202,7 +202,7 @@ class Majorities(Answers):
     name = "majorities"
     sentence = "A node hears from a majority before it answers, and each write reaches a majority."
     events_only = True
-    storing = "task 3: answer a write only after a majority has confirmed it"
+    storing = "rule 3 (task 3): answer a write only after a majority has confirmed it"
     asking: tuple[str, ...] = ("read", "write")
     """The operations that have to ask."""
 
@@ -215,7 +215,7 @@ class Majorities(Answers):
                 answer,
                 f"answers a {answer.name} for which it has heard from {len(heard)} of "
                 f"{len(self.nodes)} nodes: {named(heard)}",
-                "task 3: more than half of the nodes must answer, each counted once; "
+                "rule 2 (task 3): more than half of the nodes must answer, each counted once; "
                 "what they said before the request arrived does not count",
             )
         if answer.name == "write":
@@ -264,7 +264,9 @@ class WriteBack(Answers):
     sentence = "A node answers a read only with a value that no later read can miss."
     vacuous = ("judged", "no node has consulted another and then answered a read")
     events_only = True
-    storing = "task 4: a later read may ask only these nodes, and must not return an older value"
+    storing = (
+        "rule 4 (task 4): a later read may ask only these nodes, and must not return an older value"
+    )
 
     def judge(self, answer: Answer) -> None:
         """Report a read of a value that a majority may not have."""

@@ -15,7 +15,7 @@ if TYPE_CHECKING:  # a run without a picture needs none of it
 
 _MOST_ON_A_FLAT_ARC = 8
 _BOOKKEEPING = ("_requests", "_handled")
-"""What every server keeps of the messages that it has seen: see exercises/server.py."""
+"""What every server keeps of the messages that it has seen: see server.py."""
 
 
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:

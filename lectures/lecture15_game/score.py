@@ -1,8 +1,4 @@
-"""Score of the replication game (lecture 15): consistency, availability, speed and cost.
-
-To choose the operations of a game, the grader reads next_node, read, write and last of the given
-devices, and the grader reads or sets OPERATIONS_PER_CLIENT, SHARE_OF_READS and LONGEST_BREAK.
-"""
+"""The score of the replication game in lecture 15: consistency, availability, speed and cost."""
 
 from __future__ import annotations
 
@@ -18,11 +14,11 @@ FULL_POINTS = 100
 
 @dataclass(frozen=True)
 class GameResult:
-    """Result of a run of the game: latencies, messages and answered operations. Latencies are in
-    rounds; `messages` were sent up to the last answer.
+    """The result of one run of the game.
 
-    `conflict` are the first operations that no order allows. It `is_available` if at least half of
-    the operations were answered, and some of each kind.
+    Latencies are in rounds. If the run is not linearizable, `conflict` holds the first operations
+    that fit no order. `is_available` is true if at least half of the operations were answered,
+    including at least one of each kind that was invoked.
     """
 
     operations: int
@@ -35,14 +31,14 @@ class GameResult:
 
     @property
     def points(self) -> int:
-        """Percentage of answered operations; 0 if they are not linearizable."""
+        """The percentage of operations that were answered, or 0 if the run is not linearizable."""
         if self.conflict or not self.operations:
             return 0
         return round(FULL_POINTS * self.answered / self.operations)
 
     @property
     def messages_each(self) -> float:
-        """Average number of messages for each operation."""
+        """The average number of messages per operation."""
         return self.messages / self.operations if self.operations else 0.0
 
     @property
@@ -62,7 +58,7 @@ def _is_available(operations: Sequence[textbook.Operation]) -> bool:
 
 
 class Score(textbook.History):
-    """Observer that collects the operations and messages of a run of the game."""
+    """An observer that collects the operations of a game and counts its messages."""
 
     def __init__(self, ignored: Iterable[type] = ()) -> None:
         super().__init__()
@@ -72,9 +68,9 @@ class Score(textbook.History):
 
     @classmethod
     def of(cls, device: Device, ignored: Iterable[type] = ()) -> Score:
-        """Create a score for the run of a device, and begin to observe it.
+        """Create a score that observes the run in which a device takes part.
 
-        Messages of the types that are `ignored` are not counted.
+        Messages of the `ignored` classes are not counted.
         """
         score = cls(ignored)
         observe(device, score)
@@ -82,31 +78,36 @@ class Score(textbook.History):
 
     def on_send(self, event: Event) -> None:
         """Count a message."""
-        self._messages += event.envelope.cls not in self._ignored
+        if event.envelope.cls not in self._ignored:
+            self._messages += 1
 
     def points(self) -> GameResult:
         """Compute the result of the run so far."""
         operations = self.operations
         unanswered = [operation._replace(end=None) for operation in self.refused]
-        times = [one.returned - one.invoked for one in operations if one.returned is not None]
+        latencies = [
+            operation.returned - operation.invoked
+            for operation in operations
+            if operation.returned is not None
+        ]
         return GameResult(
             operations=len(operations) + len(self.refused),
-            answered=len(times),
-            mean_latency=sum(times) / len(times) / ROUND if times else 0.0,
-            longest_latency=max(times, default=0) / ROUND,
+            answered=len(latencies),
+            mean_latency=sum(latencies) / len(latencies) / ROUND if latencies else 0.0,
+            longest_latency=max(latencies, default=0) / ROUND,
             messages=self._messages,
             conflict=textbook.linearize(operations).conflict,
             is_available=_is_available([*operations, *unanswered]),
         )
 
     def so_far(self) -> ShownScore:
-        """Return the score so far. It is worked out again only after a call or an answer."""
+        """Return the score so far. It is recomputed only after an invocation or a response."""
         if self._judged is None or self._judged[0] != self.steps:
             self._judged = self.steps, self.points().score
         return self._judged[1]
 
     def written(self) -> list[object]:
-        """Return the values that clients have begun to write, the oldest first."""
+        """Return the values that clients have started to write, oldest first."""
         return [operation.argument for operation in self.operations if operation.name == "write"]
 
     def lines(self) -> Iterator[str]:
@@ -121,7 +122,7 @@ class Score(textbook.History):
             yield "Consistency: nothing was answered, so there is nothing to check"
         else:
             yield f"Consistency: linearizable, {points.operations} operations fit one order"
-        share = 100 * points.answered / points.operations if points.operations else 0.0
+        share = 100 * points.answered / points.operations
         yield f"Availability: {points.answered} of {points.operations} answered, {share:.1f} %"
         yield (
             f"Latency: {points.mean_latency:.1f} rounds on average, "

@@ -104,7 +104,7 @@ class OwnStamps(NodeRule):
             *origins,
             other,
             event,
-            hint="task 2: no two writes may get the same stamp, even at the same node",
+            hint="rule 1 (task 2): no two writes may get the same stamp, even at the same node",
             notes=[f"gets {first}", f"gets {second}", f"has {dropped}", f"has {kept}"],
             about=[about.message(origin) for origin in reversed(origins)],
         )

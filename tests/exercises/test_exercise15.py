@@ -6,13 +6,17 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.cli import main as command_line
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.harness import changed_harness_parts
+from emulators.course.released_templates import released_editions
 from emulators.grading import Submission
 from emulators.grading.grader import judged
 from emulators.grading.mutants import Mutant
+from emulators.grading.provided_changes import note_on_changes
 from emulators.grading.suites import suite
 from emulators.scenarios.network import Network
 from exercises.server import Server
-from tests.running import run
+from tests.running import EXERCISES, SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
@@ -129,7 +133,7 @@ def test_a_message_without_an_endpoint_is_a_failure_that_says_what_to_write(serv
 
 def test_an_answer_that_is_no_message_is_a_failure_that_names_the_method(servers):
     result = servers("Plain", devices=2)
-    assert "process returned 5, which is no ServerMessage" in result.failures[0].text
+    assert "process returned 5, which is neither a ServerMessage" in result.failures[0].text
 
 
 def test_a_request_that_comes_twice_is_handled_once():
@@ -256,7 +260,7 @@ def test_a_leader_may_need_the_values_of_a_majority_to_take_over(tmp_path):
         "self.send_message(node, AliveMessage())",
         "alive = AliveMessage(); alive.value = self.value; self.send_message(node, alive)",
     )
-    alive = "sum(self.signs - heard <= SILENCE for heard in self.heard.values())"
+    alive = "sum(self.beats - seen <= SILENCE for seen in self.last_seen.values())"
     needs_majority = (
         "if self.leader() == self.index:",
         f"if self.leader() == self.index and {alive} >= self.quorum():",
@@ -265,3 +269,49 @@ def test_a_leader_may_need_the_values_of_a_majority_to_take_over(tmp_path):
     folder = Mutant(15, "careful_leader", "", "solution", edits, (), "").write(tmp_path)
     (case,) = (case for case in suite(15) if case.name == "two_leaders_do_no_harm")
     assert judged(case, Submission(15, folder, evidence=False)).earns
+
+
+# -- the provided modules
+
+
+def test_a_file_that_imports_the_template_may_bring_a_released_copy_of_the_servers(tmp_path):
+    (tmp_path / "server.py").write_bytes(released_editions("server.py", BUILTIN_COURSE.roots)[-1])
+    solution = (SOLUTIONS / "exercise15.py").read_text(encoding="utf-8")
+    source = solution.replace("lectures.lecture15_game.server", "exercises.server")
+    (tmp_path / "exercise15.py").write_text(source, encoding="utf-8")
+    result = run(15, "ReplicationNetwork", "async", 8, exercises=tmp_path, settings=BRIEF)
+    assert (result.failures, points(result).points) == ([], 100)
+
+
+ONE_NODE = "    def next_node(self):\n        return self.nodes[0]\n"
+
+
+@pytest.mark.parametrize("imports_template", [False, True])
+@pytest.mark.parametrize(
+    ("addition", "part"),
+    [
+        (f"class Mine(Gateway):\n{ONE_NODE}", "Mine.next_node"),
+        (f"class Mine(BaseGateway):\n{ONE_NODE}", "Mine.next_node"),
+        ("class Mine(Client):\n    def write(self):\n        self.read()\n", "Mine.write"),
+        ("BaseGateway.next_node = lambda self: 4\n", "BaseGateway.next_node"),
+        ("ReplicationNetwork.gateway = Server\n", "ReplicationNetwork.gateway"),
+        ("LONGEST_BREAK = 10**9\n", "LONGEST_BREAK"),
+        ("level = 4\nROUTING = 'leader'\n", None),
+    ],
+)
+def test_a_change_to_the_gateway_or_the_clients_is_noticed(
+    tmp_path, imports_template, addition, part
+):
+    template = (EXERCISES / "exercise15.py").read_text(encoding="utf-8")
+    start = "from exercises.exercise15 import *\n" if imports_template else template
+    file = tmp_path / "exercise15.py"
+    file.write_text(start + addition, encoding="utf-8")
+    assert changed_harness_parts(15, file) == ([part] if part else [])
+
+
+def test_a_network_that_creates_its_own_devices_is_noted(tmp_path):
+    template = (EXERCISES / "exercise15.py").read_text(encoding="utf-8")
+    source = f"{template}    def __new__(cls, *arguments):\n        return Node(*arguments)\n"
+    (tmp_path / "exercise15.py").write_text(source, encoding="utf-8")
+    note = note_on_changes(Submission(15, tmp_path), suite(15))
+    assert note == "Provided code was changed: ReplicationNetwork.__new__"

@@ -20,8 +20,8 @@ from tests.framework.website.page import ask
 from tests.running import run
 
 pytestmark = pytest.mark.content
-READ = 'todo("find out the value, with the help of the other nodes, and return it")'
-WRITE = 'todo("write the value, here and on other nodes, and return that it is written")'
+READ = 'todo("Node.process_read_request: determine the value and return it")'
+WRITE = 'todo("Node.process_write_request: store the value and confirm the write")'
 OWN_COPY = (
     "return ClientReadResponse(getattr(self, 'store', (0, None))[1])",
     "self.store = (self.index, request.value); return ClientWriteResponse()",

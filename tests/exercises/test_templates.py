@@ -7,8 +7,7 @@ import sys
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.roles import roles_in
-from emulators.inspection.device_classes import find_algorithms
+from emulators.course.roles import algorithms_and_parts
 from tests.exercises.pasting import pasted
 from tests.framework.command_line import ROOT, refusal
 from tests.running import EXERCISES, run
@@ -27,8 +26,8 @@ RUNNABLE = [
     (number, name)
     for file, number in FILES.items()
     for name in BUILTIN_COURSE[number].fixed_size_algorithms
-    or find_algorithms(EXERCISES / f"{file}.py")
-    if name not in {*LEFT_OUT, *roles_in(BUILTIN_COURSE[number], EXERCISES / f"{file}.py")}
+    or algorithms_and_parts(BUILTIN_COURSE[number], EXERCISES / f"{file}.py")[0]
+    if name not in LEFT_OUT
 ]
 TASKS = {  # how many places each of them says are not implemented yet; all others are complete
     (1, "Gossip"): 1,

@@ -12,8 +12,11 @@ from functools import cache
 
 import pytest
 
+from emulators.course.catalog import BUILTIN_COURSE
 from tests.framework.command_line import ROOT, command
+from tests.framework.handout.courses import hand_out
 from tests.manual.pages import LECTURE_PAGES, blocks_of, is_part_of, text_of
+from tests.manual.reader import Reader
 
 pytestmark = pytest.mark.content
 _WRITES = ("--record", "--replay", "--save", "--html", "--to", "export")
@@ -79,6 +82,23 @@ def test_the_commands_of_a_text_run_and_print_what_it_shows(page, scratch):
     for shown in blocks_of(page, "text"):
         printed = outputs(page, commands, scratch)
         assert any(is_part_of(shown.text, output) for output in printed), shown.place
+
+
+@pytest.fixture(scope="module")
+def whole_handout(tmp_path_factory):
+    """A handout of all lectures, which has neither the solutions nor the finished bank."""
+    folder = tmp_path_factory.mktemp("whole") / "handout"
+    hand_out(folder)
+    return folder
+
+
+@pytest.mark.parametrize("lecture", list(BUILTIN_COURSE))
+def test_the_first_command_of_a_text_works_in_an_untouched_handout(lecture, whole_handout):
+    first, following, *_ = blocks_of(f"docs/lectures/{lecture:02}.md")
+    assert first.language == "console"
+    printed = Reader(whole_handout).type(first.commands()[0], first.status)
+    if following.language == "text":  # some texts describe the output in words instead
+        assert is_part_of(following.text, printed), f"{following.place}:\n{printed}"
 
 
 @pytest.mark.parametrize("page", _PAGES)

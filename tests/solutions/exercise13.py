@@ -1,25 +1,20 @@
-"""Lecture 13, reference solution: the marker rules.
+"""Lecture 13, reference solution: the marker rules of Chandy and Lamport.
 
-Chandy and Lamport, ACM TOCS 3(1), 1985, section 3.2, in the words of the lecture:
+The rule numbers are those of docs/lectures/13.md. See also Chandy and Lamport, ACM TOCS 3(1), 1985,
+section 3.2.
 
-    sending     A node that has recorded its balance sends a token into each outgoing channel,
-                before it sends anything else there.
-    receiving   A token comes from a node. Who has no record yet records now, and this channel as
-                empty. Who has one closes the channel: its state is what came between the record
-                and the token.
+The cut is consistent. An amount that a node sends after recording its balance travels behind the
+token, because channels are FIFO. The receiver records its balance no later than when the token
+arrives, and therefore before the amount does.
 
-Why the cut is consistent: an amount that a node sends after its record goes behind its token, and
-channels are FIFO. So the receiver has recorded, at the latest when the token came, before the
-amount comes. Nothing that was sent after a record is received before one.
+The channel states are exact. An amount that a node sends before recording its balance travels ahead
+of the token. If it arrives before the receiver records, it is part of the receiver's balance.
+Otherwise, it is part of the channel's state. Either way, it is counted exactly once.
 
-Why channel states are exact: what a node sent before its record goes before its token. If it comes
-after the receiver's record, it is in the list, else it is in the receiver's balance: never in both,
-and never in none.
+Every record is eventually complete, because a token is sent on every channel and none is lost.
 
-Why each record is completed: a token goes into every channel, and channels lose nothing.
-
-Without FIFO an amount can overtake the token before it: it is in the balance of the receiver, and
-also in that of the sender. Money is made. Or a token overtakes an amount: that money is gone.
+Without FIFO, an amount can overtake the token ahead of it and be counted twice. A token can also
+overtake an amount, which is then not counted at all.
 """
 
 import exercises.exercise13 as template
@@ -30,26 +25,29 @@ SCRIPT = template.SCRIPT
 
 
 class BankNode(template.BankNode):
-    """A node that keeps the marker rules."""
+    """A node that follows the marker rules."""
 
     def receive_money(self, message: Transfer):
+        """Rule 3: every snapshot that is still recording this channel gets the amount."""
         self.balance += message.amount
         for record in self.records.values():
             if message.source in record.open:
                 record.channels[message.source].append(message.amount)
 
     def begin_snapshot(self, snapshot: int):
+        """Rule 1: record the balance, and send the tokens before any other message."""
         self.record(snapshot)
         for other in self.others:
             self.medium.send(SnapshotToken(self.index, other, snapshot))
 
     def receive_token(self, message: SnapshotToken):
+        """Rules 2 and 4: the first token starts a record, and each token completes its channel."""
         if message.snapshot not in self.records:
             self.begin_snapshot(message.snapshot)
         self.records[message.snapshot].open.discard(message.source)
 
 
 class Bank(template.Bank):
-    """The bank of the template, with these nodes."""
+    """The template's bank, with the nodes defined above."""
 
     node = BankNode

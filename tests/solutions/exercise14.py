@@ -1,32 +1,33 @@
-"""Lecture 14, reference solution: request and token of a distributed monitor.
+"""Lecture 14, reference solution: a distributed monitor whose state travels in the token.
 
-Why it is right:
+The rule numbers are those of docs/lectures/14.md. The solution is correct for these reasons:
 
-- Only the token's holder is inside, and there is one token: mutual exclusion.
-- The state is sent with the token and made anew where it arrives, so each task sees what all tasks
-  before it have done: no update is lost.
-- A number in ln is never above the one in the rn of the same device, so a late copy of a request
-  that is served already is not open, and changes nothing.
-- Who waits is in the rn of every device that its request has reached. The holder queues it when it
-  leaves at the latest, and the queue is first in, first out: at most n - 1 others go first.
-- A predicate that is false uses up the request like a task. The next request has a new number.
+- There is one token, and only its holder enters the monitor. That ensures mutual exclusion.
+- The state is sent with the token and restored on arrival, so each task sees the effects of all
+  earlier tasks. No update is lost.
+- A request that has been served is recorded in ln. If a copy of it arrives late, it is not open,
+  and it changes nothing.
+- No device starves. Once its request has reached the token's holder, it is queued no later than
+  the next release. The queue is served in order, so at most n - 1 other devices go first.
+- A false predicate uses up a request, just as a task does. The next request has a new number.
 """
 
 import random
 import struct
 import time
+from dataclasses import dataclass
 
 import exercises.exercise14 as template
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Medium, MessageStub
 from emulators.monitor.lost_token_recovery import Note, Send, Timing
 from emulators.monitor.suzuki_kasami import Protocol
 
 
 class MonitorDevice(template.MonitorDevice):
-    """The rules of the template, in code."""
+    """A monitor that follows rules 1 to 4."""
 
     def request(self):
+        """Rule 1: send the next request number to all other devices."""
         self.rn[self.index] += 1
         for other in self.medium.ids:
             if other != self.index:
@@ -34,17 +35,21 @@ class MonitorDevice(template.MonitorDevice):
                 self.medium.send(template.MonitorRequest(self.index, other, number))
 
     def handle_request(self, message: template.MonitorRequest):
+        """Rule 2: note the request, and pass the token on if this device does not need it."""
         other = message.source
         self.rn[other] = max(self.rn[other], message.number)
         if self.token is not None and not self.wanted and self.is_open(other):
             self.send_token(other)
 
     def handle_token(self, message: template.MonitorToken):
+        """Rule 3: keep the token, and restore the state from it."""
         self.token = message
         self.state.deserialize(message.state)
 
     def release(self):
-        queue, ln = self.token.queue, self.token.ln
+        """Rule 4: mark this request as served, queue the open ones, and serve the first."""
+        queue = self.token.queue
+        ln = self.token.ln
         ln[self.index] = self.rn[self.index]
         for other in self.medium.ids:
             if other not in queue and self.is_open(other):
@@ -54,14 +59,14 @@ class MonitorDevice(template.MonitorDevice):
 
 
 class BoundedBuffer(MonitorDevice, template.BoundedBuffer):
-    """The program of the template, on this monitor."""
+    """The template's producer and consumers, with the monitor defined above."""
 
 
-# ---- bonus: many read at the same time, and who writes is alone (task 5)
+# Task 5 (bonus): readers and writers
 
 
 class Shelf:
-    """A number that is read and written, and how many devices read it at present."""
+    """A shared number, together with a count of the devices that are currently reading it."""
 
     def __init__(self):
         self.readers = 0
@@ -78,18 +83,19 @@ class Shelf:
 
 
 class ReadersWriters(MonitorDevice):
-    """Devices with an odd index read, the others write.
+    """Devices with an odd index read, and the others write.
 
-    A reader has the token only while it counts itself, so that many can read at the same time. A
-    writer writes while it has the token, when nobody reads. It may wait for ever while readers come
-    and go: a number of waiting writers in the state, for which new readers wait, would help.
+    A reader holds the token only to update the number of readers, so several devices can read at
+    the same time. A writer waits until there are no readers, and holds the token while it writes.
+    A steady stream of readers can starve the writers. To prevent that, the state could also count
+    the waiting writers, and new readers could wait for them.
     """
 
     state_type = Shelf
 
     def program(self):
         for _ in range(template.ENTRIES):
-            if self.index % 2:
+            if self.index % 2 == 1:
                 self.read()
             else:
                 self.execute(lambda shelf: shelf.readers == 0, self.write)
@@ -97,15 +103,15 @@ class ReadersWriters(MonitorDevice):
             self.think()
 
     def read(self):
-        self.execute(lambda shelf: True, self.come)
+        self.execute(lambda shelf: True, self.start_reading)
         self.think()
-        self.execute(lambda shelf: True, self.go)
+        self.execute(lambda shelf: True, self.stop_reading)
 
-    def come(self, shelf: Shelf):
+    def start_reading(self, shelf: Shelf):
         shelf.readers += 1
         self.medium.log("reads")
 
-    def go(self, shelf: Shelf):
+    def stop_reading(self, shelf: Shelf):
         self.medium.log("has read")
         shelf.readers -= 1
 
@@ -114,17 +120,16 @@ class ReadersWriters(MonitorDevice):
         shelf.value += 1
 
 
-# ---- bonus: nothing that goes wrong stops it (task 6)
+# Task 6 (bonus): lost messages and crashes
 
-SILENCE = 6.0  # virtual seconds: who says nothing for so long has failed, or has left
+SILENCE = 6.0  # a device that is silent for this many seconds is presumed to have crashed or left
 
 
+@dataclass
 class MonitorFrame(MessageStub):
-    """Bytes of the protocol of the library."""
+    """An encoded message of the library's protocol."""
 
-    def __init__(self, sender: int, destination: int, frame: bytes):
-        super().__init__(sender, destination)
-        self.frame = frame
+    frame: bytes
 
     def __str__(self):
         size = len(self.frame)
@@ -132,10 +137,11 @@ class MonitorFrame(MessageStub):
 
 
 class SafeMonitorDevice(template.MonitorDevice):
-    """The same programs on the protocol of the library (emulators/monitor), which is told the time.
+    """Runs the same programs on the fault-tolerant protocol of the library in emulators/monitor.
 
-    It repeats requests, and finds out that the token is lost: then the first device that is alive
-    asks all others for the newest state, and makes the token again. `undone` counts the tasks that
+    The protocol has no clock and sends nothing itself, so this class supplies the time and performs
+    its actions. It repeats requests and detects a lost token. The first surviving device then asks
+    all the others for the newest state, and creates a new token. `undone` counts the tasks that
     were lost with an old token and had to be executed again.
     """
 
@@ -150,15 +156,15 @@ class SafeMonitorDevice(template.MonitorDevice):
             incarnation=random.getrandbits(31),
             timing=Timing(presume=SILENCE),
         )
-        self.turns = {}  # ticket -> what the protocol said about it last
+        self.turns = {}  # the protocol's latest notification for each ticket
         self.undone = 0
 
     def execute(self, predicate, task):
-        while not self.executed(predicate, task):
+        while not self.try_to_execute(predicate, task):
             self.undone += 1
 
-    def executed(self, predicate, task) -> bool:
-        """Execute the task once; return whether it counts."""
+    def try_to_execute(self, predicate, task) -> bool:
+        """Execute the task once, and return False if its effect was lost with the token."""
         ticket = self.protocol.want(time.monotonic())
         while True:
             entered = self.next_turn(ticket)
@@ -176,26 +182,28 @@ class SafeMonitorDevice(template.MonitorDevice):
         return True
 
     def next_turn(self, ticket):
-        """Wait until the protocol says something about a ticket, and return it."""
-        self.carry_out()
+        """Wait for the protocol's next notification about a ticket, and return it."""
+        self.perform_actions()
         while ticket not in self.turns:
             self.medium.wait_for_next_round()
             self.handle_messages()
         return self.turns.pop(ticket)
 
     def handle_messages(self):
-        if time.monotonic() > SILENCE:  # device 0 had a token, even if it failed before it said so
+        # Device 0 starts with a token, even if it crashes before it can announce that.
+        if time.monotonic() > SILENCE:
             self.protocol.recovery.heard_of_token(time.monotonic())
         for message in self.medium.receive_all():
             self.protocol.receive(message.frame, time.monotonic(), message.source)
         if time.monotonic() >= self.protocol.deadline():
             self.protocol.tick(time.monotonic())
-        self.carry_out()
+        self.perform_actions()
 
-    def carry_out(self):
+    def perform_actions(self):
         for action in self.protocol.take():
             if isinstance(action, Send):
-                for other in self.medium.ids if action.to is None else [action.to]:
+                receivers = self.medium.ids if action.to is None else [action.to]
+                for other in receivers:
                     if other != self.index:
                         self.medium.send(MonitorFrame(self.index, other, action.frame))
             elif isinstance(action, Note):
@@ -206,13 +214,13 @@ class SafeMonitorDevice(template.MonitorDevice):
     def die(self):
         self.protocol.leave(time.monotonic())
         for _ in range(template.FINISH_ROUNDS):
-            self.carry_out()
+            self.perform_actions()
             if self.protocol.finished:
                 break
             self.medium.wait_for_next_round()
             self.handle_messages()
         self.protocol.goodbye()
-        self.carry_out()
+        self.perform_actions()
 
     def print_result(self):
         self.state.deserialize(self.protocol.newest.state)
@@ -224,4 +232,4 @@ class SafeMonitorDevice(template.MonitorDevice):
 
 
 class SafeBoundedBuffer(SafeMonitorDevice, template.BoundedBuffer):
-    """The buffer on it. An item that a device takes and then fails with is lost with the device."""
+    """The buffer on the fault-tolerant monitor. A consumer that crashes loses the items it took."""

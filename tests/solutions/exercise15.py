@@ -1,25 +1,29 @@
-"""Lecture 15, reference solution: a register on a majority, a leader, and three wrong registers.
+"""Lecture 15, reference solution: a majority register, a leader, and three incorrect registers.
 
-The rules (Attiya, Bar-Noy and Dolev 1995, for several writers as in Lynch and Shvartsman 1997)
-    Each node keeps a value and its stamp (counter, index of the node that wrote it). Stamps are
-    compared counter first. A node that is told to store takes over what has a greater stamp than
-    its own, and confirms in any case.
-    Write: 1. ask all nodes for their stamps, wait for a majority;
-           2. tell all to store the value with a greater stamp, wait for a majority.
-    Read:  1. ask all nodes for stamp and value, wait for a majority, take the greatest;
-           2. tell all to store THAT (write back), wait for a majority; then answer.
-    Two majorities share a node, so phase 1 hears of all that was finished before it began. The
-    second phase of a read is what keeps a later read from finding less than this one has returned.
-    Who does not answer is asked again: both phases may be repeated.
+This is the algorithm of Attiya, Bar-Noy and Dolev (1995), extended to several writers as in Lynch
+and Shvartsman (1997). The rule numbers are those of docs/lectures/15.md.
 
-The leader (`LeaderNetwork`) is the smallest node that is not silent. It makes one node serve all
-requests, so the others' answers mostly agree with its own copy, and a read needs no second phase.
-It is no more than a habit: two leaders do no harm, because every operation still needs a majority.
-A leader that answered reads from its own copy would need to be sure that there is no other one.
+Each node stores a value and its stamp, which consists of a counter and the index of the node that
+chose it. Stamps are compared by counter first. Every operation has two phases:
+
+- The query phase asks all nodes for their values and stamps, and waits for a majority (rule 2). Any
+  two majorities share a node, so it finds every write that completed before the operation started.
+- The store phase sends a value to all nodes, and waits until a majority has confirmed it. A write
+  stores its new value with a greater stamp (rule 3). A read writes back the newest value that it
+  found, so that no later read can return an older one (rule 4).
+
+Both kinds of request are safe to repeat, so a node that does not reply is asked again.
+
+In `LeaderNetwork`, the leader is the node with the lowest index that still sends heartbeats. One
+node then serves all requests, so the replies usually agree, and a read can skip the store phase.
+Two leaders do no harm, because every operation still needs a majority. A leader that served reads
+from its own copy would have to be sure that there is no other leader.
 """
 
+from dataclasses import dataclass
+
 import exercises.exercise15 as given
-from emulators.Medium import Medium
+from emulators.api.students import Medium
 from exercises.exercise15 import (
     ClientReadRequest,
     ClientReadResponse,
@@ -27,50 +31,50 @@ from exercises.exercise15 import (
     ClientWriteResponse,
     LeaderMessage,
 )
-from exercises.server import Request, ServerMessage, endpoint, every
+from lectures.lecture15_game.server import Request, ServerMessage, endpoint, every
 
-ATTEMPTS = 4  # per phase: how often the nodes that do not answer are asked
-PATIENCE = 12  # rounds between two of them
-ALIVE_INTERVAL = 5  # rounds between two signs of life
-SILENCE = 6  # so many signs of life may be missed
+ATTEMPTS = 4  # how many times a phase asks a node that does not reply
+PATIENCE = 12  # how many rounds each attempt waits for replies
+ALIVE_INTERVAL = 5  # how many rounds pass between two heartbeats
+SILENCE = 6  # how many heartbeats a node may miss before it is presumed to have crashed
 
 Stamp = tuple[int, int]
 
 
 class QueryRequest(ServerMessage):
-    """What is your value, and its stamp?"""
+    """Asks a node for its value and stamp."""
 
 
+@dataclass
 class QueryResponse(ServerMessage):
-    """This value, with this stamp."""
+    """The value that a node stores, and its stamp."""
 
-    def __init__(self, stamp: Stamp, value: object) -> None:
-        super().__init__()
-        self.stamp = stamp
-        self.value = value
+    stamp: Stamp
+    value: object
 
 
+@dataclass
 class StoreRequest(ServerMessage):
-    """Take this value unless you have one with a greater stamp."""
+    """Asks a node to store a value, unless it already has a newer one."""
 
-    def __init__(self, stamp: Stamp, value: object) -> None:
-        super().__init__()
-        self.stamp = stamp
-        self.value = value
+    stamp: Stamp
+    value: object
 
 
 class StoreResponse(ServerMessage):
-    """I have it, or a newer one."""
+    """Confirms that a node has the value or a newer one."""
 
 
 class Node(given.Node):
+    """A node that consults a majority in both phases of every operation."""
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.stamp: Stamp = (0, 0)
-        self.counter = 0  # the greatest that this node has put into a stamp
+        self.counter = 0  # the highest counter that this node has put into a stamp
 
     def quorum(self) -> int:
-        """How many nodes are a majority."""
+        """Return the size of a majority."""
         return len(self.nodes) // 2 + 1
 
     def process_read_request(self, request: ClientReadRequest) -> ClientReadResponse | None:
@@ -92,16 +96,18 @@ class Node(given.Node):
         return ClientWriteResponse()
 
     def next_stamp(self, greatest: Stamp) -> Stamp:
-        """A stamp that is greater, and that no other request at this node gets."""
+        """Return a stamp above `greatest` that no other write gets, even at this node (rule 1)."""
         self.counter = max(self.counter, greatest[0]) + 1
         return (self.counter, self.index)
 
     def ask(self, message: ServerMessage, count: int) -> list | None:
-        """Ask all nodes until `count` have answered; return their answers, None if too few did."""
+        """Send a request to all nodes. Return at least `count` answers, or None if too few come."""
         requests: list[Request] = []
 
-        def answers() -> dict[int, ServerMessage]:  # a node that was asked twice may answer twice
-            return {one.answer.source: one.answer for one in requests if one.answer is not None}
+        def answers() -> dict[int, ServerMessage]:
+            # A node that was asked twice may answer twice, but it must count only once.
+            received = [request.answer for request in requests if request.answer is not None]
+            return {answer.source: answer for answer in received}
 
         for _ in range(ATTEMPTS):
             silent = [node for node in self.nodes if node not in answers()]
@@ -122,34 +128,34 @@ class Node(given.Node):
 
 
 class ReplicationNetwork(given.ReplicationNetwork):
-    """One gateway, some clients, and nodes that need a majority for everything."""
+    """The template's gateway and clients, with the nodes defined above."""
 
     node = Node
 
 
-# -- bonus: a leader
+# Task 6 (bonus): a leader
 
 
 class AliveMessage(ServerMessage):
-    """I am here."""
+    """A heartbeat, which shows that its sender has not crashed."""
 
 
 class LeaderNode(Node):
-    """Knows who is there; the smallest one leads, and says so to the gateway."""
+    """A node that sends heartbeats, and announces itself to the gateway while it is the leader."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.signs = 0  # of life that this node has given
-        self.heard = dict.fromkeys(self.nodes, 0)  # node -> `signs` when it last gave one
+        self.beats = 0  # how many heartbeats this node has sent, which serves as its clock
+        self.last_seen = dict.fromkeys(self.nodes, 0)  # when each node's last heartbeat arrived
 
     def leader(self) -> int:
-        """The smallest node that was heard of lately."""
-        return min(node for node in self.nodes if self.signs - self.heard[node] <= SILENCE)
+        """Return the lowest index among the nodes that have sent a heartbeat recently."""
+        return min(node for node in self.nodes if self.beats - self.last_seen[node] <= SILENCE)
 
     @every(ALIVE_INTERVAL)
-    def say_alive(self) -> None:
-        self.signs += 1
-        self.heard[self.index] = self.signs
+    def send_heartbeat(self) -> None:
+        self.beats += 1
+        self.last_seen[self.index] = self.beats
         for node in self.nodes:
             if node != self.index:
                 self.send_message(node, AliveMessage())
@@ -158,10 +164,10 @@ class LeaderNode(Node):
 
     @endpoint(AliveMessage)
     def process_alive(self, message: AliveMessage) -> None:
-        self.heard[message.source] = self.signs
+        self.last_seen[message.source] = self.beats
 
     def process_read_request(self, request: ClientReadRequest) -> ClientReadResponse | None:
-        """As before; but what a majority has already need not be written back to it."""
+        """Read as before, but skip the write-back if a majority already has the value."""
         answers = self.ask(QueryRequest(), self.quorum())
         if answers is None:
             return None
@@ -173,16 +179,16 @@ class LeaderNode(Node):
 
 
 class LeaderNetwork(given.ReplicationNetwork):
-    """Nodes that choose a leader, for a gateway with ROUTING = "leader"."""
+    """Nodes that elect a leader. Run it with `--set ROUTING=leader`."""
 
     node = LeaderNode
 
 
-# -- wrong on purpose: what the game has to find
+# Registers that are wrong on purpose, for demonstrations in class
 
 
 class WriteAllNode(Node):
-    """Writes to all nodes, and reads only its own copy."""
+    """Writes to all nodes, but reads only its own copy."""
 
     def process_read_request(self, request: ClientReadRequest) -> ClientReadResponse:
         return ClientReadResponse(self.value)
@@ -195,26 +201,26 @@ class WriteAllNode(Node):
 
 
 class WriteAllNetwork(given.ReplicationNetwork):
-    """A read may see what another one, later, does not see yet."""
+    """A read can return a new value, and a later read at another node the old one."""
 
     node = WriteAllNode
 
 
 class WrongMajorityNode(Node):
-    """Takes half of the nodes for a majority where their number is even."""
+    """Mistakes exactly half of the nodes for a majority."""
 
     def quorum(self) -> int:
         return (len(self.nodes) + 1) // 2
 
 
 class WrongMajorityNetwork(given.ReplicationNetwork):
-    """Two halves of an even number of nodes share none."""
+    """With an even number of nodes, a read and a write can reach disjoint halves."""
 
     node = WrongMajorityNode
 
 
 class NoWriteBackNode(Node):
-    """Reads from a majority, and does not write back what it found."""
+    """Reads from a majority, but does not write back the value that it found."""
 
     def process_read_request(self, request: ClientReadRequest) -> ClientReadResponse | None:
         answers = self.ask(QueryRequest(), self.quorum())
@@ -224,6 +230,6 @@ class NoWriteBackNode(Node):
 
 
 class NoWriteBackNetwork(given.ReplicationNetwork):
-    """While a write goes on, a read may find it, and a later one may not."""
+    """While a write is in progress, one read can find its value and a later read can miss it."""
 
     node = NoWriteBackNode

@@ -1,15 +1,15 @@
-"""The finished bank of the command ``bank``: Chandy and Lamport's marker rules, ready to run.
+"""A complete bank that follows Chandy and Lamport's marker rules. The command ``bank`` runs it.
 
-A folder with a file of this name can be run like an exercise. It knows nothing of the exercise.
+This file is run like an exercise file, but it does not depend on the template of lecture 13.
 """
 
 from __future__ import annotations
 
 from typing import Any
 
-from emulators.course.bank_nodes import Command, Node, Observer, Reply
-from emulators.course.bank_script_runner import Master
-from emulators.MessageStub import MessageStub
+from emulators.api.students import MessageStub
+from lectures.lecture13_bank.nodes import Command, Node, Observer, Reply
+from lectures.lecture13_bank.script_runner import Master
 
 __all__ = ["Bank", "BankNode", "Command", "Reply", "SnapshotToken", "Transfer"]
 
@@ -18,7 +18,7 @@ FIFO = True
 
 
 class Transfer(MessageStub):
-    """An amount of money on its way."""
+    """An amount of money in transit."""
 
     def __init__(self, sender: int, destination: int, amount: int) -> None:
         super().__init__(sender, destination)
@@ -26,7 +26,7 @@ class Transfer(MessageStub):
 
 
 class SnapshotToken(MessageStub):
-    """Marker: what its sender has sent before belongs to the time before its record."""
+    """The marker that separates the messages sent before a node's record from those sent after."""
 
     def __init__(self, sender: int, destination: int, snapshot: int) -> None:
         super().__init__(sender, destination)
@@ -34,10 +34,10 @@ class SnapshotToken(MessageStub):
 
 
 class BankNode(Node):
-    """A node that keeps the marker rules (Chandy and Lamport 1985, section 3.2)."""
+    """A node that follows the marker rules (Chandy and Lamport 1985, section 3.2)."""
 
     def send_money(self, destination: int, amount: int) -> None:
-        """Put an amount on its way."""
+        """Send an amount to another node."""
         self.balance -= amount
         self.medium.send(Transfer(self.index, destination, amount))
 
@@ -54,21 +54,21 @@ class BankNode(Node):
             self.records[message.snapshot].open.discard(message.source)
 
     def begin_snapshot(self, snapshot: int) -> None:
-        """Record the balance; then, before anything else, send a token into each channel."""
+        """Record the balance, and immediately send a token on each outgoing channel."""
         self.record(snapshot)
         for other in self.others:
             self.medium.send(SnapshotToken(self.index, other, snapshot))
 
 
 class Bank:
-    """Makes each device: the nodes, then the observer, then the master."""
+    """Creates the devices: first the nodes, then the observer, and finally the master."""
 
     def __new__(cls, index: int, number_of_devices: int, medium: Any) -> Any:
-        """Return the device of an index."""
+        """Create the device with this index."""
         observer = number_of_devices - 2
         if index > observer:
             return Master(
-                *(index, number_of_devices, medium), observer=observer, script=SCRIPT, strict=True
+                index, number_of_devices, medium, observer=observer, script=SCRIPT, strict=True
             )
-        kind = Observer if index == observer else BankNode
-        return kind(index, number_of_devices, medium)
+        device_class = Observer if index == observer else BankNode
+        return device_class(index, number_of_devices, medium)

@@ -59,8 +59,14 @@ def test_the_values_themselves_may_break_a_tie(tmp_path):
     ids=["bytes", "another number"],
 )
 def test_values_that_cannot_be_seen_in_messages_are_no_false_alarm(tmp_path, packed, unpacked):
-    hidden = f"        self.packed = {packed}\n\n    value = property(lambda self: {unpacked})\n"
-    assert violations(tmp_path, ("        self.value = value\n", hidden), seeds=2) == {}
+    hidden = (
+        "    def __init__(self, stamp, value):\n"
+        "        self.stamp = stamp\n"
+        f"        self.packed = {packed}\n"
+        f"    value = property(lambda self: {unpacked})\n"
+    )
+    edits = [("@dataclass\n", ""), ("    stamp: Stamp\n    value: object\n", hidden)]
+    assert violations(tmp_path, *edits, seeds=2) == {}
 
 
 def test_reads_that_never_ask_are_those_of_task_2(tmp_path):
