@@ -34,7 +34,8 @@ class System:
     def __init_subclass__(cls, **options: Any) -> None:
         """Remember the declared roles, so that later changes by the program can be recognized."""
         super().__init_subclass__(**options)
-        cls._declared_roles = dict(cls.roles) if isinstance(cls.roles, Mapping) else cls.roles
+        roles: object = cls.roles  # It may be invalid, which `misfit` reports later.
+        cls._declared_roles = dict(roles) if isinstance(roles, Mapping) else roles
 
     def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
         """Create the device with this index, as an instance of the class that its role names."""

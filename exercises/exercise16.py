@@ -44,7 +44,7 @@ MEASURES = ("relinquishes", "entries", "messages")  # what `sweep` measures by d
 def coterie_of(index: int, number_of_devices: int) -> list[int]:
     """Return the quorum of a device: all devices in its row or column of the grid, in order."""
     rows = isqrt(number_of_devices)
-    row, column = index % rows, index // rows
+    column, row = divmod(index, rows)
     return [i for i in range(number_of_devices) if i % rows == row or i // rows == column]
 
 

@@ -1,8 +1,8 @@
 """Lecture 16, reference solution: Sanders' algorithm on a network that loses messages.
 
-Task 1. Two devices in the same column have that column in common. Of two different columns, at most
-one is the short last one. The other has a device in every row, so it crosses the row of the other
-device, and the device at the crossing belongs to both quorums.
+Task 1. Two devices in the same column have that column in common. If they are in different columns,
+at least one of those is full, because only the last can be short. The full column crosses the other
+device's row, and the device at the crossing belongs to both quorums.
 
 Task 2.
 
