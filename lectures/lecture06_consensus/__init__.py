@@ -118,6 +118,7 @@ def _without_rounds(king: Algorithm) -> Algorithm:
 LECTURE = Lecture(
     "Consensus",
     algorithms={
+        "ConsensusDevice": Algorithm(only_extended=True),
         "FResilientConsensus": Algorithm(
             _CONSENSUS,
             ("crash",),

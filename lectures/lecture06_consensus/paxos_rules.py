@@ -105,7 +105,7 @@ class ProposerRules(Property):
                 f"which it already proposed {self.proposed[attempt]}",
                 *self._events[attempt],
                 event,
-                hint="rule 2 of the proposer: propose only once per number",
+                hint="rule 4: propose only once per number",
                 about=about.message(event),
                 notes=[f"proposes {self.proposed[attempt]}", f"proposes {value}"],
             )
@@ -121,7 +121,7 @@ class ProposerRules(Property):
                 f"device {device} tries number {uid} after number {_uid(before)}",
                 before,
                 event,
-                hint="rule 1 of the proposer: each number must be larger than any it has used "
+                hint="rule 3: each number must be larger than any that the proposer has used "
                 "before",
                 about=about.message(event, "uid"),
                 notes=[f"tries {_uid(before)}", f"tries {uid}"],
@@ -149,8 +149,7 @@ class ProposerRules(Property):
                 f"from {len(promises)} of {self.number_of_devices} acceptors",
                 *promises,
                 event,
-                hint="rule 2 of the proposer: count only the promises for this number, and "
-                "only one per acceptor",
+                hint="rule 4: count only the promises for this number, and only one per acceptor",
                 about=about.message(event),
                 notes=[*[""] * len(promises), "has no majority"],
             )
@@ -164,8 +163,8 @@ class ProposerRules(Property):
                 f"accepted under {newest.envelope.required('prev_uid')}",
                 *promises,
                 event,
-                hint="rule 2 of the proposer: prefer the value that was accepted under the "
-                "largest number; 0 is a valid number and a valid value",
+                hint="rule 4: prefer the value that was accepted under the largest number; "
+                "0 is a valid number and a valid value",
                 about=[about.message(event, "value"), about.ignored(newest)],
                 notes=[*map(_news, promises), f"proposes {value}"],
             )
@@ -196,10 +195,10 @@ class AcceptorRules(Property):
             number, value = map(frozen, _proposal(event))
             self.asked.setdefault(number, set()).add(value)
         elif message.is_a("AcceptMessage"):
-            self._judge_number(event, "accepts", "2")
+            self._judge_number(event, "accepts", "7")
             self._judge_acceptance(event)
         elif message.is_a("PromiseMessage"):
-            self._judge_number(event, "promises", "1")
+            self._judge_number(event, "promises", "6")
             self._judge_promise(event)
 
     def _judge_number(self, event: Event, deed: str, rule: str) -> None:
@@ -213,7 +212,7 @@ class AcceptorRules(Property):
                 f"device {device} {deed} number {uid} after it has {done} number {_uid(before)}",
                 before,
                 event,
-                hint=f"rule {rule} of the acceptor: once it has promised or accepted a number, "
+                hint=f"rule {rule}: once an acceptor has promised or accepted a number, "
                 "it ignores all smaller ones",
                 about=[about.message(event), about.message(before)],
                 notes=[f"has {done} {_uid(before)}", f"{deed} {uid}"],
@@ -226,7 +225,7 @@ class AcceptorRules(Property):
             self.violated(
                 f"device {device} accepts {value} under number {uid}, which nobody proposed",
                 event,
-                hint="rule 2 of the acceptor: it accepts the number and the value of the request",
+                hint="rule 7: an acceptor accepts the number and the value of the request",
                 about=about.message(event, "value"),
             )
 
@@ -245,8 +244,8 @@ class AcceptorRules(Property):
             ),
             last,
             event,
-            hint="rule 1 of the acceptor: remember the number and the value that were last "
-            "accepted, and report both",
+            hint="rule 6: remember the number and the value that were last accepted, and "
+            "report both",
             about=[
                 *(about.message(event, field) for field in ("prev_uid", "prev_value")),
                 about.message(last),

@@ -88,7 +88,7 @@ def test_f_resilient_in_async_says_how_many_messages_came_too_late():
     result = run(6, "FResilientConsensus", "async", devices=5, seed=1)
     missing = sum(device._missing for device in result.devices)
     assert missing > 0
-    assert "of 15 messages did not come in time" in result.output
+    assert "of 15 messages did not arrive in time" in result.output
 
 
 @pytest.mark.parametrize("seed", range(3))
@@ -126,7 +126,7 @@ def test_four_and_more_generals_stand_one_traitor(devices, traitor):
 
 def test_generals_in_async_name_those_who_were_not_heard_in_time():
     outputs = [run(6, "SingleByzantine", "async", 4, seed=seed).output for seed in range(5)]
-    assert any("nothing heard in time from [" in output for output in outputs)
+    assert any("received nothing in time from [" in output for output in outputs)
 
 
 # ---------------------------------------------------------------- King

@@ -232,7 +232,7 @@ HAS_A_LIAR = "the original course asks for one liar, and this file already has o
 @case(
     ("FResilientConsensus", "SingleByzantine"),
     given=True,
-    hint="the rules are in the docstring of the class",
+    hint="the docstring in lectures/lecture06_consensus/given.py describes the algorithm",
 )
 def test_what_is_given_decides(submission):
     """{algorithm}: without faults, all devices decide the same value."""

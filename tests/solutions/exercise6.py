@@ -1,11 +1,13 @@
-"""Lecture 6, reference solution: the King algorithm and Paxos.
+"""Reference solution of lecture 6: the King algorithm and Paxos.
 
-Given parts come from the template. Here: King, King with a king that lies or is slow, King for an
-asynchronous network, a chain of crashes for the f-resilient algorithm, Proposer and Acceptor.
+This file contains King, variants with a Byzantine or slow king, King without rounds, the proposer
+and acceptor of Paxos, and the worst case of the f-resilient algorithm. It imports the rest from the
+template. Rule numbers refer to docs/lectures/06.md.
 """
 
 import random
 from collections import defaultdict
+from dataclasses import dataclass
 
 import exercises.exercise6 as given
 from exercises.exercise6 import (
@@ -21,28 +23,29 @@ from exercises.exercise6 import (
     most_common,
 )
 
-DEFAULT_VALUE = 0  # what an honest device takes when the king says nothing
-CRASHES = 3  # devices that crash in CrashingFResilient, one per round
-PLANNED_CRASHES = 3  # the crashes CrashingFResilient is prepared for (its f)
+DEFAULT_VALUE = 0  # the value that an honest device adopts if the king sends nothing
+CRASHES = 3  # how many devices crash in CrashingFResilient, one per round
+PLANNED_CRASHES = 3  # how many crashes CrashingFResilient is prepared for (its f)
 LIAR = 0  # the king that lies in ByzantineKing and ByzantineAsyncKing
-LYING_PHASE = 0  # the phase in which it lies; in the others it only keeps its decision to itself
-SLOW = 0  # the king that takes its time in SlowKing and SlowAsyncKing ...
-SLOW_ROUNDS = 20  # ... before it says its word
-PATIENCE = 8  # rounds that a proposer waits at least before it tries again
+LYING_PHASE = 0  # the only phase in which it lies
+SLOW = 0  # the king that is slow in SlowKing and SlowAsyncKing
+SLOW_ROUNDS = 20  # how many rounds it waits before it sends its value
+PATIENCE = 8  # the minimum number of rounds that a proposer waits before it tries again
 
 
 # ---------------------------------------------------------------- f-resilient, the worst case
 
 
 class Crashed(Exception):
-    """Ends a device in the middle of its multicast."""
+    """Stops a device in the middle of a multicast."""
 
 
 class CrashingFResilient(FResilientConsensus):
-    """The worst case: only device 0 knows the smallest value, and it is handed on in secret.
+    """The worst case, in which the smallest value is passed along a chain of crashing devices.
 
-    In round r device r - 1 tells it to device r alone, and crashes. With f crashes f rounds are
-    not enough: after them one device knows the value and the others do not.
+    At first, only device 0 knows that value. In round r, device r - 1 sends it to device r alone,
+    and then crashes. After f crashes and f rounds, one surviving device knows the value and the
+    others do not, so f rounds are not enough.
     """
 
     def __init__(self, index, number_of_devices, medium, application=None):
@@ -71,11 +74,11 @@ class CrashingFResilient(FResilientConsensus):
 
 
 class King(given.King):
-    """Phase king: f + 1 phases of two rounds, n > 4f.
+    """The phase king algorithm: f + 1 phases of two rounds each, for n > 4f (task 1).
 
-    The majority value of an honest device with more than n/2 + f votes has more than n/2 honest
-    ones behind it. So each honest king has the same majority value, and says so: whether a device
-    is sure or asks the king, after a phase with an honest king all have the same value.
+    If a device counts more than n/2 + f votes for a value, more than n/2 of them came from honest
+    devices. An honest king receives those votes too, so it has the same majority value. After its
+    phase, all honest devices agree, whether they kept their own value or adopted the king's.
     """
 
     def run(self):
@@ -83,30 +86,30 @@ class King(given.King):
         for phase in range(self._f + 1):
             self._phase = phase
             majority, votes = self.exchange_values()
-            word_of_the_king = self.hear_the_king(majority)
-            # Sure enough: keep the majority value. Otherwise: the king decides.
+            king_value = self.exchange_king_value(majority)
+            # Rule 2: up to f of the votes may be lies, so a simple majority is not enough.
             sure = votes > self.number_of_devices / 2 + self._f
-            self._value = majority if sure else word_of_the_king
+            self._value = majority if sure else king_value
         self.decide()
 
     def exchange_values(self):
-        """Round 1: all say their value. Return the majority value and its votes."""
+        """Vote, and return the majority value and its number of votes (rule 1)."""
         self.b_multicast(VoteMessage(self.index, None, self._value))
         return most_common(self.one_round().values())
 
-    def hear_the_king(self, majority):
-        """Round 2: the king says its majority value. Return its word."""
+    def exchange_king_value(self, majority):
+        """Return the king's value, after sending it if this device is the king (rule 2)."""
         king = self.medium.ids[self._phase]
         if self.index == king:
             self.b_multicast(VoteMessage(self.index, None, majority))
         return self.one_round().get(king, DEFAULT_VALUE)
 
     def one_round(self):
-        """Wait for a round. Return what was heard: device -> value, one value for each."""
+        """Wait for the next round, and return one value for each device that has sent any."""
         self.medium.wait_for_next_round()
-        heard = {message.source: message.value for message in self.medium.receive_all()}
-        heard.setdefault(self.index, self._value)  # one's own value needs no message
-        return heard
+        received = {message.source: message.value for message in self.medium.receive_all()}
+        received.setdefault(self.index, self._value)  # a device knows its own value
+        return received
 
     def decide(self):
         self._application.consensus_reached(self._value)
@@ -118,9 +121,9 @@ class King(given.King):
 
 
 class Liar:
-    """Mixed into a King: device LIAR lies in phase LYING_PHASE, to each half something else.
+    """A mixin for King in which device LIAR sends conflicting values in phase LYING_PHASE.
 
-    Agreement is asked of honest devices: what the liar decides is of no interest.
+    That device reports no decision, because only the honest devices have to agree.
     """
 
     def b_multicast(self, message):
@@ -135,30 +138,29 @@ class Liar:
 
 
 class ByzantineKing(Liar, King):
-    """King, the first king is byzantine. The second one is not, and heals what the first did."""
+    """King with a Byzantine first king (task 1b). The honest second king restores agreement."""
 
 
 class Slow:
-    """Mixed into a King: device SLOW waits SLOW_ROUNDS rounds before it says its word as king."""
+    """A mixin for King in which device SLOW waits SLOW_ROUNDS rounds before it acts as king."""
 
-    def hear_the_king(self, majority):
+    def exchange_king_value(self, majority):
         if self.index == SLOW == self.medium.ids[self._phase]:
             for _ in range(SLOW_ROUNDS):
                 self.medium.wait_for_next_round()
-        return super().hear_the_king(majority)
+        return super().exchange_king_value(majority)
 
 
 class SlowKing(Slow, King):
-    """King, the first king is slow: nobody waits for it, so it counts as one of the f liars."""
+    """King with a slow first king. No device waits for it, so it counts as a Byzantine device."""
 
 
+@dataclass
 class PhaseVote(VoteMessage):
-    """A value that says where it belongs: in async, messages of several rounds arrive together."""
+    """A vote that names its phase and round, since messages from different rounds can mix."""
 
-    def __init__(self, sender: int, destination: int | None, value, phase: int, is_king: bool):
-        super().__init__(sender, destination, value)
-        self.phase = phase
-        self.is_king = is_king
+    phase: int
+    is_king: bool  # whether this is the king's value, from the second round of the phase
 
     def __str__(self):
         role = "king" if self.is_king else "value"
@@ -166,92 +168,93 @@ class PhaseVote(VoteMessage):
 
 
 class AsyncKing(King):
-    """King without rounds: wait for the messages of a step, however long they take.
+    """King without rounds (task 1c): each step waits for its messages, however long they take.
 
-    - Round 1 ends when the values of ALL devices are there, round 2 when the king has spoken.
-    - Nobody ever decides on too little, so what King promises stays true with any delays, with
-      one exception: where a device says nothing, all wait for it for ever. Termination is lost.
+    The first step ends when the votes of all devices have arrived, and the second when the king's
+    value has. No device acts on incomplete information, so delays cannot break agreement. But
+    termination is lost: if one device is silent, all others wait for it forever.
 
-    To wait for n - f values only would survive f silent devices (but no silent king). It asks for
-    more devices: f values of honest devices may be missing, and f of those that came may be lies.
-    To be sure then takes n/2 + 2f votes, and n - 2f honest votes reach that only if n > 8f.
+    Waiting for only n - f votes would tolerate f silent devices, though not a silent king. It would
+    also require more devices, because f honest votes may be missing while f of the received votes
+    are lies. A device could then be sure only with more than n/2 + 2f votes, and n - 2f honest
+    votes are enough for that only if n > 8f.
     """
 
     def __init__(self, index, number_of_devices, medium, application=None):
         super().__init__(index, number_of_devices, medium, application)
         self._values = defaultdict(dict)  # phase -> device -> value
-        self._words = {}  # phase -> word of the king
+        self._king_values = {}  # phase -> the king's value
 
     def exchange_values(self):
         self.b_multicast(PhaseVote(self.index, None, self._value, self._phase, is_king=False))
         values = self._values[self._phase]
         while len(values) < self.number_of_devices:
-            self.listen()
+            self.receive_votes()
         return most_common(values.values())
 
-    def hear_the_king(self, majority):
+    def exchange_king_value(self, majority):
         if self.index == self.medium.ids[self._phase]:
             self.b_multicast(PhaseVote(self.index, None, majority, self._phase, is_king=True))
-        while self._phase not in self._words:
-            self.listen()
-        return self._words[self._phase]
+        while self._phase not in self._king_values:
+            self.receive_votes()
+        return self._king_values[self._phase]
 
-    def listen(self):
-        """Wait a moment, and put away what came. The first word of a device counts."""
+    def receive_votes(self):
+        """Wait briefly, and store the votes that have arrived. Repeated votes are ignored."""
         self.medium.wait_for_next_round()
         for message in self.medium.receive_all():
             if not message.is_king:
                 self._values[message.phase].setdefault(message.source, message.value)
             elif message.source == self.medium.ids[message.phase]:
-                self._words.setdefault(message.phase, message.value)
+                self._king_values.setdefault(message.phase, message.value)
 
 
 class ByzantineAsyncKing(Liar, AsyncKing):
-    """A liar that answers does no harm: all still wait for everybody, as in the sync network."""
+    """A Byzantine king does no harm as long as it sends its messages, as it does with rounds."""
 
 
 class SlowAsyncKing(Slow, AsyncKing):
-    """A slow king makes all slow: it cannot be told from one that will never speak."""
+    """A slow king delays everyone, because it cannot be distinguished from a silent one."""
 
 
 class SlowByzantineAsyncKing(Slow, Liar, AsyncKing):
-    """Both: it lies, and it decides how long all others wait (SLOW_ROUNDS = 10**9: for ever)."""
+    """A king that lies and is slow. It can block the others for as long as it likes."""
 
 
 # ---------------------------------------------------------------- Paxos
 
 
 class Proposer(given.Proposer):
-    """Prepare with a new number, wait for a majority, propose; begin again when it takes long."""
+    """A proposer that retries after a random timeout (task 2)."""
 
     def __init__(self, network: PAXOSNetwork, application: ConsensusRequester):
         super().__init__(network, application)
-        self._tries = 0
+        self._attempts = 0
         self._rounds_left = 0
         self._accepted_by = set()
 
     def check_prepare(self):
-        """Begin a try when the time for the present one is over.
+        """Start a new attempt if the current one has timed out (rules 3 and 5).
 
-        Numbers: i, k + i, 2k + i, ... belong to device i of k alone, and they grow.
-        The time is drawn, from a range that grows with each try: sooner or later one proposer is
-        alone for long enough, and duels end.
+        With k acceptors, device i uses the numbers i, k + i, 2k + i, and so on, which are unique
+        and increasing. The range of the timeout grows with each attempt, so that one proposer is
+        eventually left undisturbed for long enough.
         """
         if self._done:
             return
         self._rounds_left -= 1
         if self._rounds_left > 0:
             return
-        self._proposed_id = self._tries * len(self._network.acceptors) + self._network.index
-        self._tries += 1
-        self._rounds_left = random.randint(PATIENCE, PATIENCE * (1 + self._tries))
+        self._proposed_id = self._attempts * len(self._network.acceptors) + self._network.index
+        self._attempts += 1
+        self._rounds_left = random.randint(PATIENCE, PATIENCE * (1 + self._attempts))
         self._promises = []
         self._accepted_by = set()
         self._has_proposed = False
         self._network.prepare(self._proposed_id)
 
     def handle_promise(self, msg: PromiseMessage):
-        """With promises of a majority: propose what the newest of them accepted, or my own."""
+        """Propose a value once a majority has promised the current number (rule 4)."""
         if msg.uid != self._proposed_id or self._has_proposed:
             return
         self._promises.append(msg)
@@ -264,23 +267,23 @@ class Proposer(given.Proposer):
         self._network.request_accept(self._proposed_id, self._preference)
 
     def handle_accept(self, msg: AcceptMessage):
-        """Accepted by a majority under my present number: done."""
+        """Finish once a majority has accepted the current number (rule 5)."""
         if msg.uid == self._proposed_id:
             self._accepted_by.add(msg.source)
             self._done = len(self._accepted_by) >= self._network.majority
 
 
 class Acceptor(given.Acceptor):
-    """Never go back: promises and accepted numbers only grow."""
+    """An acceptor whose promised and accepted numbers never decrease (task 2)."""
 
     def handle_prepare(self, msg: PrepareMessage):
-        """Larger than all I promised: promise it, and tell what I accepted last."""
+        """Promise a number that is above all earlier promises (rules 6 and 8)."""
         if msg.uid > self._promised_id:
             self._promised_id = msg.uid
             self._network.promise(msg.source, msg.uid, self._accepted_id, self._accepted_value)
 
     def handle_request_accept(self, msg: RequestAcceptMessage):
-        """Not below what I promised: accept it, and tell the proposer and all learners."""
+        """Accept a value unless a larger number has been promised (rules 7 and 8)."""
         if msg.uid >= self._promised_id:
             self._promised_id = msg.uid
             self._accepted_id = msg.uid
@@ -290,7 +293,7 @@ class Acceptor(given.Acceptor):
 
 
 class PAXOS(given.PAXOS):
-    """All devices agree on one value: a majority promises, then a majority accepts."""
+    """The template's device, with the proposer and the acceptor from this file."""
 
     def __init__(self, index, number_of_devices, medium, application=None):
         super().__init__(index, number_of_devices, medium, application)

@@ -8,7 +8,7 @@ from lectures.lecture06_consensus import original_properties as original
 from tests.running import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
-HEARD = "heard = {message.source: message.value for message in self.medium.receive_all()}"
+HEARD = "received = {message.source: message.value for message in self.medium.receive_all()}"
 READS_BACKWARD = """
 class ReadsBackward(given.PAXOS):
     def run(self):
@@ -68,12 +68,12 @@ def test_a_device_that_is_sure_too_early_is_named_with_its_votes(tmp_path):
 @pytest.mark.parametrize(
     "heard",
     [
-        "heard = {one.source: one.value for one in reversed(self.medium.receive_all())}",
+        "received = {one.source: one.value for one in reversed(self.medium.receive_all())}",
         (
             "got = self.medium.receive_all(); senders = [one.source for one in got]; "
-            "heard = {one.source: one.value for one in got if senders.count(one.source) == 1}"
+            "received = {one.source: one.value for one in got if senders.count(one.source) == 1}"
         ),
-        f"{HEARD}; heard[0] = DEFAULT_VALUE",
+        f"{HEARD}; received[0] = DEFAULT_VALUE",
     ],
     ids=["the first", "none", "the default"],
 )
@@ -137,7 +137,7 @@ def test_a_proposer_may_consult_its_own_acceptor_directly(tmp_path):
 
 
 def test_the_numbers_of_a_proposer_grow(tmp_path):
-    edit = ("self._proposed_id = self._tries *", "self._proposed_id = self._tries % 2 *")
+    edit = ("self._proposed_id = self._attempts *", "self._proposed_id = self._attempts % 2 *")
     assert "after number" in of_paxos(tmp_path, "proposer_rules", edit)
 
 
@@ -146,8 +146,8 @@ def test_the_numbers_of_a_proposer_grow(tmp_path):
     [
         (
             original.ProposerRules,
-            "_proposed_id = self._tries *",
-            "_proposed_id = (99 - self._tries) *",
+            "_proposed_id = self._attempts *",
+            "_proposed_id = (99 - self._attempts) *",
         ),
         (
             original.AcceptorRules,

@@ -2,6 +2,8 @@
 
 import pytest
 
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.released_templates import released_editions
 from emulators.grading import Submission
 from emulators.grading.grader import Judging, judged
 from emulators.grading.mutants import SOLUTIONS
@@ -92,7 +94,9 @@ def test_a_king_without_rounds_may_decide_any_proposal(tmp_path):
 
 
 def test_a_king_may_propose_fewer_values(tmp_path):
-    template = Submission(6).template.read_text(encoding="utf-8")
+    # Only the released templates define the constant in the exercise file.
+    template = released_editions("exercise6.py", BUILTIN_COURSE.roots)[-1].decode()
+    assert "VALUES = 10" in template
     solution = (SOLUTIONS / "exercise6.py").read_text(encoding="utf-8")
     king = solution[solution.index("class King(") : solution.index("class Liar:")]
     text = template.replace("VALUES = 10", "VALUES = 7") + king.replace("given.", "")

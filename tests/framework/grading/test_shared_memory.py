@@ -6,6 +6,8 @@ import pytest
 
 from emulators.api.scripts import run
 from emulators.base.errors import UsageError
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.course.released_templates import released_editions
 from emulators.grading import Submission, case
 from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.rows import grade_of, note
@@ -283,8 +285,9 @@ def run(self):
     assert variable in changed
 
 
-def test_a_renamed_provided_variable_is_left_alone_but_an_added_one_is_not(tmp_path, pytestconfig):
-    source = (pytestconfig.rootpath / "exercises" / "exercise6.py").read_text(encoding="utf-8")
+def test_a_renamed_provided_variable_is_left_alone_but_an_added_one_is_not(tmp_path):
+    # Only the released templates define `SimpleRequester` in the exercise file.
+    source = released_editions("exercise6.py", BUILTIN_COURSE.roots)[-1].decode()
     source = source.replace("    _some = False\n", "    _some = False\n    added = False\n")
     source = source.replace("._some = True", "._some = SimpleRequester.added = True")
     source = source.replace("_some", "_is_decided")
