@@ -90,7 +90,7 @@ class ConsensusDevice(Device):
         application: ConsensusRequester | None = None,
     ) -> None:
         super().__init__(index, number_of_devices, medium)
-        # The type is Any because `initial_value` is a method in one class and a property in another.
+        # The type is Any because `initial_value` may be a method or a property.
         self._application: Any = application if application is not None else SimpleRequester()
 
     def print_result(self) -> None:

@@ -16,6 +16,7 @@ from functools import lru_cache
 from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Any
 
+from emulators.base.source_locations import is_per_run_file
 from emulators.stand_ins.loader import Loader
 
 MISSING = object()
@@ -136,6 +137,11 @@ class ProgramVariables:
         self.assigned_names: set[str] = set()
         self._module_names = {module.__name__ for module in modules}
         self._files = {module.__file__ for module in modules}
+        self._per_run_files = {
+            module.__name__: module.__file__
+            for module in modules
+            if module.__file__ and is_per_run_file(module.__file__)
+        }
         self._holders: list[_Holder] = []
         self._seen: set[int] = {id(module) for module in modules}
         # The prefix, file and value of each imported class or module, as `_add_holder` finds them.
@@ -210,7 +216,8 @@ class ProgramVariables:
         elif isinstance(value, ModuleType) or value.__module__ not in self._module_names:
             self._imported.append((f"{name}.", file, value))
         elif not issubclass(value, Enum):
-            self._add_holder(f"{name}.", file, value)
+            # A provided class belongs to its lecture's module, no matter which file imports it.
+            self._add_holder(f"{name}.", self._per_run_files.get(value.__module__, file), value)
 
     def _add_function(self, name: str, file: str, function: FunctionType) -> None:
         """Add the attributes, default arguments and closure variables of a program's function."""

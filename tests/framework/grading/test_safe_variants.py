@@ -95,8 +95,8 @@ def test_a_king_without_rounds_may_decide_any_proposal(tmp_path):
 
 def test_a_king_may_propose_fewer_values(tmp_path):
     # Only the released templates define the constant in the exercise file.
-    template = released_editions("exercise6.py", BUILTIN_COURSE.roots)[-1].decode()
-    assert "VALUES = 10" in template
+    editions = released_editions("exercise6.py", BUILTIN_COURSE.roots)
+    template = next(text.decode() for text in editions if b"VALUES = 10" in text)
     solution = (SOLUTIONS / "exercise6.py").read_text(encoding="utf-8")
     king = solution[solution.index("class King(") : solution.index("class Liar:")]
     text = template.replace("VALUES = 10", "VALUES = 7") + king.replace("given.", "")

@@ -285,9 +285,24 @@ def run(self):
     assert variable in changed
 
 
+def test_a_class_from_a_lectures_module_may_share_only_its_own_variables(tmp_path, pytestconfig):
+    source = (pytestconfig.rootpath / "exercises" / "exercise6.py").read_text(encoding="utf-8")
+    source += """
+def run(self):
+    SimpleRequester.added = True
+    self._application.consensus_reached(1)
+King.run = run
+"""
+    (tmp_path / "exercise6.py").write_text(source, encoding="utf-8")
+    with watch_shared_variables(6) as changed:
+        list(Submission(6, tmp_path).runs("King", devices=(5,), seeds=1, types=("sync",)))
+    assert changed == {"SimpleRequester.added"}
+
+
 def test_a_renamed_provided_variable_is_left_alone_but_an_added_one_is_not(tmp_path):
     # Only the released templates define `SimpleRequester` in the exercise file.
-    source = released_editions("exercise6.py", BUILTIN_COURSE.roots)[-1].decode()
+    editions = released_editions("exercise6.py", BUILTIN_COURSE.roots)
+    source = next(text.decode() for text in editions if b"class SimpleRequester" in text)
     source = source.replace("    _some = False\n", "    _some = False\n    added = False\n")
     source = source.replace("._some = True", "._some = SimpleRequester.added = True")
     source = source.replace("_some", "_is_decided")
