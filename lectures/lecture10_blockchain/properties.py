@@ -36,8 +36,8 @@ _PATIENCE = 25
 _MOST_EVENTS = 2_000
 """So many messages with chains are kept, to show them in a report."""
 _KEEPS = (
-    "a miner that adopts a chain must keep the transactions that the chain lacks, both from "
-    "its pool and from dropped blocks"
+    "rule 5: a miner that adopts a chain must keep the transactions that the chain lacks, both "
+    "from its pool and from dropped blocks"
 )
 
 
@@ -368,7 +368,7 @@ class CommonPrefix(OfMiners):
                         f"from block {block} on, the chain of miner {miner} differs from "
                         f"the chain of miner {other}, which has {most} blocks",
                         *shown,
-                        hint="a miner must adopt the longest valid chain" if shown else "",
+                        hint="rule 4: a miner must adopt the longest valid chain" if shown else "",
                         about=[*map(about.ignored, shown), chain_at(miner), chain_at(other)],
                     )
         self._looked_at = f"{len(informed)} of {len(found)} chains compared"
@@ -407,7 +407,7 @@ class OneChain(CommonPrefix):
                         f"blocks, from block {_fork(chain, theirs)} on",
                         *shown,
                         about=[*map(about.ignored, shown)] or [chain_at(miner), chain_at(other)],
-                        hint="each has seen the other's chain: which of two equally long "
+                        hint="rule 5: each has seen the other's chain; which of two equally long "
                         "chains wins? All miners must make the same choice",
                     )
                     return
@@ -615,7 +615,7 @@ class NoTransactionLost(OfMiners):
                     f"the transaction {text!r} is in the chain {counts[text]} times, but "
                     f"was sent {often}",
                     sent,
-                    hint="a transaction that is already in the chain does not belong in the pool",
+                    hint="rule 5: a transaction that is in the chain does not belong in the pool",
                     about=self._doubling(sent),
                 )
             elif not counts[text] and text not in elsewhere and self.on_links[text] <= 0:

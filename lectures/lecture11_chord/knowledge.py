@@ -123,7 +123,7 @@ def wrapped_puts_take_few_hops(run: GradedRun) -> Answer:
                 f"the data for {event.envelope.field('guid')} takes at least {hops} hops to its "
                 f"owner; {_bits(run)} are enough",
                 event,
-                hint="a request goes to the farthest finger that is not past the guid",
+                hint="rule 3: a request goes to the farthest finger that is not past the guid",
                 about=about.message(event),
             )
     return None

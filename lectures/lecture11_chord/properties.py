@@ -479,7 +479,7 @@ class FewHops(Chord):
             f"the request for {request[1]} takes hop number {len(way) - 1}; "
             f"{self._bits} are enough for 2**{self._bits} addresses",
             *way,
-            hint="a request goes to the farthest finger that is not past the guid",
+            hint="rule 3: a request goes to the farthest finger that is not past the guid",
             about=about.message(way[1], "destination"),
         )
 

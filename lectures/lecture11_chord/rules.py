@@ -8,9 +8,9 @@ from emulators.api.lectures import Event, about, attribute, frozen
 from lectures.lecture11_chord.properties import Chord, Node, owner
 
 _FIRST_NODE = 2
-_OWNS = "rule “prev”: a node owns every guid after the id of its prev, up to and including its own"
+_OWNS = "rule 1: a node owns every guid after the id of its prev, up to and including its own id"
 _FARTHEST = (
-    "rule “routing”: a request goes to the farthest finger that is not past the guid, "
+    "rule 3: a request goes to the farthest finger that is not past the guid, "
     "or else to the successor"
 )
 

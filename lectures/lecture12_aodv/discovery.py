@@ -62,7 +62,7 @@ def routes_come_from_messages(run: GradedRun) -> Answer:
                     f"device {sender} sends data for device {last} to device {destination}, "
                     "from which it has never had a message",
                     event,
-                    hint="the next hop is the neighbor from which a reply has come",
+                    hint="rule 4: the next hop is the neighbor from which a reply has come",
                     about=about.message(event, "destination"),
                 )
     if not has_relayed and not run.is_original:

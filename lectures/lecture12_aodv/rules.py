@@ -51,7 +51,7 @@ class FloodRule(Property):
                 f"device {device} has sent the request of device {first} for device {last} "
                 f"to its neighbor {to} {COPIES + 1} times",
                 event,
-                hint="rule “route request”: a request that was seen before is dropped",
+                hint="rule 2: a device drops a request that it has seen before",
                 about=about.message(event),
             )
 
@@ -96,7 +96,7 @@ class NeverACircle(NoLoops):
             self.violated(
                 f"the next hops of {words.devices(sorted(way))} towards device {last} "
                 f"lead in a circle: {' - '.join(map(str, [*way, device]))}",
-                hint="rule “fresh routes”: a route is replaced only by a newer one, or by a "
-                "shorter one of the same age",
+                hint="rule 6: a route is replaced only by a newer one, or by a shorter one with "
+                "the same sequence number",
                 about=[about.value(member, "forward_path", last) for member in way],
             )

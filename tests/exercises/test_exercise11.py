@@ -4,8 +4,9 @@ import random
 
 import pytest
 
+from emulators.course.harness import changed_harness_parts
 from exercises import exercise11 as template
-from tests.running import run
+from tests.running import EXERCISES, run
 
 pytestmark = pytest.mark.content
 
@@ -92,3 +93,29 @@ def test_two_runs_do_not_share_their_rings():
     first, second = (run(11, "ChordNetwork", "sync", devices=10, seed=seed) for seed in (1, 2))
     assert len(first.module.all_nodes) == len(second.module.all_nodes) == 8
     assert ring_of(first) != ring_of(second)
+
+
+def with_addition(folder, addition):
+    """Write the template with some code below it, and return the file."""
+    file = folder / "exercise11.py"
+    file.write_text(f"{(EXERCISES / file.name).read_text('utf-8')}\n{addition}\n", "utf-8")
+    return file
+
+
+def test_a_second_definition_of_the_node_is_the_one_that_runs(tmp_path):
+    with_addition(tmp_path, "class ChordNode(ChordNode):\n    is_second = True")
+    result = run(11, "ChordNetwork", "sync", devices=4, exercises=tmp_path, max_rounds=1)
+    assert all(node.is_second for node in result.devices[1:])
+
+
+@pytest.mark.parametrize(
+    ("addition", "part"),
+    [
+        ("class Lazy(ChordClient):\n    def get_data(self): return True", "Lazy.get_data"),
+        ("class ChordClient(ChordClient):\n    def run(self): return 0", "ChordClient.run"),
+        ("BaseChordClient.get_data = lambda self: True", "BaseChordClient.get_data"),
+        ("number_of_puts = 0", "number_of_puts"),
+    ],
+)
+def test_a_change_to_the_client_is_noticed(addition, part, tmp_path):
+    assert part in changed_harness_parts(11, with_addition(tmp_path, addition))

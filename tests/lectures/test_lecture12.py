@@ -137,7 +137,7 @@ def somebody_asks(run):
     if requests(run):
         return None
     reason = "no device sends an AodvRreqMessage with its own index as `first`"
-    hint = "a device that has data but no route asks all its neighbors"
+    hint = "rule 1: a device that has data but no route asks all its neighbors"
     return run.wrong(reason, hint=hint, about=about.missing(None, "AodvRreqMessage"))
 
 
@@ -223,7 +223,7 @@ def test_a_flood_ends(submission):
     task="2",
     parts=REQUEST,
     after=[test_a_flood_ends],
-    hint="a device that receives a request for the first time forwards it to its neighbors",
+    hint="rule 3: a device that receives a request for the first time forwards it to its neighbors",
 )
 def test_a_request_reaches_its_last_device(submission):
     """A route request goes from neighbor to neighbor until it reaches its destination."""

@@ -1,20 +1,14 @@
-"""Reference solution of lecture 10: the longest chain rule, and signed transactions as the extra.
+"""Reference solution for lecture 10: the longest chain rule, signatures, and a majority attack.
 
-The longest chain rule, as section 5 of Nakamoto's paper has it, and what it leaves to us:
+The rule numbers refer to docs/lectures/10.md. Rule 4 follows section 5 of Nakamoto's paper.
 
-1. Nodes accept a block only if it is valid. So a chain is checked from its genesis block on, before
-   anything else: index, hash of the block before, proof of work.
-2. Nodes consider the longest chain to be the right one, and work on extending it. So a valid chain
-   that is longer takes the place of one's own.
-3. With two chains of the same length, Bitcoin keeps the one that came first; the next block breaks
-   the tie. Here mining stops when no transaction waits, and the next block may never come. So the
-   tie is broken at once, and by all miners alike: the smaller hash of the last block wins.
-4. The transactions of dropped blocks go back into the pool, unless the new chain has them too;
-   what the new chain has leaves the pool. So no transaction is lost, and none is mined twice.
+Bitcoin keeps whichever of two equally long chains arrived first, and lets the next block break the
+tie. Here, mining stops when no transactions are waiting, so that block may never come. All miners
+therefore break a tie immediately and in the same way: the smaller hash of the last block wins.
 
-What follows: "better" (longer, then smaller hash) is a total order, and each new chain goes to all
-miners; when all messages have arrived, all miners hold the best chain that was ever found. Miners
-that leave early hold a prefix of it.
+Comparing chains by length and then by hash is a total order, and every new chain is sent to all
+miners. Once all messages have arrived, every miner therefore has the best chain that was ever
+found. A miner that stops early has a prefix of that chain.
 """
 
 import random
@@ -24,8 +18,7 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
 import exercises.exercise10 as given
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub
 from exercises.exercise10 import (
     TRANSACTIONS_PER_CLIENT,
     Block,
@@ -42,21 +35,21 @@ class BlockchainMiner(given.BlockchainMiner):
             self.adopt(chain)
 
     def is_valid(self, chain: list[Block]) -> bool:
-        """Rule 1: build the chain anew, block by block."""
+        """Check a chain by rebuilding it from the genesis block, one block at a time (rule 4)."""
         rebuilt = Blockchain()
         if not chain or chain[0].hash != rebuilt.last_block.hash:
             return False
         return all(rebuilt.add_block(block) for block in chain[1:])
 
     def is_better(self, chain: list[Block]) -> bool:
-        """Rules 2 and 3: longer, or of the same length with a smaller last hash."""
+        """Return whether a chain is longer (rule 4), or wins the tie by its hash (rule 5)."""
         mine = self.blockchain.chain
         if len(chain) != len(mine):
             return len(chain) > len(mine)
         return chain[-1].hash < mine[-1].hash
 
     def adopt(self, chain: list[Block]) -> None:
-        """Rule 4: change the chain, and keep every transaction that the new one does not have."""
+        """Switch to a chain, and keep every transaction that it lacks in the pool (rule 5)."""
         waiting = transactions_of(self.blockchain.chain) + self.blockchain.unconfirmed_transactions
         in_new_chain = transactions_of(chain)
         self.blockchain.chain = chain
@@ -70,20 +63,21 @@ def transactions_of(chain: list[Block]) -> list:
 
 
 class BlockchainNetwork(given.BlockchainNetwork):
-    """The network of the template, with the miner of this solution."""
+    """The template's network, with this solution's miner."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index % 2 == 0:
             return BlockchainMiner(index, number_of_devices, medium)
         return given.BlockchainClient(index, number_of_devices, medium, my_miner=index - 1)
 
 
-# ------------------------------------------------------------------- extra: signed transactions
+# Task 5: signed transactions
 
 
 @dataclass(frozen=True)
 class SignedTransaction:
-    """A text, and the proof that the owner of the key wrote it. The public key is the identity."""
+    """A transaction with the signature of its author, who is identified by the public key."""
 
     text: str
     public_key: bytes
@@ -107,7 +101,7 @@ class SignedTransaction:
 
 
 class SignedBlockchainMiner(BlockchainMiner):
-    """Takes no transaction without a genuine signature: from no client, and in no chain."""
+    """Rejects any transaction without a genuine signature, whether from a client or in a chain."""
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if isinstance(ingoing, TransactionMessage) and not is_genuine(ingoing.transaction):
@@ -123,12 +117,12 @@ def is_genuine(transaction: object) -> bool:
 
 
 class SignedBlockchainClient(given.BlockchainClient):
-    """Signs its transactions with a key of its own."""
+    """Signs its transactions with its own private key."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium, my_miner: int):
         super().__init__(index, number_of_devices, medium, my_miner)
-        # A run shall be repeatable, so the key is drawn like everything else. In earnest it comes
-        # from Ed25519PrivateKey.generate(), which nobody can repeat.
+        # The key comes from `random` so that runs are reproducible. A real system must use
+        # Ed25519PrivateKey.generate(), whose result nobody can predict.
         self.key = Ed25519PrivateKey.from_private_bytes(random.randbytes(32))
 
     def new_transaction(self) -> SignedTransaction:
@@ -136,43 +130,43 @@ class SignedBlockchainClient(given.BlockchainClient):
 
 
 class SignedBlockchainNetwork(given.BlockchainNetwork):
-    """Miners and clients with signed transactions."""
+    """A network whose clients sign their transactions, and whose miners verify them."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index % 2 == 0:
             return SignedBlockchainMiner(index, number_of_devices, medium)
         return SignedBlockchainClient(index, number_of_devices, medium, my_miner=index - 1)
 
 
-# ------------------------------------------------------------------------ extra: a majority attack
+# Task 6: a majority attack
 
-FRACTION_OF_ATTACKERS = 0.5  # devices with a smaller index than this part of all attack
-IGNORED_BLOCKS = 5
+FRACTION_OF_ATTACKERS = 0.5  # the attackers are the miners with the lowest indices
+IGNORED_BLOCKS = 5  # the number of blocks that the attackers remove from the chain
 
 
+@dataclass
 class ForkMessage(MessageStub):
-    """Attacker to attacker: our fork, as far as it is."""
+    """Shares the current state of the secret fork with another attacker."""
 
-    def __init__(self, sender: int, destination: int, chain: list[Block]):
-        super().__init__(sender, destination)
-        self.chain = chain
+    chain: list[Block]
 
     def __str__(self) -> str:
         return f"Fork {self.source} -> {self.destination}: {len(self.chain)} blocks"
 
 
 class BlockchainAttacker(BlockchainMiner):
-    """Mines a fork without the last blocks of the chain, and shows it when it is the longest.
+    """Mines a fork that omits the last few blocks, and publishes it once it is the longest chain.
 
-    Until then the attackers work on the fork together, and nobody else sees it. Each of its blocks
-    has its proof of work: the others have no reason not to take it.
+    Until then, the attackers work on the fork together and keep it secret. Every block has a valid
+    proof of work, so the honest miners have no reason to reject the fork.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.is_attacking = False
         self.has_attacked = False
-        self.public_length = 0  # of the longest chain of the others
+        self.public_length = 0  # the length of the longest chain that others have published
 
     def consider_chain(self, chain: list[Block]) -> None:
         self.public_length = max(self.public_length, len(chain))
@@ -188,6 +182,7 @@ class BlockchainAttacker(BlockchainMiner):
         self.next_nonce = 0
 
     def do_some_work(self) -> None:
+        # A miner with an empty pool does not mine, but the fork has to keep growing.
         if self.is_attacking and not self.blockchain.unconfirmed_transactions:
             self.blockchain.add_new_transaction(f"reward of {self.index} at {self.medium.now}")
         super().do_some_work()
@@ -205,21 +200,24 @@ class BlockchainAttacker(BlockchainMiner):
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if not isinstance(ingoing, ForkMessage):
             return super().handle_ingoing(ingoing)
-        is_news = not self.is_attacking or len(ingoing.chain) > len(self.blockchain.chain)
-        if is_news and not self.has_attacked:
+        is_progress = not self.is_attacking or len(ingoing.chain) > len(self.blockchain.chain)
+        if is_progress and not self.has_attacked:
             self.work_on(ingoing.chain)
         return True
 
 
 def attackers(number_of_devices: int) -> range:
+    """Return the indices of the miners that attack."""
     return range(0, round(FRACTION_OF_ATTACKERS * number_of_devices), 2)
 
 
 class AttackedBlockchainNetwork(given.BlockchainNetwork):
-    """The network in which the first miners attack."""
+    """A network in which the miners with the lowest indices attack."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
-        given.TRANSACTIONS_PER_CLIENT = TRANSACTIONS_PER_CLIENT  # what `--set` has changed here
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
+        # The clients read the template's constant, so pass on any change made to this file's copy.
+        given.TRANSACTIONS_PER_CLIENT = TRANSACTIONS_PER_CLIENT
         if index in attackers(number_of_devices):
             return BlockchainAttacker(index, number_of_devices, medium)
         if index % 2 == 0:

@@ -1,27 +1,21 @@
-"""Lecture 11, reference solution: routing and JOIN of Chord.
+"""Reference solution for lecture 11: routing and joining in Chord.
 
-The rules, after Stoica et al., SIGCOMM 2001. All addresses are taken modulo 2**address_size.
+The rule numbers refer to docs/lectures/11.md.
 
-    owner     A node owns the guids in (prev, itself].                                (4.1, 4.2)
-    routing   n.find_successor(guid): if guid lies in (n, successor], the successor owns it; else
-              pass the question on to the closest preceding finger.                   (4.3)
-    join      n learns its successor: the owner of n's own id.                        (4.4)
-    notify    n tells its successor, which takes n as its predecessor and hands over
-              the keys that n owns from now on.                                       (4.4, 5.1)
-    stabilize The node before n learns that its successor is n now.                   (5.1)
-    fingers   finger[i] of a node is the owner of its id + 2**i.                      (4.3)
+In the paper by Stoica et al., nodes run `stabilize` and `fix_fingers` periodically, because nodes
+can join and leave at any time. Here only one node joins, so a single trip around the ring is
+enough. The successor sends a StabilizeMessage to its former predecessor, and each node forwards it
+to its own `prev` until it reaches the new node.
 
-The paper repeats stabilize and fix_fingers for ever, because many nodes join and leave at any
-time. Here one node joins, so once round the ring is enough: the successor sends the
-StabilizeMessage backwards, to the node before the new one; each node passes it on to its prev,
-until it ends at the new node. It carries the routing data of the new node. Each node on the way
-corrects two tables: its own (perhaps the new node is a better finger) and that of the new node
-(perhaps this node is a better finger). So when it comes home, all tables are right.
+The message carries the new node's routing data. Each node along the way updates two finger tables:
+its own, in which the new node may be a better finger, and the new node's, in which it may itself
+be a better finger. By the time the message reaches the new node, all tables are correct.
 """
 
+from dataclasses import dataclass
+
 import exercises.exercise11 as template
-from emulators.Device import Device
-from emulators.Medium import Medium
+from emulators.api.students import Device, Medium
 from exercises.exercise11 import (
     ChordClient,
     GetReqMessage,
@@ -39,12 +33,12 @@ from exercises.exercise11 import (
 
 
 def distance(low: int, high: int) -> int:
-    """How far it is from one address up to another, round the circle."""
+    """Return the number of steps from one address to another, going up around the circle."""
     return (high - low) % 2**template.address_size
 
 
 def improve_fingers(table: RoutingData, node: tuple[int, int]) -> None:
-    """Enter the node (index, chord id) wherever it is the better owner of a finger's address."""
+    """Make a node the finger for each address to which it is closer than the current finger."""
     for i, finger in enumerate(table.finger_table):
         start = table.chord_id + 2**i
         if distance(start, node[1]) < distance(start, finger[1]):
@@ -52,7 +46,7 @@ def improve_fingers(table: RoutingData, node: tuple[int, int]) -> None:
 
 
 class ChordNode(template.ChordNode):
-    """A node that routes, and that lets others join."""
+    """A node that routes requests, and can join the ring or let another node join."""
 
     def __init__(
         self,
@@ -66,12 +60,14 @@ class ChordNode(template.ChordNode):
         self.chord_id = routing_data.chord_id if routing_data else -1
         self.join_started_by = -1
 
-    # ---- routing
+    # Task 3: routing
 
     def is_request_for_me(self, guid: int) -> bool:
+        """Return whether a guid is after `prev`, up to and including this node (rule 1)."""
         return guid == self.chord_id or in_between(guid, self.routing_data.prev[1], self.chord_id)
 
     def next_hop(self, guid: int) -> int:
+        """Return the farthest finger that is not past the guid, or else the successor (rule 3)."""
         for index, node in reversed(self.routing_data.finger_table):
             if node == guid or in_between(node, self.chord_id, guid):
                 return index
@@ -92,26 +88,27 @@ class ChordNode(template.ChordNode):
         else:
             self.pass_on(ingoing, self.next_hop(ingoing.guid))
 
-    # ---- join
+    # Task 4: joining
 
     def start_join(self, ingoing: StartJoinMessage) -> None:
-        """New node: who owns my chord id until now? That node will be my successor."""
+        """Pick a chord id and look up its current owner, which will be the successor (rule 5)."""
         self.join_started_by = ingoing.source
         self.chord_id = new_chord_id()
         newcomer = (self.index, self.chord_id)
         self.medium.send(JoinReqMessage(self.index, entry_node, newcomer))
 
     def handle_join_request(self, ingoing: "JoinReqMessage") -> None:
-        """Ring: the owner of the chord id answers. Nothing changes yet."""
+        """Reply if this node owns the new chord id, and forward the request otherwise (rule 5)."""
         newcomer, chord_id = ingoing.newcomer
         if self.is_request_for_me(chord_id):
-            me = (self.index, self.chord_id)
-            self.medium.send(JoinRspMessage(self.index, newcomer, me, self.routing_data.prev))
+            owner = (self.index, self.chord_id)
+            self.medium.send(JoinRspMessage(self.index, newcomer, owner, self.routing_data.prev))
         else:
             self.pass_on(ingoing, self.next_hop(chord_id))
 
     def handle_join_response(self, ingoing: "JoinRspMessage") -> None:
-        """New node: I know my neighbors, no better finger yet. That routes right, but slowly."""
+        """Take a place in the ring, and notify the successor (rule 6)."""
+        # Until better fingers are known, routing through the successor is slow but correct.
         fingers = [ingoing.successor] * template.address_size
         self.routing_data = RoutingData(self.index, self.chord_id, ingoing.prev, fingers)
         improve_fingers(self.routing_data, (self.index, self.chord_id))
@@ -119,7 +116,7 @@ class ChordNode(template.ChordNode):
         self.medium.send(NotifyMessage(self.index, ingoing.successor[0], self.routing_data))
 
     def handle_notify(self, ingoing: "NotifyMessage") -> None:
-        """Successor: the new node is my predecessor, and what it owns moves to it."""
+        """Make the new node `prev`, hand over its items, and announce it (rules 6 and 7)."""
         newcomer = ingoing.newcomer
         old_prev, _ = self.routing_data.prev
         self.routing_data.prev = (newcomer.index, newcomer.chord_id)
@@ -130,7 +127,7 @@ class ChordNode(template.ChordNode):
         self.medium.send(StabilizeMessage(self.index, old_prev, newcomer))
 
     def handle_stabilize(self, ingoing: "StabilizeMessage") -> None:
-        """Ring: correct both finger tables and pass on. New node: all have done so, joined."""
+        """Update both finger tables (rule 7), or finish the join at the new node (rule 8)."""
         newcomer = ingoing.newcomer
         if newcomer.index == self.index:
             self.routing_data.finger_table = newcomer.finger_table
@@ -142,9 +139,10 @@ class ChordNode(template.ChordNode):
 
 
 class ChordNetwork(template.ChordNetwork):
-    """The same network, of the nodes above."""
+    """The template's network, with this solution's nodes."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index == 0:
             check_size(number_of_devices)
             cls.init_routing_tables(number_of_devices)
@@ -154,48 +152,42 @@ class ChordNetwork(template.ChordNetwork):
         return ChordNode(index, number_of_devices, medium, True, all_routing_data[index - 2])
 
 
+@dataclass
 class JoinReqMessage(template.JoinReqMessage):
-    """The new node, as a pair (index, chord id). Routed like a PUT, by the chord id."""
+    """Asks for the successor of a new node. It is routed like a PUT, by that node's chord id."""
 
-    def __init__(self, sender: int, destination: int, newcomer: tuple[int, int]):
-        super().__init__(sender, destination)
-        self.newcomer = newcomer
+    newcomer: tuple[int, int]  # (device index, chord id)
 
     def __str__(self):
         return f"{super().__str__()}: (new node {self.newcomer[1]})"
 
 
+@dataclass
 class JoinRspMessage(template.JoinRspMessage):
-    """The place of the new node: between prev and successor."""
+    """Tells the new node that it belongs between `prev` and `successor`."""
 
-    def __init__(
-        self, sender: int, destination: int, successor: tuple[int, int], prev: tuple[int, int]
-    ):
-        super().__init__(sender, destination)
-        self.successor = successor
-        self.prev = prev
+    successor: tuple[int, int]
+    prev: tuple[int, int]
 
     def __str__(self):
         return f"{super().__str__()}: (between {self.prev[1]} and {self.successor[1]})"
 
 
+@dataclass
 class NotifyMessage(template.NotifyMessage):
-    """New node -> successor. The newcomer is the routing data of the new node."""
+    """Carries the new node's routing data to its successor."""
 
-    def __init__(self, sender: int, destination: int, newcomer: RoutingData):
-        super().__init__(sender, destination)
-        self.newcomer = newcomer
+    newcomer: RoutingData
 
     def __str__(self):
         return f"{super().__str__()}: (new node {self.newcomer.chord_id})"
 
 
+@dataclass
 class StabilizeMessage(template.StabilizeMessage):
-    """Successor -> the node before the new one -> its prev -> … -> successor -> new node."""
+    """Carries the new node's routing data backward around the ring, and ends at the new node."""
 
-    def __init__(self, sender: int, destination: int, newcomer: RoutingData):
-        super().__init__(sender, destination)
-        self.newcomer = newcomer
+    newcomer: RoutingData
 
     def __str__(self):
         return f"{super().__str__()}: (new node {self.newcomer.chord_id})"

@@ -1,24 +1,24 @@
-"""Lecture 12, reference solution: route request and route reply of AODV.
+"""Reference solution for lecture 12: route requests and route replies in AODV.
 
-The rules, after Perkins and Royer, WMCSA 1999, section 2.1.
+The rule numbers refer to docs/lectures/12.md.
 
-    request   Each device numbers its requests (broadcast id). The pair (first, broadcast id)
-              names a request in the whole network. A request that was seen is dropped; so each
-              device sends it on once at most. The neighbor from which it came first is the
-              way back. These ways back form a tree with root `first`: no loop.
-    reply     `last` numbers its replies (sequence number). A reply counts its hops, so each
-              device on the way learns how far it is from `last`.
-    route     The cost of a route is (age of the reply, number of hops), smaller is better. A
-              device changes its next hop only for a smaller cost.
-    no loop   Who learns a route from a neighbor has a greater cost than this neighbor (same
-              reply, one hop more), and the neighbor's cost never grows again. So at each moment
-              the cost falls along the next hops: they form no circle. It falls along the way of
-              data, too, which therefore arrives. (While data is on its way a newer reply may turn
-              the route; the data can then come back to a device, where the cost is smaller now.)
+A device forwards each request at most once, and its reverse path leads to the neighbor from which
+the request first came. The reverse paths of a request therefore form a tree rooted at `first`.
+
+The *cost* of a route is the pair (-sequence number, hops), so a newer route is cheaper, and among
+equally new routes a shorter one is cheaper. A device changes its next hop only for a lower cost.
+
+This prevents loops. A device that learns a route from a neighbor has a higher cost than that
+neighbor, because its route is one hop longer, and the neighbor's cost never increases. The cost
+therefore falls with every hop, so the next hops cannot form a loop. If a newer reply changes the
+route while data is in transit, the data may visit a device twice. The cost is lower on the second
+visit, so the data still arrives.
 """
 
+from dataclasses import dataclass
+
 import exercises.exercise12 as template
-from emulators.Medium import Medium
+from emulators.api.students import Medium, MessageStub
 
 
 class AodvNode(template.AodvNode):
@@ -26,8 +26,8 @@ class AodvNode(template.AodvNode):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.broadcast_id = 0  # of my last request
-        self.sequence_number = 0  # of my last reply
+        self.broadcast_id = 0  # the id of this device's latest request
+        self.sequence_number = 0  # the number of this device's latest reply
         self.bcast_ids: list[tuple[int, int]] = []  # (first, broadcast id)
         self.reverse_path: dict[tuple[int, int], int] = {}  # (first, broadcast id) -> neighbor
         self.cost: dict[int, tuple[int, int]] = {}  # last -> cost of the forward path
@@ -36,16 +36,18 @@ class AodvNode(template.AodvNode):
         return self.forward_path.get(last)
 
     def appearance(self):
-        newest = [*self.cost.items()][-1:]
-        return {
-            "values": {
-                f"route to {last}:": f"{hops} hop{'s' * (hops > 1)}" for last, (_, hops) in newest
-            }
-        }
+        """Show the length of the route that was added last."""
+        values = {}
+        if self.cost:
+            last = list(self.cost)[-1]
+            _, hops = self.cost[last]
+            values[f"route to {last}:"] = f"{hops} hops" if hops > 1 else f"{hops} hop"
+        return {"values": values}
 
-    # ---- route request
+    # Task 2: the request
 
     def send_route_request(self, last: int) -> None:
+        """Send a request with a new broadcast id to all neighbors (rule 1)."""
         self.broadcast_id += 1
         self.bcast_ids.append((self.index, self.broadcast_id))
         for neighbor in self.neighbors:
@@ -53,16 +55,17 @@ class AodvNode(template.AodvNode):
             self.medium.send(request)
 
     def handle_route_request(self, ingoing: "AodvRreqMessage") -> None:
-        name = (ingoing.first, ingoing.broadcast_id)
-        if name in self.bcast_ids:
+        """Drop a duplicate (rule 2), and answer or forward a new request (rule 3)."""
+        request_id = (ingoing.first, ingoing.broadcast_id)
+        if request_id in self.bcast_ids:
             return
-        self.bcast_ids.append(name)
-        self.reverse_path[name] = ingoing.source
+        self.bcast_ids.append(request_id)
+        self.reverse_path[request_id] = ingoing.source
         if not self.reply(ingoing):
             self.send_on(ingoing)
 
     def reply(self, request: "AodvRreqMessage") -> bool:
-        """Answer the request if it is for me."""
+        """Answer a request if this device is its destination, and return whether it is."""
         if request.last != self.index:
             return False
         self.sequence_number += 1
@@ -83,7 +86,7 @@ class AodvNode(template.AodvNode):
         )
 
     def send_on(self, request: "AodvRreqMessage") -> None:
-        """To all neighbors except the one that sent it."""
+        """Forward a request to all neighbors except the one that sent it."""
         came_from = request.source
         request.source = self.index
         for neighbor in self.neighbors:
@@ -91,9 +94,10 @@ class AodvNode(template.AodvNode):
                 request.destination = neighbor
                 self.medium.send(request)
 
-    # ---- route reply
+    # Tasks 3 and 4: the reply and the data
 
     def handle_route_reply(self, ingoing: "AodvRrepMessage") -> None:
+        """Record the route, then forward the reply (rule 4) or send the cached data (rule 5)."""
         ingoing.hops += 1
         self.learn_route(ingoing)
         if ingoing.first == self.index:
@@ -104,6 +108,7 @@ class AodvNode(template.AodvNode):
             self.medium.send(ingoing)
 
     def learn_route(self, reply: "AodvRrepMessage") -> None:
+        """Adopt the route of a reply if it is better than the known one (rule 6)."""
         cost = (-reply.sequence_number, reply.hops)  # newer first, then shorter
         if reply.last not in self.cost or cost < self.cost[reply.last]:
             self.cost[reply.last] = cost
@@ -119,7 +124,7 @@ class AodvNode(template.AodvNode):
 
 
 class HeadStartAodvNode(AodvNode):
-    """The others keep their data for a while, so that one can watch the search of device 0."""
+    """Delays the data of all devices except device 0, so that its search is easy to watch."""
 
     HEAD_START = 12  # virtual seconds, or rounds
 
@@ -128,22 +133,25 @@ class HeadStartAodvNode(AodvNode):
         self.is_early = index > 0
 
     def send_data(self, message: template.DataMessage) -> None:
-        if self.is_early:  # my own, from `run`
+        if self.is_early:  # this device's own data, from `run`
             self.is_early = False
             self.medium.set_timer(self.HEAD_START, lambda: self.send_data(message))
         else:
             super().send_data(message)
 
     def appearance(self):
-        is_source = self.broadcast_id and not self.outgoing_message_cache
-        role = "source" if is_source else "target" if self.sequence_number else None
+        role = None
+        if self.broadcast_id and not self.outgoing_message_cache:
+            role = "source"
+        elif self.sequence_number:
+            role = "target"
         return {"role": role, "bold": True, **super().appearance()}
 
 
 class ImprovedAodvNode(AodvNode):
-    """Bonus: whoever knows a route to `last` answers in its place, and the flood ends there.
+    """Task 5: a device that knows a route to `last` replies on its behalf, and stops the flood.
 
-    The answer has the cost of the own route, so the rule "one hop more, greater cost" still holds.
+    The reply carries the cost of that device's route, so the cost still falls with every hop.
     """
 
     def reply(self, request: "AodvRreqMessage") -> bool:
@@ -155,21 +163,21 @@ class ImprovedAodvNode(AodvNode):
 
 
 class RepairingAodvNode(AodvNode):
-    """Bonus: a device on the way goes offline, and the data takes another way.
+    """Task 6: reroutes data when a device on its route goes offline.
 
-    Who gets data confirms it to the device that it is from. Who hears nothing for some time forgets
-    its route, asks for another one, and sends the data again. The request cannot come through a
-    device that is offline, and its reply is newer than all before: it changes the routes.
+    The destination acknowledges all data. A sender that gets no acknowledgment in time discards its
+    route, requests a new one, and sends the data again. The new request cannot pass through the
+    offline device, and its reply has the highest sequence number, so it replaces the old routes.
     """
 
-    PATIENCE = 3.0  # virtual seconds
+    PATIENCE = 3.0  # the virtual seconds to wait for an acknowledgment
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.confirmed: set[int] = set()  # devices that have my data
+        self.confirmed: set[int] = set()  # the devices that have acknowledged this one's data
 
     def send_data(self, message: template.DataMessage) -> None:
-        if not isinstance(message, TracedDataMessage):  # my own, from `run`
+        if not isinstance(message, TracedDataMessage):  # this device's own data, from `run`
             message = TracedDataMessage(self.index, message.last, message.data)
             self.medium.set_timer(self.PATIENCE, lambda: self.send_again(message))
         super().send_data(message)
@@ -182,56 +190,45 @@ class RepairingAodvNode(AodvNode):
         self.send_data(TracedDataMessage(self.index, message.last, message.data))
         self.medium.set_timer(self.PATIENCE, lambda: self.send_again(message))
 
-    def handle_ingoing(self, ingoing: template.MessageStub) -> bool:
+    def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if isinstance(ingoing, TracedDataMessage) and ingoing.last == self.index:
             if ingoing.data == CONFIRMED:
                 self.confirmed.add(ingoing.first)
                 return True
             self.send_data(TracedDataMessage(self.index, ingoing.first, CONFIRMED))
-            if ingoing.data in self.saved_data:  # it came twice
+            if ingoing.data in self.saved_data:  # a duplicate
                 return True
         return super().handle_ingoing(ingoing)
 
 
-CONFIRMED = "it has arrived"
+CONFIRMED = "it has arrived"  # the data of an acknowledgment
 
 
 class TracedDataMessage(template.DataMessage):
-    """Data that says from which device it is."""
+    """A data message that names its original sender, so that it can be acknowledged."""
 
     def __init__(self, first: int, last: int, data: str):
         super().__init__(first, first, last, data)
         self.first = first
 
 
+@dataclass
 class AodvRreqMessage(template.AodvRreqMessage):
-    """Route request number `broadcast_id` of `first`."""
+    """A route request, which is identified by the pair (first, broadcast_id)."""
 
-    def __init__(self, sender: int, destination: int, first: int, last: int, broadcast_id: int):
-        super().__init__(sender, destination, first, last)
-        self.broadcast_id = broadcast_id
+    broadcast_id: int
 
     def __str__(self):
         return f"{super().__str__()}, id {self.broadcast_id}"
 
 
+@dataclass
 class AodvRrepMessage(template.AodvRrepMessage):
-    """Reply to that request: the sender is `hops` hops from `last`."""
+    """A reply to the request (first, broadcast_id)."""
 
-    def __init__(
-        self,
-        sender: int,
-        destination: int,
-        first: int,
-        last: int,
-        broadcast_id: int,
-        sequence_number: int,
-        hops: int,
-    ):
-        super().__init__(sender, destination, first, last)
-        self.broadcast_id = broadcast_id
-        self.sequence_number = sequence_number
-        self.hops = hops
+    broadcast_id: int
+    sequence_number: int  # assigned by `last`; a newer reply has a higher number
+    hops: int  # the distance from the sender to `last`
 
     def __str__(self):
         return f"{super().__str__()}, sequence number {self.sequence_number}, hops {self.hops}"

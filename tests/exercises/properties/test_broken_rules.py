@@ -23,9 +23,9 @@ def broken(folder, lecture, name, algorithm, devices, check, **options):
 @pytest.mark.parametrize(
     ("lecture", "name", "algorithm", "devices", "check", "rule"),
     [
-        (11, "nearest_finger", "ChordNetwork", 8, "routing_rule", "rule “routing”"),
-        (11, "own_id_is_not_mine", "ChordNetwork", 12, "routing_rule", "rule “prev”"),
-        (12, "floods_for_ever", "AodvNode", 8, "flood_rule", "rule “route request”"),
+        (11, "nearest_finger", "ChordNetwork", 8, "routing_rule", "rule 3:"),
+        (11, "own_id_is_not_mine", "ChordNetwork", 12, "routing_rule", "rule 1:"),
+        (12, "floods_for_ever", "AodvNode", 8, "flood_rule", "rule 2:"),
         (14, "requests_are_not_numbered", "MonitorDevice", 3, "request_rule", "rule 1"),
         (14, "own_request_stays_open", "MonitorDevice", 3, "token_rules", "rule 4"),
     ],
