@@ -272,6 +272,11 @@ def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
 
 
 def _per_run_modules_of(template: bytes) -> list[FileParts]:
+    """Return the parts of each per-run module of a template."""
+    return [split_into_parts(source, template_name="") for source in per_run_sources(template)]
+
+
+def per_run_sources(template: bytes) -> list[bytes]:
     """Return the per-run modules that a template imports, followed by those that they import."""
     sources = [template]
     for source in sources:  # The list grows as the loop finds more.
@@ -279,7 +284,7 @@ def _per_run_modules_of(template: bytes) -> list[FileParts]:
             file = next(per_run_files(name), None)
             if file is not None and read_source(file) not in sources:
                 sources.append(read_source(file))
-    return [split_into_parts(source, template_name="") for source in sources[1:]]
+    return sources[1:]
 
 
 def _dependencies(file: FileParts, parts: Iterable[str]) -> set[str]:

@@ -33,6 +33,8 @@ _BASES_BY_FRAMEWORK_MODULE = {
 }
 """The base classes of devices that each module of the framework offers."""
 _LECTURES_PREFIX = "lectures."
+_BASE_CLASS_NAME = re.compile(r"Base[A-Z]")
+"""Matches the name of a class in a per-run module that is only there to be extended."""
 _IMPORT_LINE = re.compile(rb"(from|import)\b")
 _OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
 _MIN_FACTORY_PARAMETERS = 4
@@ -44,7 +46,8 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
 
     These are the classes whose ``__new__`` makes devices, and all that extend these or Device.
     Those from a lecture's per-run module come first, then the file's own, then those from other
-    files. Any other class from a lecture's folder is only there to be extended, and is left out.
+    files. Any other class from a lecture's folder is only there to be extended, and is left out. So
+    is a class of a per-run module with a name like `BaseClient`.
     `importers` are the absolute paths of the files whose imports have led here, to break cycles.
     Raises SyntaxError and OSError.
     """
@@ -80,7 +83,8 @@ def _per_run_devices(imports: list[ast.stmt], importers: tuple[str, ...]) -> Ite
         if isinstance(node, ast.ImportFrom) and any(per_run_files(node.module or "")):
             local_names = {alias.name: alias.asname or alias.name for alias in node.names}
             for device in _devices_in_module(node.module or "", importers):
-                if device in local_names or "*" in local_names:
+                is_imported = device in local_names or "*" in local_names
+                if is_imported and not _BASE_CLASS_NAME.match(device):
                     yield local_names.get(device, device)
 
 

@@ -57,7 +57,7 @@ def _channels(constant: Constant) -> dict[str, Any]:
 
 LECTURE = Lecture(
     "Snapshots of a bank (Chandy and Lamport)",
-    algorithms={"Bank": Algorithm(requires=_requires), "BaseBank": Algorithm(only_extended=True)},
+    algorithms={"Bank": Algorithm(requires=_requires)},
     promises=(
         "conservation",
         "consistent_cut",

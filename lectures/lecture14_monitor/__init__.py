@@ -80,8 +80,6 @@ LECTURE = Lecture(
             properties=_of_readers,
             workload=partial(_workload, "readers"),
         ),
-        "BaseMonitorDevice": Algorithm(only_extended=True),
-        "BaseBuffer": Algorithm(only_extended=True),
     },
     promises=(
         *("mutual_exclusion", "one_token", "no_task_lost", "no_starvation", "termination"),

@@ -91,9 +91,6 @@ LECTURE = Lecture(
             devices=_WITH_A_LEADER.devices, assumes=_WITH_A_LEADER, properties=_of_a_leader
         ),
         "Server": Algorithm(only_extended=True),
-        "BaseNode": Algorithm(only_extended=True),
-        "BaseGateway": Algorithm(only_extended=True),
-        "BaseNetwork": Algorithm(only_extended=True),
     },
     promises=("linearizable", "own_stamps", "majorities", "write_back"),
     properties=_properties,

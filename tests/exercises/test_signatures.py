@@ -59,7 +59,8 @@ def parameters(signature: str) -> list[inspect.Parameter]:
 
 def own_parameters(cls: type, name: str) -> list[inspect.Parameter]:
     """The parameters of a method as a caller sees them, without ``self``."""
-    if name == "__init__" and is_dataclass(cls) and issubclass(cls, MessageStub):
+    has_fields = is_dataclass(cls) and bool(cls.__dataclass_fields__)
+    if name == "__init__" and has_fields and issubclass(cls, MessageStub):
         # The framework wraps the generated constructor, so that it takes the addresses first.
         complete_message_classes()
         _, *fields = inspect.signature(cls.__init__.generated).parameters.values()

@@ -11,6 +11,7 @@ from types import ModuleType
 
 from emulators.base.source_locations import is_per_run_file
 from emulators.course.catalog import current_course
+from emulators.course.provided_code import per_run_sources
 from emulators.course.provided_templates import provided_template_text
 from emulators.inspection.attributes import mangle_private_name
 from emulators.inspection.source import read_source, syntax_tree_or_empty
@@ -114,8 +115,8 @@ class TemplateVariables:
 def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
     """Return the variables of the templates that a file may be based on.
 
-    These are the template with the same file name, and the template of the lecture. A per-run
-    module of a lecture is its own template, because students do not edit it.
+    These are the template with the same file name, the template of the lecture, and the per-run
+    modules that they import. Such a module is its own template, because students do not edit it.
     """
     if is_per_run_file(file):
         return [_parse_template(read_source(file))]
@@ -123,8 +124,14 @@ def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
     templates = {os.path.basename(file)}
     if lecture in course:
         templates.add(f"{course[lecture].file}.py")
-    sources = (provided_template_text(template, file, course.roots) for template in templates)
-    return [_parse_template(source) for source in sources if source]
+    sources = []
+    for template in templates:
+        source = provided_template_text(template, file, course.roots)
+        if source:
+            sources.append(source)
+            with suppress(SyntaxError):  # A broken template is reported when it is loaded.
+                sources += per_run_sources(source)
+    return [_parse_template(source) for source in sources]
 
 
 @lru_cache(maxsize=16)

@@ -7,6 +7,7 @@ import pytest
 from emulators.checklists.checklist import Checklist
 from emulators.course.catalog import BUILTIN_COURSE, using_course
 from emulators.course.harness import changed_harness_parts, tree_with_provided_harness
+from emulators.course.provided_templates import template_editions
 from emulators.grading import Submission, case
 from emulators.grading.grader import Judging, Report, judged
 from emulators.grading.outcome import Outcome
@@ -328,7 +329,11 @@ def test_a_declaration_names_only_parts_that_its_template_has(lecture):
     template = BUILTIN_COURSE.template_path(lecture)
     parts = split_into_parts(template.read_bytes(), template.stem).bindings
     declaration = BUILTIN_COURSE[lecture]
-    assert [name for name in declaration.harness + declaration.editable if name not in parts] == []
+    assert [name for name in declaration.harness if name not in parts] == []
+    # A file that is based on an earlier edition may edit a part that has since been moved.
+    editions = template_editions(BUILTIN_COURSE, lecture)
+    known = {part for text in editions for part in split_into_parts(text, template.stem).bindings}
+    assert [name for name in declaration.editable if name not in known] == []
 
 
 @pytest.mark.content

@@ -92,6 +92,14 @@ def test_its_device_classes_are_listed_before_those_of_the_file(template):
     assert find_algorithms(template) == ["Greeter", "Mine"]
 
 
+def test_a_class_with_a_name_like_base_client_is_not_listed(template):
+    given = template.parents[1] / "site-packages" / "lectures" / "lecture42_hall" / "given.py"
+    given.write_text(f"{GIVEN}\nclass BaseClient(Device): ...\nclass Baseline(Device): ...\n")
+    imports = "from lectures.lecture42_hall.given import BaseClient, Baseline"
+    template.write_text(f"{imports}\nclass Client(BaseClient): ...")
+    assert find_algorithms(template) == ["Baseline", "Client"]
+
+
 def test_the_lineage_of_a_class_passes_through_it(template):
     assert lineage_names(template, "Mine") == ["Mine", "Greeter", "Device"]
 
