@@ -1,22 +1,22 @@
 """Lecture 17: remote procedure calls.
 
-Clients call put, append and get on a store that lies on another device. Messages are lost, late,
-and come twice. docs/lectures/17.md has the rules and the tasks; begin with `Client`.
+Clients call put, append and get on a store that runs on another device. The network loses, delays
+and duplicates messages, yet each call should behave like an ordinary function call.
 
+Start with `Client.call` (task 1). Search for TODO.
+
+Run it:
     python3 exercise_runner.py --lecture 17 --algorithm Retrying --loss 0.3
 
-Messages and base classes are in lectures/lecture17_rpc/given.py. All times are seconds.
-The grader reads the given messages, and sees each call of `self.execute(operation)`.
+The rules and tasks are in docs/lectures/17.md.
+The messages and the base classes are provided in lectures/lecture17_rpc/given.py.
 """
 
-# ruff: noqa: F401  (you will need these imports)
 import random
+from dataclasses import dataclass
 from typing import Any
 
-from emulators.Medium import Medium
-from emulators.requests import reply, request
-from emulators.System import System
-from emulators.todo import todo
+from emulators.api.students import Medium, MessageStub, System, reply, request, todo
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
     SERVER,
@@ -35,118 +35,132 @@ from lectures.lecture17_rpc.given import (
     WhichView,
 )
 
-OPERATIONS = 4  # of each client; the grader reads this
-PAUSE = 0.0  # the longest time between two of them; the grader reads this
-TIMEOUT = 0.5
+# Keep these names, because the grader reads them: OPERATIONS, PAUSE, Application, Retrying,
+# ExactlyOnce, Forgetful and PrimaryBackup.
+
+OPERATIONS = 4  # the number of calls that each client makes
+PAUSE = 0.0  # the longest pause between two calls, in seconds
+TIMEOUT = 0.5  # how long a client waits for a reply, in seconds (rule 3)
 
 
 class Application(StoreClient):
-    """Given: the life of every client. It uses your `call` for each operation, then `close`."""
+    """The provided base of all clients. It runs `call` for each operation, and then `close`."""
 
     def run(self) -> None:
         self.work(OPERATIONS, PAUSE, random.choice)
 
 
-# -- given: a client that lets the framework retry, and a server that does as it is told
-
-
-class LibraryClient(Application):
-    def call(self, operation: Operation) -> Any:
-        return request(self, Call(self.index, SERVER, operation), TIMEOUT).result
-
-
-class LibraryServer(StoreServer):
-    def handle(self, message: Call) -> None:
-        reply(self, message, Answer(self.index, message.source, self.execute(message.operation)))
-
-
-class AtLeastOnce(System):
-    roles = {LibraryServer: 1, LibraryClient: ...}
-
-
-# -- task 1: retry, without `request`
-
-
 class Client(Application):
+    """Task 1: a client that retries."""
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
 
     def call(self, operation: Operation) -> Any:
-        todo("send a Request until its Reply has come, and return the result")
+        # TODO (task 1, rules 1 to 3): Talk to SERVER with `self.medium.send` and
+        # `self.medium.wait_for_message(timeout)`. Do not use `request`.
+        todo("Client.call: send a Request until its Reply arrives, and return the result")
 
 
 class Server(StoreServer):
-    """Given: it executes every Request that comes."""
+    """The provided server of task 1. It executes every request, even a duplicate."""
 
     def handle(self, message: Request) -> None:
         result = self.execute(message.operation)
         self.medium.send(Reply(self.index, message.source, message.number, result))
 
 
-class Retrying(System):
-    roles = {Server: 1, Client: ...}
-
-
-# -- task 2: execute exactly once
-
-
 class OnceServer(StoreServer):
+    """Task 2: a server that detects duplicates."""
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
 
     def handle(self, message: Request) -> None:
-        todo("answer a Request, but execute it only once")
+        # TODO (task 2, rules 5 and 6): `Server.handle` shows how to execute a request and reply.
+        todo("OnceServer.handle: reply to every Request, but execute it only once")
+
+
+class ForgetfulServer(StoreServer):
+    """Task 3: a server that detects duplicates with a bounded amount of memory."""
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
+        super().__init__(index, number_of_devices, medium)
+
+    def handle(self, message: Request | Done) -> None:
+        # TODO (task 3, rules 5 to 7): Keep all state in attributes, so that it can be measured.
+        todo("ForgetfulServer.handle: execute each Request once, and forget delivered results")
+
+
+class PoliteClient(Client):
+    """Task 3: a client that lets the server forget its last result (rule 4)."""
+
+    def close(self) -> None:
+        todo("PoliteClient.close: tell the server that the last result has arrived")
+
+
+class ViewServer(Service):
+    """Task 4 (bonus): the server that chooses the primary and the backup (rules 8 to 12)."""
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
+        super().__init__(index, number_of_devices, medium)
+        self.view = FIRST_VIEW
+
+    def handle(self, message: Ping | WhichView) -> None:
+        todo("ViewServer.handle: replace a silent replica, and reply with ViewIs")
+
+
+class Replica(StoreServer):
+    """Task 4 (bonus): a copy of the store (rules 8 and 13 to 16)."""
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
+        super().__init__(index, number_of_devices, medium)
+        self.view = FIRST_VIEW
+
+    def run(self) -> None:
+        # TODO (task 4): Define your own messages between the primary and the backup.
+        todo("Replica.run: ping the view server, and act as the primary, the backup or a spare")
+
+
+class ViewClient(Application):
+    """Task 4 (bonus): a client that finds the current primary (rule 17)."""
+
+    def call(self, operation: Operation) -> Any:
+        todo("ViewClient.call: send a Request to the primary, and return the result")
+
+
+# The rest of this file is provided: the opening example, and the devices that each task runs.
+
+
+class LibraryClient(Application):
+    """A client that leaves its retries to the framework."""
+
+    def call(self, operation: Operation) -> Any:
+        return request(self, Call(self.index, SERVER, operation), TIMEOUT).result
+
+
+class LibraryServer(StoreServer):
+    """A server that executes every call, even a duplicate."""
+
+    def handle(self, message: Call) -> None:
+        result = self.execute(message.operation)
+        reply(self, message, Answer(self.index, message.source, result))
+
+
+class AtLeastOnce(System):
+    roles = {LibraryServer: 1, LibraryClient: ...}
+
+
+class Retrying(System):
+    roles = {Server: 1, Client: ...}
 
 
 class ExactlyOnce(System):
     roles = {OnceServer: 1, Client: ...}
 
 
-# -- task 3: forget old answers
-
-
-class ForgetfulServer(StoreServer):
-    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
-        super().__init__(index, number_of_devices, medium)
-        # keep all that it remembers in attributes: the grader measures them
-
-    def handle(self, message: Request | Done) -> None:
-        todo("execute a Request only once, and forget answers that have arrived")
-
-
-class PoliteClient(Client):
-    def close(self) -> None:
-        todo("tell the server that the last answer has arrived")
-
-
 class Forgetful(System):
     roles = {ForgetfulServer: 1, PoliteClient: ...}
-
-
-# -- task 4, a bonus: primary and backup
-
-
-class ViewServer(Service):
-    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
-        super().__init__(index, number_of_devices, medium)
-        self.view = FIRST_VIEW
-
-    def handle(self, message: Ping | WhichView) -> None:
-        todo("replace a replica that is silent, and answer with ViewIs")
-
-
-class Replica(StoreServer):
-    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
-        super().__init__(index, number_of_devices, medium)
-        self.view = FIRST_VIEW
-
-    def run(self) -> None:
-        todo("ping the view server, and be primary, backup or spare")
-
-
-class ViewClient(Application):
-    def call(self, operation: Operation) -> Any:
-        todo("send a Request to the primary, whoever that is")
 
 
 class PrimaryBackup(System):

@@ -1,21 +1,28 @@
 """Lecture 18: Raft, a replicated log.
 
-The rules are in docs/lectures/18.md. Begin with `Server`: it grows through tasks 1 to 3. The
-messages and the base classes are in lectures/lecture18_raft/, in messages.py and given.py.
+Several servers must apply the same commands in the same order, even if some of them crash or are
+cut off. They elect a leader, which decides the order and copies its log to the others.
+
+Start with `Server`, which you build up in tasks 1 to 3. Search for TODO.
+
+Run it:
+    python3 exercise_runner.py --lecture 18 --algorithm Election --type async --quiet
+
+The rules and tasks are in docs/lectures/18.md.
+The messages and the base classes are provided in messages.py and given.py, both in
+lectures/lecture18_raft/.
 """
 
-import random  # noqa: F401
+import random
 
-from emulators.Medium import Medium
-from emulators.System import System
-from emulators.todo import todo
+from emulators.api.students import Medium, System, todo
 from lectures.lecture18_raft.bounds import ELECT_WITHIN
 from lectures.lecture18_raft.given import BaseClient, BaseProposer, BaseServer
 from lectures.lecture18_raft.messages import (
     AppendEntries,
     AppendReply,
-    Entry,  # noqa: F401
-    InstallSnapshot,  # noqa: F401
+    Entry,
+    InstallSnapshot,
     Operation,
     Request,
     RequestVote,
@@ -24,40 +31,44 @@ from lectures.lecture18_raft.messages import (
 )
 from lectures.lecture18_raft.naive import NaiveServer
 
-HEARTBEAT = 0.2  # seconds between two heartbeats
-ELECTION_TIMEOUT = (0.5, 1.0)  # seconds: random.uniform(*ELECTION_TIMEOUT)
+# Keep these names, because the grader reads them: PROPOSERS, COMMANDS, CLIENTS, OPERATIONS, the
+# classes from Voter to the end of the file, and a server's role, term, voted_for, log,
+# commit_index, submit, snapshot_index and snapshot_term. It also checks match_index if you use it.
 
-# The grader reads PROPOSERS, COMMANDS, CLIENTS and OPERATIONS, and changes them as --set does.
+HEARTBEAT = 0.2  # the time between two heartbeats, in seconds
+ELECTION_TIMEOUT = (0.5, 1.0)  # in seconds; pick a timeout with random.uniform(*ELECTION_TIMEOUT)
+
 PROPOSERS = 1
-COMMANDS = 5  # of each proposer
+COMMANDS = 5  # per proposer
 CLIENTS = 2
-OPERATIONS = 6  # of each client
+OPERATIONS = 6  # per client
 
 
 class Server(BaseServer):
-    """A follower, a candidate or a leader. `self.others` are the indices of the other servers."""
+    """A follower, a candidate or a leader. `self.others` holds the indices of the other servers."""
 
-    stable = ()  # task 3
+    stable = ()  # TODO (task 3, rule 18): Name the attributes that must survive a crash.
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.role = "follower"  # or "candidate", or "leader"; the grader reads this
-        self.term = 0  # the grader reads this
-        self.voted_for = None  # in this term; the grader reads this
-        self.log = []  # of Entry; index 1 is log[0]; the grader reads this
-        self.commit_index = 0  # the grader reads this
-        self.next_index = {}  # of a leader, by follower
-        self.match_index = {}  # of a leader, by follower; the grader checks it, if you keep it
+        self.role = "follower"  # "follower", "candidate" or "leader"
+        self.term = 0
+        self.voted_for = None  # the server that this one has voted for in the current term
+        self.log = []  # a list of Entry objects; the entry at index 1 is log[0]
+        self.commit_index = 0
+        self.next_index = {}  # on a leader: for each follower, the next index to send
+        self.match_index = {}  # on a leader: for each follower, the last index known to match
 
     def run(self):
-        # TODO: timer = self.medium.timer(function) makes a timer; timer.start(seconds) sets it.
-        todo("Server.run: stand for election after a timeout (task 1)")
+        # TODO (task 1, rules 4 and 5): `timer = self.medium.timer(function)` creates a timer, and
+        # `timer.start(seconds)` starts or restarts it.
+        todo("Server.run: start an election after a timeout (task 1)")
         while True:
             self.handle(self.medium.wait_for_message())
 
     def handle(self, message):
         if isinstance(message, Submit):
-            self.on_submit(message)  # given: it calls submit
+            self.on_submit(message)  # This provided method calls your `submit`.
         elif isinstance(message, RequestVote):
             self.on_request_vote(message)
         elif isinstance(message, Vote):
@@ -68,25 +79,33 @@ class Server(BaseServer):
             self.on_append_reply(message)
 
     def on_request_vote(self, request: RequestVote):
-        todo("Server.on_request_vote: answer with a Vote (task 1)")
+        # TODO (task 1, rule 6): Rules 1 to 3 apply here too, and to the next three methods.
+        todo("Server.on_request_vote: reply with a Vote (task 1)")
 
     def on_vote(self, vote: Vote):
-        todo("Server.on_vote: count it; with a majority, lead and send heartbeats (task 1)")
+        # TODO (task 1, rules 7 and 8; task 2, rule 9)
+        todo("Server.on_vote: count the vote, and become the leader with a majority (task 1)")
 
     def on_append_entries(self, request: AppendEntries):
+        # TODO (task 1, rules 4 and 7; task 2, rules 12 to 14 and 17)
         todo("Server.on_append_entries: follow the leader (task 1), store its entries (task 2)")
 
     def on_append_reply(self, answer: AppendReply):
-        todo("Server.on_append_reply: heed a later term (task 1), commit or go back (task 2)")
+        # TODO (task 1, rule 1; task 2, rules 15 to 17)
+        todo("Server.on_append_reply: adopt a later term (task 1), commit or retry (task 2)")
 
-    def submit(self, command) -> bool:  # the grader reads this
-        """Append a command to the log if this server leads; return at once whether it does."""
+    def submit(self, command) -> bool:
+        """On a leader, append a command to the log and return True immediately.
+
+        On any other server, return False.
+        """
+        # TODO (task 2, rules 10 and 11)
         todo("Server.submit: append the command, and send it to the followers (task 2)")
         return False
 
 
 class StoreServer(Server):
-    """Task 4: a server whose commands are operations on a key-value store."""
+    """Task 4: a server whose commands are operations on a key-value store (rules 19 to 21)."""
 
     def handle(self, message):
         if isinstance(message, Request):
@@ -99,24 +118,24 @@ class StoreServer(Server):
 
     def apply(self, index: int, command):
         super().apply(index, command)
-        todo("StoreServer.apply: do the operation once, and answer its client (task 4)")
+        todo("StoreServer.apply: execute the operation once, and answer its client (task 4)")
 
 
 class SnapshotServer(StoreServer):
-    """Task 6, bonus: a server that replaces the beginning of its log with a snapshot."""
+    """Task 6 (bonus): a server that replaces old entries with a snapshot (rules 22 to 25)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.snapshot_index = 0  # of the last entry that the snapshot covers; the grader reads this
-        self.snapshot_term = 0  # of that entry; the grader reads this
+        self.snapshot_index = 0  # the index of the last entry that the snapshot covers
+        self.snapshot_term = 0  # the term of that entry
         todo("SnapshotServer: keep the log short, and send InstallSnapshot (task 6)")
 
 
-# -- given: the devices of each task
+# The rest of this file is provided: the devices that each task runs.
 
 
 class Voter(Server):
-    lingers = ELECT_WITHIN + 0.5  # a run without commands lasts until a leader is due
+    lingers = ELECT_WITHIN + 0.5  # Keep the run going long enough to elect a leader.
 
 
 class Proposer(BaseProposer):
@@ -130,34 +149,34 @@ class Client(BaseClient):
 
 
 class Naive(System):
-    """Given: a log without votes and majorities."""
+    """The opening example: a replicated log without votes or majorities."""
 
     roles = {NaiveServer: ..., Proposer: 2}
 
 
 class Election(System):
-    """Task 1: servers only."""
+    """Task 1: servers that elect a leader."""
 
     roles = {Voter: ...}
 
 
 class Replication(System):
-    """Task 2: servers, and a proposer of commands."""
+    """Task 2: servers, and a proposer that submits commands."""
 
     roles = {Server: ..., Proposer: PROPOSERS}
 
 
 class Recovery(Replication):
-    """Task 3: the same, but servers restart."""
+    """Task 3: like Replication, but the servers can crash and restart."""
 
 
 class Store(System):
-    """Task 4: servers with a store, and its clients."""
+    """Task 4: a key-value store and its clients."""
 
     roles = {StoreServer: ..., Client: CLIENTS}
 
 
 class CompactStore(System):
-    """Task 6: the same with snapshots."""
+    """Task 6: like Store, but with snapshots."""
 
     roles = {SnapshotServer: ..., Client: CLIENTS}

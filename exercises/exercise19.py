@@ -1,33 +1,20 @@
 """Lecture 19: two-phase commit.
 
-Bank 1 pays 10 to each other bank. Either all banks book their part, or none does. Device 0 is the
-coordinator; the banks are the participants. The rules in short (in full: docs/lectures/19.md):
+Bank 1 pays 10 to each of the other banks. Either all banks must record the transfer or none may,
+even if messages are lost and devices crash. Device 0 is the coordinator, and the banks are the
+participants.
 
-1. The coordinator sends Prepare to all. A participant prepares its account, and sends its Vote.
-2. If all vote yes, the Decision is COMMIT. After a no, or if a vote does not come, it is ABORT.
-3. A participant that has not voted yes may abort by itself. One that has must wait.
-4. What a device has promised or decided must survive its crash.
+Write `Coordinator` and then `Participant` (tasks 2 to 4). Search for TODO.
 
-Given, in lectures/lecture19_commit/given.py (you may add messages of your own):
+Run it:
+    python3 exercise_runner.py --lecture 19 --algorithm TwoPhaseCommit --devices 4
 
-    Prepare(sender, destination)              Ask(sender, destination)
-    Vote(sender, destination, yes)            Ack(sender, destination)
-    Decision(sender, destination, outcome)    the outcome is COMMIT or ABORT
-
-    self.participants         their indices: [1, 2, ...]
-    self.account.prepare()    locks the account and returns True, or refuses and returns False
-    self.account.commit()     moves the money, each time it is called
-    self.account.abort()      moves nothing
-
-The grader reads what the accounts do. Begin with Coordinator, then Participant. Look for `todo(`.
-
-    python3 exercise_runner.py --lecture 19 --algorithm TwoPhaseCommit --devices 4 --set CLOSED=2
+The rules and tasks are in docs/lectures/19.md.
+The messages and the accounts are provided in lectures/lecture19_commit/given.py.
 """
 
-from emulators.Medium import Medium
-from emulators.System import System
-from emulators.todo import todo
-from lectures.lecture19_commit.given import (  # noqa: F401  (yours to use)
+from emulators.api.students import Medium, System, todo
+from lectures.lecture19_commit.given import (
     ABORT,
     COMMIT,
     COORDINATOR,
@@ -42,57 +29,65 @@ from lectures.lecture19_commit.given import (  # noqa: F401  (yours to use)
     Vote,
 )
 
-CLOSED = -1  # the bank whose account refuses to prepare; -1: none. The grader reads this
-TIMEOUT = 1.0  # seconds; any from 0.5 to 2 will do
+# Keep these names, because the grader reads them: CLOSED, BLOCKING, SHOW, Participant.is_closed,
+# TwoPhaseCommit and CooperativeCommit.
 
-# Task 5: two runs in which one bank is blocked, while the other commits, and while it aborts.
-# TODO: write {"crash": [{"device": 2, "at": 7}], "partition": [{"link": [1, 2], "start": 9}]}
-BLOCKING = {"commit": {}, "abort": {}}  # the grader reads this
-SHOW = ""  # --set SHOW=commit runs that scenario. The grader reads this
+CLOSED = -1  # the index of the bank whose account refuses to prepare, or -1 for none
+TIMEOUT = 1.0  # in seconds; any value from 0.5 to 2 is fine
+
+# TODO (task 5): Describe two runs in which one bank is blocked. The other bank commits in the
+# first run and aborts in the second. The lecture text shows the format.
+BLOCKING = {"commit": {}, "abort": {}}
+SHOW = ""  # Use --set SHOW=commit or --set SHOW=abort to run one of these scenarios.
 
 
 class Coordinator(Server):
-    """Collects the votes, decides, and sees to it that all learn the decision."""
+    """Collects the votes, decides, and makes sure that every participant learns the decision."""
 
-    stable = ()  # TODO, task 4: the names of the attributes that must survive a crash
+    stable = ()  # TODO (task 4): Name the attributes that must survive a crash.
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.yes_votes = set()  # who has voted yes; the picture shows this
-        self.decision = None  # COMMIT or ABORT; the picture shows this
+        # The visualization shows these two attributes.
+        self.yes_votes = set()  # the participants that have voted yes
+        self.decision = None  # COMMIT or ABORT, once the coordinator has decided
 
     def run(self):
-        # TODO: tasks 2 to 4. After a crash, run begins again.
+        # TODO (tasks 2 to 4, rules 1 to 4 and 9): `self.participants` lists the banks' indices.
         todo("Coordinator.run: collect the votes, decide, and tell the participants")
 
 
 class Participant(Bank):
-    """Votes, and then does with its account what has been decided."""
+    """Votes, and then commits or aborts according to the decision."""
 
-    stable = ()  # TODO, task 4. The account survives a crash by itself
+    stable = ()  # TODO (task 4): Name your own attributes only. The account always survives.
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.is_closed = index == CLOSED  # for the account; keep this line
-        # TODO: what does a participant have to remember? Its account tells it nothing.
+        self.is_closed = index == CLOSED  # Keep this line: the account depends on it.
+        # TODO: What does a participant have to remember? It cannot ask its account.
 
     def run(self):
-        # TODO: tasks 2 to 4. After a crash, run begins again.
+        # TODO (tasks 2 to 4, rules 5 to 9): `self.account` has `prepare`, `commit` and `abort`.
         todo("Participant.run: vote, and follow the decision")
 
 
-class TwoPhaseCommit(System):
-    """Two-phase commit: all banks commit, or all abort."""
-
-    roles = {Coordinator: 1, Participant: ...}
-
-
 class CooperativeParticipant(Participant):
-    """Bonus, task 6: a participant that also asks the other participants."""
+    """Task 6 (bonus): a participant that also asks the other participants for the decision."""
 
     def run(self):
-        # TODO: replace this method by those of your Participant that have to change.
-        todo("CooperativeParticipant: ask the others, and answer them")
+        # TODO (task 6, rule 10): Replace this method with overrides of the `Participant` methods
+        # that have to change.
+        todo("CooperativeParticipant: ask the other participants, and reply when they ask")
+
+
+# The rest of this file is provided: the devices that each task runs, and the opening example.
+
+
+class TwoPhaseCommit(System):
+    """Two-phase commit: either all banks commit or all of them abort."""
+
+    roles = {Coordinator: 1, Participant: ...}
 
 
 class CooperativeCommit(System):
@@ -102,7 +97,7 @@ class CooperativeCommit(System):
 
 
 class OnePhaseParticipant(OnePhaseBank):
-    """Given, and wrong on purpose: commits when it is told to, if it can."""
+    """Commits as soon as it is told to, unless its account is closed."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -110,6 +105,6 @@ class OnePhaseParticipant(OnePhaseBank):
 
 
 class OnePhaseCommit(System):
-    """One-phase commit: the coordinator tells all to commit, and asks nobody."""
+    """Wrong on purpose: the coordinator tells the banks to commit without asking them first."""
 
     roles = {OnePhaseCoordinator: 1, OnePhaseParticipant: ...}

@@ -268,13 +268,10 @@ class ServerRules(NumberedCalls):
             operation, result = self.open[client], event.envelope.field("result")
             first = self.replied.setdefault(client, repr(result))
             if first != repr(result) and operation.name != "get":
-                rule = "rule 6 for servers: a duplicate gets the saved result"
+                rule = "rule 6: a duplicate gets the saved result"
                 self._report(f"after it has replied {first:.40}\n  {rule}", client, event)
             elif execution(operation, result) not in self.lines[client]:
-                rule = (
-                    "rule 5 for servers: a request is identified by client and number, and a "
-                    "new one is executed"
-                )
+                rule = "rule 5: a request is identified by client and number; a new one is executed"
                 self._report(f"which is not its result\n  {rule}", client, event)
             self._replies.setdefault(client, event)
 

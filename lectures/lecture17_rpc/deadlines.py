@@ -37,17 +37,15 @@ class Duty(NamedTuple):
 _RETRY = Duty("Request", 2.25, "rule 3: a client retries within 2 s and never gives up")
 _RETURN = Duty("result", 2.25, "rule 2: a call returns the result of a Reply with its number")
 _REPLY = Duty("Reply", 1, "rules 5 and 6: the server replies to both new requests and duplicates")
-_AFTER_A_TIMEOUT = (
-    "rule 10 of task 4: after a timeout, a client sends WhichView and resends its request"
-)
+_AFTER_A_TIMEOUT = "rule 17: after a timeout, a client sends WhichView and resends its request"
 _RETRY_PRIMARY = Duty("Request", 4.25, _AFTER_A_TIMEOUT)
 _WHICH_VIEW = Duty("WhichView", 4.25, _AFTER_A_TIMEOUT)
-_PING = Duty("Ping", 0.999, "rule 1 of task 4: a replica pings at least every 0.5 s")
-_VIEW_IS = Duty("ViewIs", 1, "rule 1 of task 4: each Ping and each WhichView is answered")
+_PING = Duty("Ping", 0.999, "rule 8: a replica pings at least every 0.5 s")
+_VIEW_IS = Duty("ViewIs", 1, "rule 8: each Ping and each WhichView is answered")
 _RESEND = Duty(
     "message",
     1.5,
-    "rule 9 of task 4: anything unacknowledged is resent at least once a second",
+    "rule 16: anything unacknowledged is resent at least once a second",
 )
 _BUSY_COMPUTER = 3
 """Seconds for which a real process may be held up through no fault of its program."""

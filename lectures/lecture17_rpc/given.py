@@ -1,4 +1,4 @@
-"""Given code of lecture 17: operations, messages, the store, and the work of the clients."""
+"""The provided code of lecture 17: operations, messages, and base classes for the devices."""
 
 from __future__ import annotations
 
@@ -11,12 +11,21 @@ from emulators.api.lectures import mix
 from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
 SERVER = 0
-"""Index of the server; with primary and backup, that of the view server."""
+"""The index of the server. In task 4, it is the index of the view server."""
 KEYS = ("x", "y")
+
+_OPENING_CALLS = (("append", "x"), ("get", "x"), ("append", "x"))
+"""The calls that a client normally starts with. They expose an append that is executed twice."""
+_MIX = [
+    (name, key)
+    for name in ("append", "append", "append", "get", "get", "put")
+    for key in ("x", "x", "y")
+]
+"""The calls from which a client chooses after that. Repeated entries are chosen more often."""
 
 
 class Operation(NamedTuple):
-    """What to do with the text of a `key`: ``put`` or ``append`` a `word`, or ``get`` it."""
+    """An operation on the string under `key`: ``put`` or ``append`` a `word`, or ``get`` it."""
 
     name: str
     key: str
@@ -27,7 +36,7 @@ class Operation(NamedTuple):
 
 
 class View(NamedTuple):
-    """Who is primary and who is backup, if anybody is. Each new view has the next `number`."""
+    """The current primary and its backup, if it has one. Each new view has the next `number`."""
 
     number: int
     primary: int
@@ -41,14 +50,15 @@ class View(NamedTuple):
 FIRST_VIEW = View(1, primary=1, backup=2)
 
 
-# -- messages: each begins with sender and destination, as in Request(1, SERVER, 7, operation)
+# Messages. Each constructor takes the sender and the destination first, as in
+# Request(1, SERVER, 7, operation).
 
 
 class Message(MessageStub):
-    """Base class of the messages of this lecture; `words` says what one carries."""
+    """The base class of messages that format their own content for the output."""
 
     def words(self) -> str:
-        """Return what the output shows of the fields."""
+        """Return the content of the message as it appears in the output."""
         raise NotImplementedError
 
     def __str__(self) -> str:
@@ -57,31 +67,31 @@ class Message(MessageStub):
 
 @dataclass
 class Request(Message):
-    """A client asks for an operation."""
+    """A client's request to execute an operation."""
 
     number: int
     operation: Operation
 
     def words(self) -> str:
-        """Return number and operation."""
+        """Return the number and the operation."""
         return f"#{self.number} {self.operation}"
 
 
 @dataclass
 class Reply(Message):
-    """A server answers the `Request` with this number."""
+    """A server's reply to the `Request` with this number."""
 
     number: int
     result: str | None
 
     def words(self) -> str:
-        """Return number and result."""
+        """Return the number and the result."""
         return f"#{self.number} {self.result!r}"
 
 
 @dataclass
 class Done(Message):
-    """A client has the answer to the `Request` with this number."""
+    """A client's acknowledgment that it has the result of the `Request` with this number."""
 
     number: int
 
@@ -92,18 +102,21 @@ class Done(Message):
 
 @dataclass
 class Ping(MessageStub):
-    """A replica is alive. `confirmed` is the number of the last view that it confirms, or 0."""
+    """A replica's sign of life to the view server.
+
+    `confirmed` is the number of the last view that the replica has confirmed, or 0 if it has none.
+    """
 
     confirmed: int
 
 
 class WhichView(MessageStub):
-    """A client asks the view server."""
+    """A client's request for the current view."""
 
 
 @dataclass
 class ViewIs(Message):
-    """The view server answers a `Ping` or a `WhichView`."""
+    """The view server's reply to a `Ping` or a `WhichView`."""
 
     view: View
 
@@ -114,7 +127,7 @@ class ViewIs(Message):
 
 @dataclass
 class Call(Message):
-    """A request without a number, for `request` of the framework."""
+    """A request without a number, for use with the framework's `request` function."""
 
     operation: Operation
 
@@ -125,7 +138,7 @@ class Call(Message):
 
 @dataclass
 class Answer(Message):
-    """The answer to a `Call`."""
+    """The reply to a `Call`."""
 
     result: str | None
 
@@ -134,83 +147,96 @@ class Answer(Message):
         return repr(self.result)
 
 
-# -- devices
+# Devices
 
 
 class Service(Device):
-    """Base class of all servers: it handles one message after another, for ever."""
+    """The base class of all servers. A server handles one message at a time, forever."""
 
     time_unit = "seconds"
     serves = True
 
     def run(self) -> None:
-        """Handle each message that comes."""
+        """Pass each incoming message to `handle`."""
         while True:
             self.handle(self.medium.wait_for_message())
 
     def handle(self, message: Any) -> None:
-        """Do what a message asks for."""
+        """Handle one message."""
         raise NotImplementedError
 
 
 class StoreServer(Service):
-    """Base class of servers with a `store`, which has a text for each key."""
+    """The base class of servers with a `store`, which maps each key to a string."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.store = dict.fromkeys(KEYS, "")
 
     def execute(self, operation: Operation) -> str | None:
-        """Apply an operation to the store. Return the text as it is then; for a put, None."""
+        """Apply an operation to the store. Return None for a put, and otherwise the string."""
         name, key, word = operation
         if word is not None:
-            self.store[key] = self.store[key] + word if name == "append" else word
+            if name == "append":
+                self.store[key] += word
+            else:
+                self.store[key] = word
         result = None if name == "put" else self.store[key]
         self.medium.log(execution(operation, result))
         return result
 
     def print_result(self) -> None:
         """Print the store."""
-        texts = ", ".join(f"{key} = {text!r}" for key, text in self.store.items())
-        print(f"Server {self.index}: {texts}")
+        contents = ", ".join(f"{key} = {value!r}" for key, value in self.store.items())
+        print(f"Server {self.index}: {contents}")
 
 
 def execution(operation: Operation, result: object) -> str:
-    """Return the line that a server logs when it executes an operation. The grader reads it."""
+    """Return the line that a server logs when it executes an operation.
+
+    The lecture's properties search the log for these lines to find out what was executed.
+    """
     return f"executes {operation}: {result!r}"
 
 
 class StoreClient(Device):
-    """Base class of clients. It keeps its `last_call`, and counts the `calls_answered`."""
+    """The base class of clients. A subclass implements `call`, and may override `close`."""
 
     time_unit = "seconds"
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.last_call = ""
-        self.calls_answered = 0  # the grader reads this
+        self.calls_answered = 0
 
     def work(self, operations: int, pause: float, choice: Callable[[Any], Any]) -> None:
-        """Perform so many operations, with pauses, and close.
+        """Make `operations` calls, with up to `pause` seconds after each one, and then close.
 
-        No word comes twice in a run, unless its mix has equal or empty values.
+        `choice` picks a random element of a sequence. Every word that is written in a run is
+        unique, except in the corner cases `equal_values` and `empty_values`.
         """
-        laps, rank = divmod(self.medium.ids_of(StoreClient).index(self.index), 26)
-        letter = ascii_lowercase[rank] * (1 + laps)
-        first = (
-            [] if mix.has("any_first_call") else [("append", "x"), ("get", "x"), ("append", "x")]
-        )
-        for place in range(operations):
-            name, key = first[place] if place < len(first) else choice(_MIX)
-            self.perform(name, key, None if name == "get" else mix.value(f"{letter}{place + 1}"))
-            rested = self.medium.now + mix.pause(pause and pause * choice((0.5, 0.75, 1)))
-            while self.medium.now < rested:
+        # The clients are called a to z, then aa to zz, and so on. Client b writes b1, b2, ...
+        rank = self.medium.ids_of(StoreClient).index(self.index)
+        extra_letters, letter_index = divmod(rank, len(ascii_lowercase))
+        prefix = ascii_lowercase[letter_index] * (1 + extra_letters)
+
+        opening_calls = () if mix.has("any_first_call") else _OPENING_CALLS
+        for position in range(operations):
+            if position < len(opening_calls):
+                name, key = opening_calls[position]
+            else:
+                name, key = choice(_MIX)
+            word = None if name == "get" else mix.value(f"{prefix}{position + 1}")
+            self.perform(name, key, word)
+
+            delay = pause * choice((0.5, 0.75, 1)) if pause else 0.0
+            resume_at = self.medium.now + mix.pause(delay)
+            while self.medium.now < resume_at:
                 self.medium.wait_for_next_round()
         self.close()
 
-    # The grader reads `perform`.
     def perform(self, name: str, key: str, word: str | None = None) -> None:
-        """Call an operation, and tell the run when it begins and what it returns."""
+        """Make one call, and record its invocation and its response in the run's history."""
         operation = Operation(name, key, word)
         self.last_call = f"{operation}…"
         invoke(self, name, word, key)
@@ -224,15 +250,9 @@ class StoreClient(Device):
         raise NotImplementedError
 
     def close(self) -> None:
-        """Called once, after the last operation."""
+        """Clean up after the last call. By default, this does nothing."""
 
     def print_result(self) -> None:
-        """Print how far the client has come."""
-        print(f"Client {self.index}: {self.calls_answered} answered, last {self.last_call}")
-
-
-_MIX = [
-    (name, key)
-    for name in ("append", "append", "append", "get", "get", "put")
-    for key in ("x", "x", "y")
-]
+        """Print how many calls have returned, and the last call."""
+        calls = "1 call" if self.calls_answered == 1 else f"{self.calls_answered} calls"
+        print(f"Client {self.index}: {calls} answered (last call: {self.last_call or 'none'})")

@@ -25,15 +25,11 @@ from lectures.lecture17_rpc.given import (
 )
 from lectures.lecture17_rpc.views import view_in
 
-_ONLY_PRIMARY = (
-    "rule 6 of task 4: a replica enters only newer views, and only the primary accepts requests"
-)
-_TRANSFER = "rule 7 of task 4: the primary confirms only when the backup has acknowledged the state"
-_AT_ONCE = "rule 7 of task 4: a primary without a backup confirms its view immediately"
-_BACKUP_FIRST = "rule 8 of task 4: the backup executes and acknowledges, then the primary executes"
-_SAME_STATE = (
-    "rules 7 to 9 of task 4: primary and backup have the same state and execute in the same order"
-)
+_ONLY_PRIMARY = "rule 13: a replica enters only newer views, and only the primary accepts requests"
+_TRANSFER = "rule 14: the primary confirms only when the backup has acknowledged the state"
+_AT_ONCE = "rule 14: a primary without a backup confirms its view immediately"
+_BACKUP_FIRST = "rule 15: the backup executes and acknowledges, then the primary executes"
+_SAME_STATE = "rules 14 to 16: primary and backup have the same state and execute in the same order"
 _NEVER = -1
 
 

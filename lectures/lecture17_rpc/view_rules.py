@@ -17,13 +17,9 @@ from lectures.lecture17_rpc.views import Views
 SHORTEST_SILENCE, LONGEST_SILENCE = 0.7, 2.6
 _DUE_AFTER, _LONGEST_DELAY = 2.0, 1.2
 """Seconds after which a replica is silent by the rules, and for which its view may then last."""
-_PROMOTION = (
-    "rule 3 of task 4: if the primary is silent and the backup is not, the backup takes over"
-)
-_REPLACEMENT = (
-    "rule 4 of task 4: if the backup is silent and the primary is not, the backup is replaced"
-)
-_NEW_BACKUP = "rule 5 of task 4: a view without a backup gets a spare that is not silent"
+_PROMOTION = "rule 10: if the primary is silent and the backup is not, the backup takes over"
+_REPLACEMENT = "rule 11: if the backup is silent and the primary is not, the backup is replaced"
+_NEW_BACKUP = "rule 12: a view without a backup gets a spare that is not silent"
 
 
 class ViewRules(Views):
@@ -106,8 +102,7 @@ class ViewRules(Views):
             return  # the views between them are not known
         if view[1:] == old[1:] or view.backup not in (None, *REPLICAS):
             rule = (
-                "rule 5 of task 4: a new view differs from the old one, and its backup is a "
-                "replica or None"
+                "rule 12: a new view differs from the old one, and its backup is a replica or None"
             )
             self.violated(f"{change}\n  {rule}", event, about=about.message(event, "view"))
             return

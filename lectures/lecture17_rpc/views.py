@@ -1,4 +1,4 @@
-"""Properties of primary and backup. They read the messages `ViewIs`, `Ping` and `Reply`."""
+"""The properties of primary-backup replication, based on `ViewIs`, `Ping` and `Reply`."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ if TYPE_CHECKING:
 
 
 def view_in(envelope: Envelope) -> View | None:
-    """Return the view that a message of the view server announces."""
+    """Return the view in a `ViewIs` from the view server, or None for any other message."""
     view = envelope.fields.get("view") if envelope.sender == SERVER else None
     return view if isinstance(view, View) and envelope.is_a("ViewIs") else None
 
 
 class Views(Property):
-    """Base class of properties that know the latest `view`, and whether it `is_confirmed`."""
+    """The base class of properties that track the latest `view`, and whether it `is_confirmed`."""
 
     events_only = True
 
@@ -34,7 +34,7 @@ class Views(Property):
             self.view, self.is_confirmed = view, False
 
     def announced(self, view: View, event: Event) -> None:
-        """Called with each new view, while `self.view` is still the one before."""
+        """Handle a new view. At this point, `self.view` is still the previous one."""
 
     def on_receive(self, event: Event) -> None:
         """Note that the primary confirms its view."""
@@ -44,7 +44,7 @@ class Views(Property):
 
 
 class SafeViews(Views):
-    """Property that a new view has a larger number, and a primary that has the whole state."""
+    """Each new view has a higher number, and a primary that has the whole state."""
 
     name = "safe_views"
     sentence = "Only the backup of a confirmed view becomes primary."
@@ -55,7 +55,7 @@ class SafeViews(Views):
         self._announced: list[Event] = []
 
     def announced(self, view: View, event: Event) -> None:
-        """Report a view that must not follow the one before."""
+        """Report a view that is not a valid successor of the previous one."""
         old = self.view
         self._announced.append(event)
         is_promoted = view.primary != old.primary
@@ -78,17 +78,17 @@ class SafeViews(Views):
         )
 
     def looked_at(self) -> str:
-        """Return how many views were judged."""
+        """Return how many views were checked."""
         return f"{len(self._announced) + 1} views"
 
 
-_SUCCESSOR = "rule 3 of task 4: only the backup of a confirmed view becomes primary"
-_NEXT_VIEW = "rule 5 of task 4: every change creates a new view, with a spare or None as its backup"
+_SUCCESSOR = "rule 10: only the backup of a confirmed view becomes primary"
+_NEXT_VIEW = "rule 12: every change creates a new view, with a spare or None as its backup"
 _HAS_STATE = "which replica does the view server know to have the whole state?"
 
 
 class OnePrimary(Views, Calls):
-    """Property that a call which begins after a primary has answered gets no older one's answer."""
+    """Once a primary has replied, no earlier primary replies to a call that starts later."""
 
     name = "one_primary"
     sentence = "Once a new primary has answered, the old one answers no new call."
@@ -102,7 +102,7 @@ class OnePrimary(Views, Calls):
         self.floors: dict[int, int] = {}  # client -> `newest` when its call began
         self.replies: dict[int, set[tuple[int, str]]] = {}  # client -> sources and results
         self._first: dict[int, Event] = {}  # view -> its first Reply
-        self._heard: dict[int, Event] = {}  # device -> its last message but a ViewIs
+        self._heard: dict[int, Event] = {}  # device -> its last message other than a ViewIs
         self._behind: dict[tuple[int, int], tuple[Event, Event | None]] = {}
         """By client and replica: the last Reply, and what the replica had received before it."""
 
@@ -111,12 +111,12 @@ class OnePrimary(Views, Calls):
         self.led[view.primary] = view.number
 
     def on_invoke(self, event: Event) -> None:
-        """Note which primary has answered before this call."""
+        """Note the latest view in which a primary replied before this call."""
         super().on_invoke(event)
         self.floors[event.device], self.replies[event.device] = self.newest, set()
 
     def on_send(self, event: Event) -> None:
-        """Note the first answer of a primary in a view."""
+        """Note a primary's first reply in a view."""
         super().on_send(event)
         number = self.knows.get(event.device, 0)
         if event.envelope.is_a("Reply"):
@@ -126,7 +126,7 @@ class OnePrimary(Views, Calls):
                 self.newest, self._first[number] = number, event
 
     def on_receive(self, event: Event) -> None:
-        """Note what a replica knows, and who answers a client."""
+        """Note which view a replica knows, and which replicas reply to a client."""
         device, envelope = event.device, event.envelope
         if view := view_in(envelope):
             self.knows[device] = max(view.number, self.knows.get(device, 0))
@@ -136,7 +136,7 @@ class OnePrimary(Views, Calls):
             self._heard[device] = event
 
     def _subjects(self, client: int, replica: int) -> list[about.Subject]:
-        """Return the answer of a former primary, after the word of a replica that has led to it."""
+        """Return a former primary's reply, preceded by the replica's message that caused it."""
         reply, heard = self._behind.get((client, replica), (None, None))
         is_of_replica = heard is not None and heard.envelope.sender not in self._invoked
         return [about.message(sent) for sent in (heard if is_of_replica else None, reply) if sent]
@@ -163,7 +163,7 @@ class OnePrimary(Views, Calls):
 
 
 class AnsweredUnlessStuck(Views, AllAnswered):
-    """Property that no call is open in the end, unless the rules allow no further primary."""
+    """Every call eventually returns, unless the rules do not allow a new primary."""
 
     name = "answered_unless_stuck"
     sentence = "Every call returns, unless the primary crashes and no backup can take over."
@@ -174,7 +174,7 @@ class AnsweredUnlessStuck(Views, AllAnswered):
         self.crashed: set[int | None] = set()
 
     def on_send(self, event: Event) -> None:
-        """Note a view, or a message of a call."""
+        """Note a new view, or a message that belongs to a call."""
         Views.on_send(self, event)
         AllAnswered.on_send(self, event)
 
@@ -189,11 +189,11 @@ class AnsweredUnlessStuck(Views, AllAnswered):
         return bool(self.open) and self.view.primary in self.crashed and not has_heir
 
     def end(self, run: RunView) -> None:
-        """Report the call that has been open for longest."""
+        """Report the call that has been open the longest."""
         if not self._is_stuck:
             super().end(run)
 
     def not_judged(self) -> str:
-        """Return that nobody can take over, where that is so."""
+        """Explain that no replica can take over, if that is the case."""
         stuck = f"the primary of view {self.view.number} has crashed, and nobody can take over"
         return stuck if self._is_stuck else super().not_judged()

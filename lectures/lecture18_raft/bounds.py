@@ -1,38 +1,39 @@
-"""The bounds that the text of lecture 18 states. Times are seconds."""
+"""The bounds that the text of lecture 18 states. All times are in seconds."""
 
 HEARTBEAT_RANGE = (0.1, 0.2)
-"""A leader's pause between two heartbeats lies in this range."""
+"""The time between two heartbeats lies in this range."""
 ELECTION_TIMEOUT_RANGE = (0.4, 1.2)
 """Every election timeout lies in this range."""
 LEAST_SPREAD = 0.4
-"""Election timeouts are drawn from a range that is at least so wide."""
+"""The minimum width of the range from which election timeouts are chosen."""
 LEAST_BATCH = 10
-"""An `AppendEntries` has all the entries that are due, or at least so many."""
+"""The lowest limit that a leader may put on the number of entries in an `AppendEntries`."""
 
 ELECT_WITHIN = 8.0
-"""A majority of servers that reach each other in time has a leader after so long."""
+"""The time within which a majority that can communicate must elect a leader."""
 AGREE_WITHIN = 3.0
-"""After so long, all that reach a leader have applied the entries of its term …"""
+"""The time within which every server that can reach the leader must apply an accepted command."""
 SHORT_LOG = 10
+"""The number of log entries for which `AGREE_WITHIN` is enough."""
 AGREE_PER_ENTRY = 0.2
-"""… and so much later for each entry by which its log is longer than `SHORT_LOG`."""
+"""The extra time for each log entry beyond `SHORT_LOG`."""
 
+# The budget for messages from one server to another. `Vote` and `AppendReply` do not count.
 MESSAGES_AT_FIRST = 20
 MESSAGES_PER_SECOND = 20
 MESSAGES_PER_ENTRY = 5
-"""The budget of one server for messages to one other server, without `Vote` and `AppendReply`."""
 
 MOST_REFUSALS = 10
-"""Bonus: after so many refusals a follower agrees, if the logs have entries of at most 4 terms."""
+"""How often a follower may refuse a new leader, if the logs span at most 4 terms (task 5)."""
 LONGEST_LOG = 8
-"""Bonus: a server with snapshots that has nothing to do keeps at most so many committed entries."""
+"""The maximum number of committed entries in the log of an idle server (task 6)."""
 
 
 def time_to_agree(entries: int) -> float:
-    """Return the time in which the servers agree with a leader whose log has so many entries."""
+    """Return the time that the servers have to catch up with a leader's log of this length."""
     return AGREE_WITHIN + AGREE_PER_ENTRY * max(0, entries - SHORT_LOG)
 
 
 def message_budget(seconds: float, entries: int) -> int:
-    """Return how many messages a server may have sent to another, by a time and so many entries."""
+    """Return how many messages one server may send to another, given the time and the entries."""
     return int(MESSAGES_AT_FIRST + MESSAGES_PER_SECOND * seconds + MESSAGES_PER_ENTRY * entries)

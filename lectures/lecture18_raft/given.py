@@ -1,4 +1,4 @@
-"""The given devices of lecture 18: the base class of a server, a proposer, and a client."""
+"""The provided code of lecture 18: the base classes of servers, proposers and clients."""
 
 import random
 import time
@@ -11,11 +11,11 @@ from lectures.lecture18_raft.bounds import AGREE_WITHIN
 from lectures.lecture18_raft.messages import Entry, Operation, Reply, Request, Submit
 
 PATIENCE = 0.5
-"""Seconds for which a proposer or a client waits for one server."""
+"""How many seconds a proposer or a client waits for a server before it tries the next one."""
 
 
 class BaseServer(Device):
-    """What every server has: it knows the others, and talks to proposers and clients."""
+    """The base class of servers. It handles the replies to proposers and clients."""
 
     time_unit = "seconds"
     serves = True
@@ -27,9 +27,9 @@ class BaseServer(Device):
     log: list[Entry]
     commit_index: int
     snapshot_index = 0
-    """Bonus: the index of the last entry that a snapshot has replaced; `log` begins after it."""
+    """The index of the last entry that the snapshot covers (task 6). `log` starts after it."""
     snapshot_term = 0
-    """Bonus: the term of that entry."""
+    """The term of that entry."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
@@ -38,16 +38,17 @@ class BaseServer(Device):
         self.applied_commands: list[tuple[int, Any]] = []
 
     def submit(self, command: Any) -> bool:
-        """Append a command to the log if this server leads; return at once whether it does."""
+        """On a leader, append a command to the log and return True. Otherwise, return False."""
         raise NotImplementedError
 
     def apply(self, index: int, command: Any) -> None:
-        """Hand the command of a committed entry to the state machine, which here is a list."""
+        """Pass a committed command to the state machine, which simply records it in a list."""
         self.applied_commands.append((index, command))
 
     def on_submit(self, message: Submit) -> None:
-        """Submit the command of a proposer, and tell it whether this server has taken it."""
-        reply(self, message, Reply(self.index, message.source, bool(self.submit(message.command))))
+        """Submit a proposer's command, and tell the proposer whether it was accepted."""
+        accepted = bool(self.submit(message.command))
+        reply(self, message, Reply(self.index, message.source, accepted))
 
     def answer(self, operation: Operation, result: str | None) -> None:
         """Send the result of an operation to its client."""
@@ -58,13 +59,12 @@ class BaseServer(Device):
         reply(self, operation.number, Reply(self.index, operation.client, False))
 
     def appearance(self) -> dict[str, Any]:
-        """Show role, term and log. What a snapshot has replaced is blank."""
-        role = str(getattr(self.role, "name", self.role)).lower()
-        cells = [("", "")] * self.snapshot_index + [
-            (str(Entry(entry.term, entry.command)), f"term {entry.term}")
-            for entry in self.log
-            if entry.term
-        ]
+        """Show the role, term and log. Entries that the snapshot covers are left blank."""
+        role = str(getattr(self.role, "name", self.role)).lower()  # It may be an enum member.
+        cells = [("", "")] * self.snapshot_index
+        for entry in self.log:
+            if entry.term:  # An entry with term 0 is a sentinel that a solution has added.
+                cells.append((str(Entry(entry.term, entry.command)), f"term {entry.term}"))
         return {
             "name": f"server {self.index}",
             "role": role,
@@ -74,14 +74,16 @@ class BaseServer(Device):
         }
 
     def print_result(self) -> None:
-        """Print role and term, and what has been applied."""
-        applied = " ".join(str(Entry(0, command)) for _, command in self.applied_commands)
-        told = f", has applied {applied}" if applied else ""
-        print(f"Server {self.index}: {self.role} in term {self.term}{told}")
+        """Print the role, the term, and the commands that have been applied."""
+        line = f"Server {self.index}: {self.role} in term {self.term}"
+        commands = " ".join(str(Entry(0, command)) for _, command in self.applied_commands)
+        if commands:
+            line += f", has applied {commands}"
+        print(line)
 
 
 class Caller(Device):
-    """Base class of the devices that ask one server after the other, until they find a leader."""
+    """The base class of devices that try each server in turn until they find the leader."""
 
     title = ""
     time_unit = "seconds"
@@ -89,74 +91,88 @@ class Caller(Device):
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.servers = tuple(medium.ids_of(BaseServer))
-        self.rank = index - len(self.servers)  # 0 for the first device that is no server
-        self.server = self.rank % len(self.servers)
-        self.done = 0
+        self.rank = index - len(self.servers)  # 0 for the first device that is not a server
+        self.server = self.rank % len(self.servers)  # the server to try next
+        self.done = 0  # the number of commands or operations that have succeeded
 
     def appearance(self) -> dict[str, Any]:
-        """Say what the device is."""
+        """Show the device as a square, labeled with its title."""
         return {"name": f"{self.title} {self.index}", "role": self.title, "shape": "square"}
 
 
+def _command_name(number: int) -> str:
+    """Return the name of the command with this number: A to Z, then A1 to Z1, and so on."""
+    suffix, letter_index = divmod(number, len(ascii_uppercase))
+    letter = ascii_uppercase[letter_index]
+    return f"{letter}{suffix}" if suffix else letter
+
+
 class BaseProposer(Caller):
-    """Hands commands to a leader. It does not learn whether they are committed."""
+    """A device that submits commands to the leader. It never learns whether they are committed."""
 
     title = "proposer"
 
     def propose(self, commands: int) -> None:
-        """Submit A, B, C and so on, until leaders have taken so many commands.
+        """Submit A, B, C and so on, until leaders have accepted `commands` of them.
 
-        A command that gets no answer may be in a log, so the next server is offered a new one.
+        A command that gets no reply may still be in a log, so the next server is offered a new one.
         """
-        proposers, number = self.number_of_devices - len(self.servers), self.rank
-        time.sleep(1)  # for the first election
+        # The proposers take turns through the alphabet, so that their commands differ.
+        proposers = self.number_of_devices - len(self.servers)
+        number = self.rank
+        time.sleep(1)  # Leave time for the first election.
         while self.done < commands:
-            lap, place = divmod(number, len(ascii_uppercase))
-            command = mix.value(f"{ascii_uppercase[place]}{lap or ''}", equal="A")
-            message = Submit(self.index, self.server, command)
-            answer = request(self, message, PATIENCE, attempts=1)
-            if answer is None or answer.ok:
+            command = mix.value(_command_name(number), equal="A")
+            response = request(self, Submit(self.index, self.server, command), PATIENCE, attempts=1)
+            if response is None:
                 number += proposers
-            if answer is not None and answer.ok:
+                self.server = (self.server + 1) % len(self.servers)
+            elif response.ok:
+                number += proposers
                 self.done += 1
                 time.sleep(mix.pause(random.uniform(0.1, 0.5)))
             else:
                 self.server = (self.server + 1) % len(self.servers)
-                if answer is not None and self.server == 0:  # there may be no leader for a while
+                if self.server == 0:
+                    # There may be no leader at the moment, so pause before starting over.
                     time.sleep(PATIENCE / 2)
 
     def print_result(self) -> None:
-        """Print how many commands a leader has taken."""
+        """Print how many commands have been accepted."""
         print(f"Proposer {self.index}: {self.done} submitted")
 
 
 class BaseClient(Caller):
-    """A client of the store. It has one operation at a time."""
+    """A client of the store. It performs one operation at a time."""
 
     title = "client"
 
     def work(self, operations: int) -> None:
-        """Do so many random operations. Without a mix, no two of them write the same value."""
+        """Perform `operations` random operations. Except in corner cases, the values all differ."""
         letter = ascii_lowercase[self.rank % len(ascii_lowercase)]
         for number in range(1, operations + 1):
             time.sleep(mix.pause(random.uniform(0, 0.3)))
             name = random.choice(("get", "get", "put", "append", "append"))
-            key = random.choice("xxy")
-            self.do(name, key, None if name == "get" else mix.value(f"{letter}{number}"))
+            key = random.choice(("x", "x", "y"))
+            value = None if name == "get" else mix.value(f"{letter}{number}")
+            self.do(name, key, value)
 
     def ask_first(self, server: int) -> None:
-        """Send the next request to a server."""
+        """Choose the server that receives the next request first."""
         self.server = server
 
     def do(self, name: str, key: str, value: str | None = None) -> Any:
-        """Do one operation, and return its result."""
+        """Perform one operation, and return its result."""
         operation = Operation(self.index, self.done + 1, name, key, value)
         invoke(self, name, value, key)
         message = Request(self.index, self.server, operation)
-        answer = request(self, message, PATIENCE, to=self.servers, accepts=lambda said: said.ok)
-        respond(self, answer.result)
-        self.server, self.done = answer.source, operation.number
-        return answer.result
+        response = request(
+            self, message, PATIENCE, to=self.servers, accepts=lambda response: response.ok
+        )
+        respond(self, response.result)
+        self.server = response.source
+        self.done = operation.number
+        return response.result
 
     def print_result(self) -> None:
         """Print how many operations have been answered."""

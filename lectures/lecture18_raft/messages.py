@@ -1,7 +1,7 @@
-"""The entries and messages of lecture 18. Each message begins with sender and destination.
+"""The log entries and messages of lecture 18.
 
-To give a message more fields, extend its class. A message that means something else extends
-`MessageStub`.
+The constructor of each message takes the sender and the destination first. To add fields to a
+message, extend its class. For a message with a different meaning, extend `MessageStub` instead.
 """
 
 from collections.abc import Sequence
@@ -10,19 +10,23 @@ from typing import Any, NamedTuple
 
 from emulators.api.students import MessageStub
 
+_MAX_LISTED_ENTRIES = 3
+
 
 class Entry(NamedTuple):
-    """An entry of a log: the term of the leader that has made it, and a command (None: no-op)."""
+    """A log entry: the term in which a leader created it, and a command (None for a no-op)."""
 
     term: int
     command: Any
 
     def __str__(self) -> str:
-        return "no-op" if self.command is None else str(self.command) or "''"
+        if self.command is None:
+            return "no-op"
+        return str(self.command) or "''"
 
 
 class Operation(NamedTuple):
-    """A command for the store: the request with a `number` (1, 2, …) of a `client`."""
+    """A command for the store. Each client numbers its operations 1, 2, 3 and so on."""
 
     client: int
     number: int
@@ -36,15 +40,16 @@ class Operation(NamedTuple):
 
 
 def _text(name: str, message: MessageStub, content: object) -> str:
+    """Format a message for the output."""
     return f"{name} {message.source} -> {message.destination}: {content}"
 
 
-# -- between servers
+# Messages between servers
 
 
 @dataclass
 class RequestVote(MessageStub):
-    """From a candidate: vote for me in this term; this is where my log ends."""
+    """A candidate's request for a vote, with the index and term of its last entry."""
 
     term: int
     last_log_index: int = 0
@@ -56,7 +61,7 @@ class RequestVote(MessageStub):
 
 @dataclass
 class Vote(MessageStub):
-    """The answer to `RequestVote`."""
+    """The reply to a `RequestVote`."""
 
     term: int
     granted: bool
@@ -67,7 +72,10 @@ class Vote(MessageStub):
 
 @dataclass
 class AppendEntries(MessageStub):
-    """From a leader: these entries follow the one at `prev_log_index`. Without any: a heartbeat."""
+    """A leader's request to store `entries` after the entry at `prev_log_index`.
+
+    A request without entries is a heartbeat.
+    """
 
     term: int
     prev_log_index: int = 0
@@ -78,14 +86,16 @@ class AppendEntries(MessageStub):
     def __str__(self) -> str:
         if not self.entries:
             return _text("Heartbeat", self, f"term {self.term}")
-        shown = self.entries if len(self.entries) < 4 else (self.entries[0], "…", self.entries[-1])
-        place = f"at {self.prev_log_index + 1}, term {self.term}"
-        return _text("Append", self, f"{' '.join(map(str, shown))} {place}")
+        if len(self.entries) <= _MAX_LISTED_ENTRIES:
+            commands = " ".join(str(entry) for entry in self.entries)
+        else:
+            commands = f"{self.entries[0]} … {self.entries[-1]}"
+        return _text("Append", self, f"{commands} at {self.prev_log_index + 1}, term {self.term}")
 
 
 @dataclass
 class AppendReply(MessageStub):
-    """The answer to `AppendEntries`. With `success`: my log equals yours up to `match_index`."""
+    """The reply to an `AppendEntries`. On success, the two logs match up to `match_index`."""
 
     term: int
     success: bool
@@ -99,7 +109,7 @@ class AppendReply(MessageStub):
 
 @dataclass
 class InstallSnapshot(MessageStub):
-    """Bonus, from a leader: this `state` stands for my entries up to `last_index`."""
+    """A leader's snapshot (task 6): `state` replaces all entries up to `last_index`."""
 
     term: int
     last_index: int
@@ -110,12 +120,12 @@ class InstallSnapshot(MessageStub):
         return _text("Snapshot", self, f"up to {self.last_index}, term {self.term}")
 
 
-# -- between servers and the others
+# Messages to and from proposers and clients
 
 
 @dataclass
 class Submit(MessageStub):
-    """From a proposer: put this command into the log, if you lead."""
+    """A proposer's request to append a command to the log."""
 
     command: Any
 
@@ -125,7 +135,7 @@ class Submit(MessageStub):
 
 @dataclass
 class Request(MessageStub):
-    """From a client: do this operation, and tell me the result."""
+    """A client's request to execute an operation and return its result."""
 
     operation: Operation
 
@@ -135,14 +145,15 @@ class Request(MessageStub):
 
 @dataclass
 class Reply(MessageStub):
-    """To a proposer or a client. Without `ok`: ask another server.
+    """The reply to a proposer or a client. If `ok` is False, it has to ask another server.
 
-    A proposer only learns that its command is in the leader's log, not that it is committed.
+    A proposer learns only that its command is in the leader's log, not that it is committed.
     """
 
     ok: bool
     result: str | None = None
 
     def __str__(self) -> str:
-        said = "accepted" if self.result is None else repr(self.result)
-        return _text("Reply", self, said if self.ok else "not the leader")
+        if not self.ok:
+            return _text("Reply", self, "not the leader")
+        return _text("Reply", self, "accepted" if self.result is None else repr(self.result))

@@ -226,7 +226,7 @@ class Reactions(ClockedProperty):
         has_followed = then.role == server.role == "follower" and then.term == server.term
         if has_followed and not self._is_answered(received):
             self._report(
-                received, None, f"is not the leader, but does not refuse {request.operation}"
+                received, 19, f"is not the leader, but does not refuse {request.operation}"
             )
 
     def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
@@ -253,10 +253,10 @@ class Reactions(ClockedProperty):
             about=[about.message(event, field)],
         )
 
-    def _report(self, received: Received, rule: int | None, problem: str, name: str = "") -> None:
+    def _report(self, received: Received, rule: int, problem: str, name: str = "") -> None:
         device = received.server.device
         self.accuse(
-            f"{'' if rule else 'task 4: '}device {device} {problem}",
+            f"device {device} {problem}",
             (received.event, "has no effect"),
             rule=rule,
             task=received.task,

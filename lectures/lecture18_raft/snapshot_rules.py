@@ -1,4 +1,4 @@
-"""The rules of snapshots (task 6 of lecture 18) as a property.
+"""Rules 22 to 25 of lecture 18, on snapshots, as a property.
 
 A program may keep its snapshot in any form, but it has to be in what `stable` names, alone or as a
 part of a larger value. Any part of that which changes with the term or the log is no snapshot. All
@@ -87,7 +87,7 @@ class SnapshotRules(CommitProperty):
         cause = self.cause(now)
         if cause and issubclass(cause.envelope.cls, InstallSnapshot) and index == now.start:
             self.accuse(
-                f"task 6: device {now.device} has committed index {before.commit}, but goes back "
+                f"rule 25: device {now.device} has committed index {before.commit}, but goes back "
                 f"to a snapshot up to index {index}",
                 (cause, "installs it"),
                 hint="a follower that has already committed last_index changes nothing",
@@ -133,7 +133,7 @@ class SnapshotRules(CommitProperty):
         else:
             return
         self.accuse(
-            f"task 6: device {now.device} {problem}",
+            f"rules 22 and 25: device {now.device} {problem}",
             (self.cause(now), f"snapshot up to {index}"),
             hint=hint,
             at=index,
@@ -153,7 +153,7 @@ class SnapshotRules(CommitProperty):
         device, index = event.device, now.server.start
         if now.commit_index < index:
             self.accuse(
-                f"task 6: device {device} has restarted with a snapshot up to index {index}, but "
+                f"rule 23: device {device} has restarted with a snapshot up to index {index}, but "
                 f"has commit_index {now.commit_index}",
                 (event, "continues"),
                 hint="a restarted server sets commit_index to snapshot_index",
@@ -178,7 +178,7 @@ class SnapshotRules(CommitProperty):
             ):
                 index, command = server.applied[-1]
                 self.accuse(
-                    f"task 6: the stored snapshot of device {server.device} changes when it "
+                    f"rule 23: the stored snapshot of device {server.device} changes when it "
                     f"applies {command} at index {index}, but snapshot_index stays {server.start}",
                     (self._received.get(server.device), f"applies {command}"),
                     (event, "has a different snapshot"),
@@ -215,7 +215,7 @@ class SnapshotRules(CommitProperty):
         else:
             return
         self.accuse(
-            f"task 6: device {server.device} sends a snapshot up to index {index} {problem}",
+            f"rule 24: device {server.device} sends a snapshot up to index {index} {problem}",
             (first, "sends its snapshot"),
             (event, f"wrong {field}"),
             at=index,

@@ -1,4 +1,4 @@
-"""The rules of the key-value store of lecture 18 (task 4) as a property.
+"""Rules 19 to 21 of lecture 18, on the key-value store, as a property.
 
 The property keeps a store of its own. A get that is not in the log is left to `linearizable`, and
 so is everything after a command that is no `Operation`.
@@ -62,10 +62,11 @@ class StoreRules(CommitProperty):
         self.answers += number == operation.number
         if number == operation.number and sent.result != result:
             self.accuse(
-                f"task 4: device {server.device} answers {operation} of device {client} with "
+                f"device {server.device} answers {operation} of device {client} with "
                 f"{words.format_value(sent.result)}, but at index {index} "
                 f"it has the result {words.format_value(result)}",
                 (event, f"answers {words.format_value(sent.result)}"),
+                rule=21,
                 hint="each operation takes effect once, and a repeated operation gets its "
                 "original result",
                 at=index,
@@ -73,9 +74,10 @@ class StoreRules(CommitProperty):
             )
         elif number < operation.number and operation.name != "get":
             self.accuse(
-                f"task 4: device {server.device} answers {operation} of device {client} before it "
+                f"device {server.device} answers {operation} of device {client} before it "
                 "is committed",
                 (event, "answers"),
+                rule=19,
                 hint="a leader answers an operation only after applying it",
                 about=[about.message(event), *effects_of(self._received.get(server.device))],
             )

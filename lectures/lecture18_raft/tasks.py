@@ -13,7 +13,7 @@ _LAST_RULES = {ELECTION: 8, REPLICATION: 17, RECOVERY: 18}
 
 
 def task_of_rule(rule: int | None) -> int:
-    """Return the task in which a rule is written. Those of the store have no numbers."""
+    """Return the first task in which a rule can count. All rules after 18 need the store."""
     return next((task for task, last in _LAST_RULES.items() if rule and rule <= last), STORE)
 
 

@@ -1,4 +1,4 @@
-"""Given code of lecture 19: the messages, the banks with their accounts, and one-phase commit."""
+"""The provided code of lecture 19: the messages, the bank accounts, and one-phase commit."""
 
 from __future__ import annotations
 
@@ -7,22 +7,33 @@ from typing import Any
 from emulators.api.students import Device, Medium, MessageStub
 
 COORDINATOR = 0
-COMMIT, ABORT = "commit", "abort"
-PREPARED, REFUSED, COMMITTED, ABORTED = "prepared", "refused", "committed", "aborted"
-"""What an account can have done. It writes these words to its `JOURNAL`, and the properties read
-nothing else of a program."""
+
+# The two outcomes of a transaction
+COMMIT = "commit"
+ABORT = "abort"
+
+# An account writes one of these entries to the log `JOURNAL` whenever it is used. That is how the
+# lecture's properties observe the accounts, whatever attributes a solution has.
+PREPARED = "prepared"
+REFUSED = "refused"
+COMMITTED = "committed"
+ABORTED = "aborted"
 JOURNAL = "accounts"
-BALANCE, AMOUNT = 100, 10
+
+BALANCE = 100
+"""The opening balance of each account."""
+AMOUNT = 10
+"""The amount that the first bank pays to each of the others."""
 _OF_ACCOUNT = ("_balance", "_entry", "is_closed")
 """The attributes in which a bank keeps its account. They are always stable."""
 
 
 class Prepare(MessageStub):
-    """Question of the coordinator: can you commit?"""
+    """The coordinator's request that a participant prepare its account and vote."""
 
 
 class Vote(MessageStub):
-    """Answer to Prepare. A yes is a promise to commit if that is the decision."""
+    """The reply to `Prepare`. A yes vote is a promise to commit if that is the decision."""
 
     def __init__(self, sender: int, destination: int, yes: bool) -> None:
         super().__init__(sender, destination)
@@ -44,41 +55,54 @@ class Decision(MessageStub):
 
 
 class Ask(MessageStub):
-    """Question of a participant: what is the decision?"""
+    """A participant's request for the decision."""
 
 
 class Ack(MessageStub):
-    """Answer to a Decision: it has arrived."""
+    """A participant's acknowledgment that it has received the `Decision`."""
 
 
 class Account:
-    """The account of a bank. It does as it is told, even twice, and a crash does not undo that."""
+    """The account of a bank, which survives a crash.
+
+    An account does not protect itself against misuse: committing twice moves the money twice.
+    """
 
     def __init__(self, bank: Bank) -> None:
         self._bank = bank
 
     def prepare(self) -> bool:
-        """Lock the account and return True. A closed one returns False, and has then aborted."""
-        self._note(REFUSED if self._bank.is_closed else PREPARED)
-        return not self._bank.is_closed
+        """Lock the account and return True. A closed account aborts and returns False."""
+        if self._bank.is_closed:
+            self._note(REFUSED)
+            return False
+        self._note(PREPARED)
+        return True
 
     def commit(self) -> None:
-        """Book this bank's part of the transfer, and unlock: the first bank pays all others."""
+        """Record this bank's part of the transfer, and unlock the account."""
         payer, *payees = self._bank.participants
-        self._bank._balance += -AMOUNT * len(payees) if self._bank.index == payer else AMOUNT
+        if self._bank.index == payer:
+            self._bank._balance -= AMOUNT * len(payees)
+        else:
+            self._bank._balance += AMOUNT
         self._note(COMMITTED)
 
     def abort(self) -> None:
-        """Leave the balance as it is, and unlock."""
+        """Unlock the account without changing the balance."""
         self._note(ABORTED)
 
     def _note(self, entry: str) -> None:
+        """Store what the account has just done, and write it to the journal."""
         self._bank._entry = entry
         self._bank.medium.log(entry, JOURNAL)
 
 
 class Server(Device):
-    """Base class of coordinator and participants. It counts in seconds, and need not end."""
+    """The base class of the coordinator and the participants.
+
+    Their timeouts are in seconds, and their `run` methods do not have to return.
+    """
 
     time_unit = "seconds"
     serves = True
@@ -91,20 +115,22 @@ class Server(Device):
 
 
 class Bank(Server):
-    """Base class of participants: a server with an `account`."""
+    """The base class of participants: a server with an `account`."""
 
     is_closed = False
     """Whether its account refuses to prepare."""
 
     def __init_subclass__(cls, **options: Any) -> None:
+        """Add the account's attributes to `stable`, so that a subclass need not list them."""
         super().__init_subclass__(**options)
-        if isinstance(cls.stable, (tuple, list)):  # anything else is reported by the run
-            own = (name for name in cls.stable if name not in ("account", *_OF_ACCOUNT))
-            cls.stable = (*own, *_OF_ACCOUNT)
+        if isinstance(cls.stable, (tuple, list)):  # The run reports any other type as an error.
+            declared = [name for name in cls.stable if name not in ("account", *_OF_ACCOUNT)]
+            cls.stable = (*declared, *_OF_ACCOUNT)
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._balance, self._entry = BALANCE, ""
+        self._balance = BALANCE
+        self._entry = ""  # the account's last journal entry
 
     @property
     def account(self) -> Account:
@@ -112,14 +138,19 @@ class Bank(Server):
         return Account(self)
 
     def close_from_outside(self) -> None:
-        """Close the account unless it has been used. The grader calls this; a program does not."""
+        """Close the account, unless it has already been used. Only test cases call this."""
         if not self._entry:
             self.is_closed = True
 
     def appearance(self) -> dict[str, Any]:
-        """Return the marks of the account."""
+        """Show the balance and the state of the account."""
         is_locked = self._entry == PREPARED
-        role = "uncertain" if is_locked else self._entry or "closed" * bool(self.is_closed)
+        if is_locked:
+            role = "uncertain"
+        elif self.is_closed and not self._entry:
+            role = "closed"
+        else:
+            role = self._entry
         return {
             "name": f"bank {self.index}",
             "role": role,
@@ -129,25 +160,30 @@ class Bank(Server):
         }
 
     def print_result(self) -> None:
-        """Print the balance, and what the account has done last."""
-        state = {"": "has done nothing", PREPARED: "still locked"}.get(self._entry, self._entry)
+        """Print the balance and the state of the account."""
+        if not self._entry:
+            state = "has done nothing"
+        elif self._entry == PREPARED:
+            state = "still locked"
+        else:
+            state = self._entry
         print(f"Bank {self.index}: balance {self._balance}, {state}")
 
 
 class OnePhaseCoordinator(Server):
-    """Coordinator that asks nobody."""
+    """A coordinator that decides without asking the participants."""
 
     def run(self) -> None:
-        """Tell all to commit."""
+        """Tell every participant to commit."""
         for participant in self.participants:
             self.medium.send(Decision(self.index, participant, COMMIT))
 
 
 class OnePhaseBank(Bank):
-    """Participant that commits when it is told to, if it can."""
+    """A participant that commits as soon as it is told to, unless its account is closed."""
 
     def run(self) -> None:
-        """Wait for the order, and try to follow it."""
+        """Wait for the decision, and try to commit."""
         self.medium.wait_for_message()
         if self.account.prepare():
             self.account.commit()

@@ -1,81 +1,91 @@
-"""Given code of lecture 20: what a data type offers, a replica with its user, and `SendOnce`."""
+"""The provided code of lecture 20: data types, replicas, and the base classes for Dynamo.
+
+Each replica has a simulated user, who updates and reads its data. The user runs on timers, so it
+acts whenever the replica's `run` method is waiting.
+"""
 
 from __future__ import annotations
 
 import random
 import threading
 from collections.abc import Collection
+from string import ascii_lowercase, ascii_uppercase
 from typing import Any
 
 from emulators.api.lectures import index_for, mix
 from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
-MOST_UPDATES = 5  # of each user
-BUSY_FOR = 2.0  # seconds in which the users make their updates
-LOOK_EVERY = 0.25  # seconds after which a user looks whether the value has changed
+MOST_UPDATES = 5  # the maximum number of updates per user
+BUSY_FOR = 2.0  # the users make their updates within this many seconds
+LOOK_EVERY = 0.25  # how often a user checks whether the value has changed, in seconds
 GROCERIES = ("tea", "jam")
-_SIMILAR = ("tea", "tea1", "tea:1", "Tea")
-_FIRST_UPDATE = 0.01  # seconds, so that `run` has begun
+_SIMILAR = ("tea", "tea1", "tea:1", "Tea")  # elements that a careless implementation confuses
+_FIRST_UPDATE = 0.01  # the earliest time for an update, which lets `run` start first
 
 
 class DataType:
-    """Base class of replicated data. Each replica has an object of its own."""
+    """The base class of replicated data types. Each replica has its own instance."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
-        # Of the replica that has made this object. A file may write self.index(), as in a device.
+        # The index of the owning replica. As in a device, `self.index()` works too.
         self.index = index_for(type(self), index)
         self.number_of_replicas = number_of_replicas
 
     def value(self) -> Any:
-        """Return what the user sees."""
+        """Return the value that the user sees."""
         raise NotImplementedError(f"{type(self).__name__} has no method value")
 
     def merge(self, other: Any) -> None:
-        """Take in what `other` knows: a copy of the object of some replica, perhaps an old one."""
+        """Merge in `other`, which is a copy of some replica's object and may be out of date."""
         raise NotImplementedError(f"{type(self).__name__} has no method merge")
 
     def appearance(self) -> dict[str, Any]:
-        """Return the marks that explain the value; by default, what the attributes hold."""
+        """Return what the visualization shows next to the value: by default, the attributes."""
         from lectures.lecture20_eventual_consistency.contents import contents
 
         return contents(self, snapshot(self.value()))
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return the method that a user calls next, and its argument. No `serial` comes twice."""
+        """Return the name and the argument of the method that the user calls next.
+
+        `serial` is a number that is unique across all updates in the run.
+        """
         raise NotImplementedError
 
 
 class BaseCounter(DataType):
-    """Base class of counters, whose users call `increment` and `decrement` with an amount."""
+    """The base class of counters, whose users call `increment` and `decrement` with an amount."""
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return a step up or down."""
+        """Return a random increment or decrement."""
         method = random.choice(("increment", "increment", "decrement"))
         amount = random.randint(1, 9)
         return method, mix.value(amount, empty=amount)
 
 
 class BaseRegister(DataType):
-    """Base class of registers, whose users call `write` with a text."""
+    """The base class of registers, whose users call `write` with a string."""
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return a write of a text that, as a rule, nobody else writes."""
-        return "write", mix.value(
-            f"{random.choice('abcdefgh')}{serial}", equal="ab"[serial % 3 // 2]
-        )
+        """Return a write. Its value is unique, except in corner cases."""
+        unique_value = f"{random.choice('abcdefgh')}{serial}"
+        common_value = "b" if serial % 3 == 2 else "a"
+        return "write", mix.value(unique_value, equal=common_value)
 
 
 class BaseSet(DataType):
-    """Base class of sets, whose users call `add` and `remove` with a text."""
+    """The base class of sets, whose users call `add` and `remove` with a string."""
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return an add or a remove. There are few elements, so that updates conflict."""
+        """Return an add or a remove. There are only a few elements, so updates often conflict."""
         elements = _SIMILAR if mix.has("similar_values") else (*GROCERIES, GROCERIES[0])
-        return random.choice(("add", "remove")), mix.value(random.choice(elements), GROCERIES[0])
+        method = random.choice(("add", "remove"))
+        element = mix.value(random.choice(elements), equal=GROCERIES[0])
+        return method, element
 
 
 class GrowingSet(DataType):
@@ -86,7 +96,7 @@ class GrowingSet(DataType):
         self.elements: set[str] = set()
 
     def add(self, element: str) -> None:
-        """Put an element into the set."""
+        """Add an element to the set."""
         self.elements.add(element)
 
     def value(self) -> set[str]:
@@ -99,7 +109,7 @@ class GrowingSet(DataType):
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return an add of an element that nobody else adds."""
+        """Return an add of a unique element."""
         return "add", _letter(serial)
 
 
@@ -112,16 +122,17 @@ class TwoPhaseSet(DataType):
         self.removed: set[str] = set()
 
     def add(self, element: str) -> TwoPhaseSet:
-        """Put a new element into the set, and return the delta."""
+        """Add a new element to the set, and return the delta."""
         return self._change({element}, set())
 
     def remove(self, element: str) -> TwoPhaseSet:
-        """Take an element out if it is there, and return the delta."""
+        """Remove an element if it is present, and return the delta."""
         return self._change(set(), self.value() & {element})
 
     def _change(self, added: set[str], removed: set[str]) -> TwoPhaseSet:
         delta = TwoPhaseSet(self.index, self.number_of_replicas)
-        delta.added, delta.removed = added, removed
+        delta.added = added
+        delta.removed = removed
         self.merge(delta)
         return delta
 
@@ -130,42 +141,48 @@ class TwoPhaseSet(DataType):
         return self.added - self.removed
 
     def merge(self, other: TwoPhaseSet) -> None:
-        """Take in the adds and removes of another replica."""
+        """Include the adds and removes of another replica."""
         self.added |= other.added
         self.removed |= other.removed
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return an add of an element that nobody else adds, or a remove of an earlier one."""
+        """Return an add of a unique element, or a remove of an earlier element."""
         if serial and random.random() < 0.4:
             return "remove", _letter(random.randrange(serial))
         return "add", _letter(serial)
 
 
 def _letter(serial: int) -> str:
-    return chr(ord("A") + serial % 26) + "'" * (serial // 26)
+    """Return a unique element for a serial number: A to Z, then A' to Z', and so on."""
+    primes, letter_index = divmod(serial, len(ascii_uppercase))
+    return ascii_uppercase[letter_index] + "'" * primes
 
 
 def in_words(value: Any) -> str:
-    """Return a value as a text, in which an empty text can be seen."""
+    """Format a value for the output, with quotes for the empty string so that it is visible."""
     return str(value) or '""'
 
 
 class Elements(list[Any]):
-    """The elements of a set in their order, so that it is written the same way in every run."""
+    """The elements of a set in sorted order, so that the set prints the same in every run."""
 
     def __repr__(self) -> str:
-        return f"{{{', '.join(map(in_words, self))}}}"
+        return "{" + ", ".join(in_words(element) for element in self) + "}"
 
 
 def snapshot(value: Any) -> Any:
-    """Return a value as it is now; a collection as `Elements`."""
-    is_collection = isinstance(value, Collection) and not isinstance(value, str)
-    return Elements(sorted(value, key=str)) if is_collection else value
+    """Return a sorted copy of a collection, which later updates cannot change.
+
+    Any other value, including a string, is returned as it is.
+    """
+    if isinstance(value, Collection) and not isinstance(value, str):
+        return Elements(sorted(value, key=str))
+    return value
 
 
 class State(MessageStub):
-    """A copy of the data of a replica."""
+    """A message with a copy of a replica's data."""
 
     def __init__(self, sender: int, destination: int | None, data: Any) -> None:
         super().__init__(sender, destination)
@@ -176,14 +193,14 @@ class State(MessageStub):
 
 
 class Delta(State):
-    """What an update has returned, if that is an object of its data type."""
+    """A message with a delta: a small state that an update has returned."""
 
     def __str__(self) -> str:
         return f"Delta {self.source} -> {self.destination}"
 
 
 class Watched(Device):
-    """Base class of servers whose value somebody reads whenever it has changed."""
+    """The base class of servers with a user who reads their value whenever it has changed."""
 
     time_unit = "seconds"
     serves = True
@@ -191,13 +208,14 @@ class Watched(Device):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._shown: Any = ...
-        self._turn = threading.Lock()  # an update that reads `time` would let other code in
+        self._shown: Any = ...  # the value that the user saw last, or `...` before the first read
+        # Reading the clock can switch to another task, which must not interrupt an update.
+        self._turn = threading.Lock()
         self._glance = self.medium.timer(self._keep_looking)
         self._glance.start(0)
 
     def value(self) -> Any:
-        """Return what a user sees."""
+        """Return the value that the user sees."""
         raise NotImplementedError(f"{type(self).__name__} has no method value")
 
     def _keep_looking(self) -> None:
@@ -206,11 +224,14 @@ class Watched(Device):
         self._glance.start(LOOK_EVERY)
 
     def _look(self) -> None:
+        """Read the value if it has changed. An empty initial value does not count as a change."""
         value = snapshot(self.value())
-        if value != self._shown and (self._shown is not ... or value):
+        is_initial = self._shown is ... and not value
+        if value != self._shown and not is_initial:
             self._read()
 
     def _read(self) -> None:
+        """Record a read of the current value in the run's history."""
         invoke(self, "read", quiet=True)
         self._respond()
 
@@ -219,7 +240,7 @@ class Watched(Device):
         respond(self, self._shown)
 
     def appearance(self) -> dict[str, Any]:
-        """Return the value as a mark."""
+        """Show the value."""
         return {"values": {"value": str(snapshot(self.value()))}}
 
     def print_result(self) -> None:
@@ -233,7 +254,7 @@ def _moment() -> float:
 
 
 class Replica(Watched):
-    """Base class of replicas. Each has its `data`, and a user who updates it while `run` waits."""
+    """The base class of replicas. A user updates the replica's `data` while `run` is waiting."""
 
     data_type: type[DataType] = GrowingSet
 
@@ -243,78 +264,86 @@ class Replica(Watched):
             self.data_type = TwoPhaseSet
         self.data = self.data_type(index, number_of_devices)
         self._next_serial = index
-        if mix.has("empty_values"):  # so that a look tells the empty text from no value
+        if mix.has("empty_values"):
+            # Read the initial value, so that a later empty string counts as a change.
             self.medium.set_timer(0, self._read)
-        fewest = MOST_UPDATES if mix.has("busy_users") else 1
-        self._plans = [
-            self.medium.set_timer(_moment(), self._use)
-            for _ in range(mix.count(random.randint(fewest, MOST_UPDATES), long=MOST_UPDATES))
-        ]
+        min_updates = MOST_UPDATES if mix.has("busy_users") else 1
+        updates = mix.count(random.randint(min_updates, MOST_UPDATES), long=MOST_UPDATES)
+        self._plans = [self.medium.set_timer(_moment(), self._use) for _ in range(updates)]
 
     def value(self) -> Any:
         """Return the value of the data."""
         return self.data.value()
 
     def appearance(self) -> dict[str, Any]:
-        """Return the value, and after it the marks of the data."""
-        marks: dict[str, Any] = getattr(self.data, "appearance", dict)()
-        value = super().appearance()["values"]
-        return {"values": None, **marks} | {"values": value | marks.get("values", {}) | value}
+        """Show the value, followed by whatever the data type shows."""
+        of_data: dict[str, Any] = getattr(self.data, "appearance", dict)()
+        of_replica = super().appearance()["values"]
+        appearance = {"values": {}, **of_data}
+        # The replica's value comes first, and the data type cannot override it.
+        appearance["values"] = {**of_replica, **appearance["values"], **of_replica}
+        return appearance
 
     def updated(self, result: Any) -> None:
-        """Hear of an update by the user, and what its method has returned. It must not wait."""
+        """React to an update, whose return value is `result`. An override must not block."""
 
     def do_update(self, method: str, argument: Any) -> None:
-        """Call a method of the data for the user, as in ``do_update("add", "tea")``."""
+        """Update the data on behalf of the user, as in ``do_update("add", "tea")``."""
         with self._turn:
             self._look()
             invoke(self, method, argument)
-            self.updated(getattr(self.data, method)(argument))
+            result = getattr(self.data, method)(argument)
+            self.updated(result)
             self._respond()
-        print(f"Device {self.index}: {method} {in_words(argument)}, and now shows {self._shown}")
+        print(f"Device {self.index} shows {self._shown} after {method}({in_words(argument)})")
 
     def dismiss_user(self) -> None:
-        """Cancel the random updates, so that a test can make its own."""
+        """Cancel the random updates, so that a test case can make its own."""
         for timer in self._plans:
             timer.cancel()
 
     def _use(self) -> None:
+        """Make one random update."""
         serial = self._next_serial
         self._next_serial += self.number_of_devices
-        self.do_update(*self.data_type.draw_update(serial))
+        method, argument = self.data_type.draw_update(serial)
+        self.do_update(method, argument)
 
 
 class SendOnce(Replica):
-    """Replica that sends its data to all others after each update, and never again."""
+    """A replica that sends its data to all the others after each update, and never resends it."""
 
     _sends_deltas = False
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        if mix.has("extra_states"):  # as anti-entropy sends them: an empty one, and a merged one
-            for moment in (_FIRST_UPDATE / 2, random.uniform(0, BUSY_FOR + 1)):
-                self._plans.append(self.medium.set_timer(moment, self._share))
+        if mix.has("extra_states"):
+            # Like anti-entropy, also send a state without updates, and one that has been merged.
+            for delay in (_FIRST_UPDATE / 2, random.uniform(0, BUSY_FOR + 1)):
+                self._plans.append(self.medium.set_timer(delay, self._share))
 
     def _share(self) -> None:
         with self._turn:
             self.updated(None)
 
     def send_deltas(self) -> None:
-        """Send a delta in place of the data, whenever an update returns one.
+        """From now on, send a delta instead of the whole state whenever an update returns one.
 
-        That is for a test with two replicas, in which all messages arrive, in their order.
+        This is meant for test cases with two replicas, in which all messages arrive in order.
         """
         self._sends_deltas = True
 
     def updated(self, result: Any) -> None:
-        """Tell all others."""
+        """Send the new state, or the delta, to all other replicas."""
         is_delta = self._sends_deltas and type(result) is type(self.data)
-        kind, data = (Delta, result) if is_delta else (State, self.data)
         for neighbor in self.medium.neighbors:
-            self.medium.send(kind(self.index, neighbor, data))
+            if is_delta:
+                self.medium.send(Delta(self.index, neighbor, result))
+            else:
+                self.medium.send(State(self.index, neighbor, self.data))
 
     def run(self) -> None:
-        """Merge all that arrives, and show the user the new value."""
+        """Merge each state that arrives, and show the user the new value."""
         self._glance.cancel()
         while True:
             message = self.medium.wait_for_message()
@@ -323,51 +352,55 @@ class SendOnce(Replica):
                 self._read()
 
 
-# -- the bonus: a shopping cart on five nodes
+# Task 6: a shopping cart on five nodes
 
-HOME = (0, 1, 2)  # the nodes on which the cart belongs
-STAND_INS = (3, 4)
-R, W = 2, 2  # nodes that must answer a get, and a put
-_MOST_PUTS = 24  # of all clients together, with a long backlog
+HOME = (0, 1, 2)  # the nodes that normally store the cart
+STAND_INS = (3, 4)  # the nodes that hold versions for unreachable home nodes
+R = 2  # the number of nodes that must reply to a get
+W = 2  # the number of nodes that must acknowledge a put
+_MOST_PUTS = 24  # the total for all clients in the corner case `long_backlog`
 
 
 class StorageNode(Watched):
-    """Base class of nodes, whose `value` is the set of the values that they hold."""
+    """The base class of nodes. A node's `value` is the set of values that it holds."""
 
     lingers = 11
 
 
 class Shopper(Device):
-    """Base class of clients. Each reads the cart and then writes it, a few times."""
+    """The base class of clients. Each client reads and then writes the cart a few times."""
 
     time_unit = "seconds"
-    user_waits = False  # for the end of a get or a put
+    user_waits = False  # whether a get or a put is in progress
     _is_dismissed = False
 
     def get(self) -> Collection[str]:
-        """Return the siblings: the values that no other of those found replaces."""
+        """Return the values of the siblings: the versions that no other version replaces."""
         raise NotImplementedError(f"{type(self).__name__} has no method get")
 
     def put(self, value: str) -> None:
-        """Write a value that replaces all that this client has read or written."""
+        """Write a value that replaces everything that this client has read or written."""
         raise NotImplementedError(f"{type(self).__name__} has no method put")
 
     def run(self) -> None:
-        """Read and write, with pauses."""
+        """Alternate between reading and writing the cart, with random pauses."""
         nodes = len(HOME + STAND_INS)
-        most = max(2, _MOST_PUTS // max(1, self.number_of_devices - nodes))
+        clients = max(1, self.number_of_devices - nodes)
+        max_puts = max(2, _MOST_PUTS // clients)
+        puts = mix.count(random.randint(1, MOST_UPDATES), long=max_puts)
+        letter = ascii_lowercase[(self.index - nodes) % len(ascii_lowercase)]
         siblings = Elements()
-        for number in range(1, mix.count(random.randint(1, MOST_UPDATES), long=most) + 1):
+        for number in range(1, puts + 1):
             self._pause()
             if not mix.has("blind_puts") or random.random() < 0.5:
                 siblings = self.user_gets()
             self._pause()
-            value = f"{chr(ord('a') + (self.index - nodes) % 26)}{number}"
+            value = f"{letter}{number}"
             self.user_puts(value)
-            print(f"Device {self.index} has read {siblings}, and put {value}")
+            print(f"Device {self.index} has read {siblings} and put {value}")
 
     def user_gets(self) -> Any:
-        """Call `get` for the user, and return the result."""
+        """Call `get` on behalf of the user, and return the result."""
         self.user_waits = True
         invoke(self, "get")
         siblings = snapshot(self.get())
@@ -376,7 +409,7 @@ class Shopper(Device):
         return siblings
 
     def user_puts(self, value: str) -> None:
-        """Call `put` for the user."""
+        """Call `put` on behalf of the user."""
         self.user_waits = True
         invoke(self, "put", value)
         self.put(value)
@@ -384,7 +417,7 @@ class Shopper(Device):
         self.user_waits = False
 
     def dismiss_user(self) -> None:
-        """Let the next pause last for ever, so that a test can make its own calls."""
+        """Make the next pause last forever, so that a test case can make its own calls."""
         self._is_dismissed = True
 
     def _pause(self) -> None:

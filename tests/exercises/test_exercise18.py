@@ -175,7 +175,7 @@ def test_sticking_to_a_live_leader_breaks_only_a_rule(reaction, tmp_path):
 
 
 def test_replaying_a_stored_commit_index_breaks_only_a_rule(tmp_path):
-    start = "        self.expect_a_leader()\n        while True:"
+    start = "        self.restart_election_timer()\n        while True:"
     replay = """\
         for index, entry in enumerate(self.log[: self.commit_index], 1):
             self.apply(index, entry.command)

@@ -1,24 +1,22 @@
 """Lecture 17, reference solution: remote procedure calls.
 
-    Retrying        a client that numbers its requests, and repeats each until it is answered
-    ExactlyOnce     a server that keeps every answer
-    Forgetful       a server that keeps one number for each client, and at most one answer
-    PrimaryBackup   two such servers, and a view server that says which
+    Retrying        The client numbers its requests, and resends each one until it has a reply.
+    ExactlyOnce     The server saves every result.
+    Forgetful       The server keeps one number and at most one result for each client.
+    PrimaryBackup   Two such servers hold the store, and a view server chooses which two.
 
-Why one number is enough: a client has one call at a time, and its numbers grow. So a request with a
-smaller number than the latest is a copy for which nobody waits.
+One number per client is enough because a client makes one call at a time, and its numbers increase.
+A request with a lower number than the latest is therefore a duplicate that nobody is waiting for.
 
-Why no answered operation is lost: the primary answers only what its backup has executed, and only
-the backup of a confirmed view, which has the whole state, becomes primary. From then on it refuses
-the updates of the old primary, which therefore cannot answer any more.
+No completed operation is lost. The primary replies only after its backup has executed the request,
+and only the backup of a confirmed view, which has the whole state, can become the primary. From
+then on, it ignores updates from the old primary, so the old primary cannot complete a new request.
 """
 
 from dataclasses import dataclass
 from typing import Any
 
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from emulators.System import System
+from emulators.api.students import Medium, MessageStub, System
 from exercises.exercise17 import Application, AtLeastOnce, Server
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
@@ -37,16 +35,17 @@ from lectures.lecture17_rpc.given import (
 
 __all__ = ["AtLeastOnce", "ExactlyOnce", "Forgetful", "PrimaryBackup", "Retrying"]
 
-TIMEOUT = 0.5
-PING_EVERY = 0.3
-DEAD_AFTER = 1.0
+# All times are in seconds.
+TIMEOUT = 0.5  # how long a client waits for a reply (rule 3)
+PING_EVERY = 0.3  # the time between two pings (rule 8)
+DEAD_AFTER = 1.0  # a replica is silent after this long without a ping (rule 8)
 
 
-# -- task 1
+# Task 1: retry
 
 
 class Client(Application):
-    """Repeats a request, under the same number, until the reply with this number has come."""
+    """Resends each request until the reply with the same number arrives (rules 1 to 3)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
@@ -57,62 +56,66 @@ class Client(Application):
         self.number += 1
         while True:
             self.medium.send(Request(self.index, self.server, self.number, operation))
+            # Wait until a fixed deadline, so that old replies cannot postpone the retry.
             deadline = self.medium.now + TIMEOUT
             while message := self.medium.wait_for_message(max(0, deadline - self.medium.now)):
                 if isinstance(message, Reply) and message.number == self.number:
                     return message.result
-                self.other_message(message)
-            self.timed_out()
+                self.on_other_message(message)
+            self.on_timeout()
 
-    def other_message(self, message: Any) -> None:
-        """Drop what is not the awaited reply."""
+    def on_other_message(self, message: Any) -> None:
+        """Ignore any message other than the expected reply (rule 2)."""
 
-    def timed_out(self) -> None:
-        """Called before a request is sent again."""
+    def on_timeout(self) -> None:
+        """Prepare to resend a request. Only `ViewClient` has anything to do here."""
 
 
 class Retrying(System):
     roles = {Server: 1, Client: ...}
 
 
-# -- task 2
+# Task 2: exactly once
 
 
 class OnceServer(StoreServer):
-    """Keeps the result of every request, by client and number."""
+    """Saves the result of every request under its client and number (rules 5 and 6)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.results: dict[tuple[int, int], str | None] = {}
 
     def handle(self, message: Request) -> None:
-        name = (message.source, message.number)
-        if name not in self.results:
-            self.results[name] = self.execute(message.operation)
-        self.medium.send(Reply(self.index, message.source, message.number, self.results[name]))
+        request_id = (message.source, message.number)
+        if request_id not in self.results:
+            self.results[request_id] = self.execute(message.operation)
+        result = self.results[request_id]
+        self.medium.send(Reply(self.index, message.source, message.number, result))
 
 
 class ExactlyOnce(System):
     roles = {OnceServer: 1, Client: ...}
 
 
-# -- task 3
+# Task 3: forget
 
 
 class ForgetfulServer(StoreServer):
-    """Keeps the latest number of each client, and its result until that has arrived."""
+    """Keeps each client's latest number, and the result until the client has it (rule 7)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
+        # For each client: the number of its latest request, and the result of that request.
         self.latest: dict[int, int] = {}
         self.results: dict[int, str | None] = {}
 
     def handle(self, message: Any) -> None:
         if isinstance(message, Done):
+            # Keep the number, or a late duplicate would look like a new request.
             self.results.pop(message.source, None)
         else:
             self.execute_once(message)
-            self.answer(message)
+            self.send_reply(message)
 
     def is_new(self, request: Request) -> bool:
         return request.number > self.latest.get(request.source, 0)
@@ -122,8 +125,8 @@ class ForgetfulServer(StoreServer):
             self.latest[request.source] = request.number
             self.results[request.source] = self.execute(request.operation)
 
-    def answer(self, request: Request) -> None:
-        """Send the result of a request, unless it is known to have arrived."""
+    def send_reply(self, request: Request) -> None:
+        """Send the result of a request, unless the client is known to have it already."""
         client = request.source
         if request.number == self.latest.get(client) and client in self.results:
             self.medium.send(Reply(self.index, client, request.number, self.results[client]))
@@ -136,7 +139,7 @@ class ForgetfulServer(StoreServer):
 
 
 class PoliteClient(Client):
-    """Says that its last answer has arrived: no further request will."""
+    """Acknowledges its last result with `Done`, since no later request will do so (rule 4)."""
 
     def close(self) -> None:
         self.medium.send(Done(self.index, SERVER, self.number))
@@ -146,31 +149,37 @@ class Forgetful(System):
     roles = {ForgetfulServer: 1, PoliteClient: ...}
 
 
-# -- task 4
+# Task 4: primary and backup
 
 
 class ViewServer(Service):
-    """Replaces replicas that are silent."""
+    """Chooses the view, and replaces replicas that are silent (rules 8 to 12)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.view = FIRST_VIEW
-        self.confirmed = FIRST_VIEW.number
-        self.heard = dict.fromkeys(medium.ids_of(Replica), 0.0)
+        self.confirmed = FIRST_VIEW.number  # the latest view that its primary has confirmed
+        self.last_ping = dict.fromkeys(medium.ids_of(Replica), 0.0)
 
     def handle(self, message: Ping | WhichView) -> None:
         if isinstance(message, Ping):
-            self.heard[message.source] = self.medium.now
+            self.last_ping[message.source] = self.medium.now
             self.confirmed = max(self.confirmed, message.confirmed)
             self.view = self.next_view()
         self.medium.send(ViewIs(self.index, message.source, self.view))
 
     def next_view(self) -> View:
+        """Return the view that should follow the current one, or the current one if it can stay."""
         number, primary, backup = self.view
-        alive = [index for index, at in self.heard.items() if self.medium.now - at < DEAD_AFTER]
-        spare = next((index for index in alive if index not in (primary, backup)), None)
+        now = self.medium.now
+        alive = [replica for replica, ping in self.last_ping.items() if now - ping < DEAD_AFTER]
+        spares = [replica for replica in alive if replica not in (primary, backup)]
+        spare = spares[0] if spares else None
+
+        # Rule 10: only the backup of a confirmed view is sure to have the whole state.
         if primary not in alive and backup in alive and self.confirmed == number:
             return View(number + 1, backup, spare)
+        # Rules 11 and 12. If there is neither a backup nor a spare, there is nothing to change.
         if primary in alive and backup not in alive and spare != backup:
             return View(number + 1, primary, spare)
         return self.view
@@ -178,7 +187,7 @@ class ViewServer(Service):
 
 @dataclass
 class State:
-    """All that a replica must know to take over."""
+    """Everything that a replica needs in order to take over (rule 14)."""
 
     store: dict[str, str]
     latest: dict[int, int]
@@ -187,7 +196,7 @@ class State:
 
 @dataclass
 class Update(MessageStub):
-    """From primary to backup: step 0 of a view is the state, every further step a request."""
+    """A step for the backup. Step 0 of a view is the state, and each later step is a request."""
 
     view: int
     step: int
@@ -196,115 +205,130 @@ class Update(MessageStub):
 
 @dataclass
 class Updated(MessageStub):
-    """The backup has taken this step."""
+    """The backup's acknowledgment of a step."""
 
     view: int
     step: int
 
 
 class Replica(ForgetfulServer):
-    """Primary, backup or spare. Primary and backup take the same steps, one at a time."""
+    """A primary, a backup or a spare (rules 13 to 16).
+
+    The primary has at most one unacknowledged step at a time, so both replicas apply the same steps
+    in the same order.
+    """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.view = FIRST_VIEW
         self.confirmed = 0
-        self.step = 1  # the next one; in the first view both begin with the same state
-        self.pending: State | Request | None = None  # what the backup has not acknowledged
-        self.waiting: dict[int, Request] = {}  # by client
+        self.step = 1  # the next step; the first view needs no state transfer, so it skips step 0
+        self.pending: State | Request | None = None  # the step that awaits its acknowledgment
+        self.waiting: dict[int, Request] = {}  # for each client, the request that is up next
 
     def appearance(self) -> dict[str, Any]:
-        return {}  # view and store say enough
+        return {}  # The picture already shows the view and the store.
 
     def run(self) -> None:
         self.tick()
         super().run()
 
     def tick(self) -> None:
+        """Ping the view server (rule 8), and resend the pending step (rule 16)."""
         self.medium.send(Ping(self.index, SERVER, self.confirmed))
         self.send_update()
         self.medium.set_timer(PING_EVERY, self.tick)
 
     def handle(self, message: Any) -> None:
         if isinstance(message, ViewIs):
-            self.enter(message.view)
+            self.enter_view(message.view)
         elif isinstance(message, Request):
-            self.accept(message)
+            self.on_request(message)
         elif message.view != self.view.number:
-            return
+            return  # An Update or Updated counts only in the view in which it was sent (rule 16).
         elif isinstance(message, Update):
-            self.follow(message)
+            self.on_update(message)
         elif message.step == self.step:
-            self.complete()
-        self.go_on()
+            self.finish_step()
+        self.serve_waiting_requests()
 
-    def enter(self, view: View) -> None:
+    def enter_view(self, view: View) -> None:
+        """Enter a newer view (rule 13). Its primary starts with a state transfer (rule 14)."""
         if view.number > self.view.number:
-            self.view, self.step, self.pending = view, 0, None
+            self.view = view
+            self.step = 0
+            self.pending = None  # It is safe to abandon a request, because its client will retry.
             if view.primary == self.index:
-                self.begin(State(self.store, self.latest, self.results))
+                self.start_step(State(self.store, self.latest, self.results))
             else:
                 self.waiting.clear()
 
-    def take_step(self, content: State | Request) -> None:
+    def apply_step(self, content: State | Request) -> None:
         if isinstance(content, State):
-            self.store, self.latest, self.results = content.store, content.latest, content.results
+            self.store = content.store
+            self.latest = content.latest
+            self.results = content.results
         else:
             self.execute_once(content)
         self.step += 1
 
-    # as the backup
+    # The backup
 
-    def follow(self, update: Update) -> None:
+    def on_update(self, update: Update) -> None:
+        """Apply the next step. A duplicate is only acknowledged (rule 16)."""
         if update.step == self.step:
-            self.take_step(update.content)
+            self.apply_step(update.content)
         self.medium.send(Updated(self.index, update.source, update.view, update.step))
 
-    # as the primary
+    # The primary
 
-    def accept(self, request: Request) -> None:
+    def on_request(self, request: Request) -> None:
         if self.view.primary == self.index:
             self.waiting[request.source] = request
 
-    def go_on(self) -> None:
+    def serve_waiting_requests(self) -> None:
+        """Serve requests in order of arrival, until one has to wait for the backup (rule 15)."""
         while self.pending is None and self.waiting:
-            request = self.waiting.pop(next(iter(self.waiting)))
+            first_client = next(iter(self.waiting))
+            request = self.waiting.pop(first_client)
             if self.is_new(request):
-                self.begin(request)
+                self.start_step(request)
             else:
-                self.answer(request)
+                self.send_reply(request)
 
-    def begin(self, content: State | Request) -> None:
+    def start_step(self, content: State | Request) -> None:
         self.pending = content
         if self.view.backup is None:
-            self.complete()
+            self.finish_step()
         self.send_update()
 
     def send_update(self) -> None:
         if self.pending is not None:
-            number, _, backup = self.view
-            self.medium.send(Update(self.index, backup, number, self.step, self.pending))
+            view = self.view
+            self.medium.send(Update(self.index, view.backup, view.number, self.step, self.pending))
 
-    def complete(self) -> None:
-        content, self.pending = self.pending, None
+    def finish_step(self) -> None:
+        """Apply the pending step, now that the backup has it or there is no backup."""
+        content = self.pending
         assert content is not None
-        self.take_step(content)
+        self.pending = None
+        self.apply_step(content)
         self.confirmed = self.view.number
         if isinstance(content, Request):
-            self.answer(content)
+            self.send_reply(content)
 
 
 class ViewClient(Client):
-    """Asks the view server whenever the primary does not answer."""
+    """Asks the view server for the current view whenever a request times out (rule 17)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.server = FIRST_VIEW.primary
 
-    def timed_out(self) -> None:
+    def on_timeout(self) -> None:
         self.medium.send(WhichView(self.index, SERVER))
 
-    def other_message(self, message: Any) -> None:
+    def on_other_message(self, message: Any) -> None:
         if isinstance(message, ViewIs):
             self.server = message.view.primary
 

@@ -1,11 +1,10 @@
-"""Lecture 18: Raft, a replicated log. The reference solution, with both bonus tasks."""
+"""Lecture 18, reference solution: Raft, including both bonus tasks."""
 
 import random
 from collections.abc import Sequence
 from typing import Any
 
-from emulators.Medium import Medium
-from emulators.System import System
+from emulators.api.students import Medium, System
 from lectures.lecture18_raft.bounds import ELECT_WITHIN
 from lectures.lecture18_raft.given import BaseClient, BaseProposer, BaseServer
 from lectures.lecture18_raft.messages import (
@@ -21,21 +20,20 @@ from lectures.lecture18_raft.messages import (
 )
 from lectures.lecture18_raft.naive import NaiveServer
 
-HEARTBEAT = 0.2  # seconds between two heartbeats
-ELECTION_TIMEOUT = (0.5, 1.0)  # seconds: random.uniform(*ELECTION_TIMEOUT)
-SNAPSHOT_EVERY = 4  # entries
+HEARTBEAT = 0.2  # the time between two heartbeats, in seconds
+ELECTION_TIMEOUT = (0.5, 1.0)  # the range of election timeouts, in seconds
+SNAPSHOT_EVERY = 4  # the number of committed entries that triggers a snapshot
 
-# The grader reads PROPOSERS, COMMANDS, CLIENTS and OPERATIONS, and changes them as --set does.
 PROPOSERS = 1
-COMMANDS = 5  # of each proposer
+COMMANDS = 5  # per proposer
 CLIENTS = 2
-OPERATIONS = 6  # of each client
+OPERATIONS = 6  # per client
 
 
 class Server(BaseServer):
     """A follower, a candidate or a leader."""
 
-    stable: Sequence[str] = ("term", "voted_for", "log")
+    stable: Sequence[str] = ("term", "voted_for", "log")  # rule 18
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
@@ -47,11 +45,11 @@ class Server(BaseServer):
         self.votes: set[int] = set()
         self.next_index: dict[int, int] = {}
         self.match_index: dict[int, int] = {}
-        self.election_timer = medium.timer(self.stand_for_election)
+        self.election_timer = medium.timer(self.start_election)
         self.heartbeat_timer = medium.timer(self.send_to_all)
 
     def run(self) -> None:
-        self.expect_a_leader()
+        self.restart_election_timer()
         while True:
             self.handle(self.medium.wait_for_message())
 
@@ -73,7 +71,7 @@ class Server(BaseServer):
     def is_majority(self, count: int) -> bool:
         return 2 * count > len(self.servers)
 
-    # -- the log counts from 1; the list begins after `snapshot_index`, which is 0 until task 6
+    # Log indices start at 1. `self.log` starts after `snapshot_index`, which is 0 until task 6.
 
     def last_index(self) -> int:
         return self.snapshot_index + len(self.log)
@@ -82,68 +80,79 @@ class Server(BaseServer):
         return self.log[index - self.snapshot_index :]
 
     def term_at(self, index: int) -> int:
-        place = index - self.snapshot_index
-        return self.log[place - 1].term if place else self.snapshot_term
+        if index == self.snapshot_index:
+            return self.snapshot_term
+        return self.log[index - self.snapshot_index - 1].term
 
     def has_entry(self, index: int, term: int) -> bool:
-        """Return whether a leader's entry is here. What a snapshot covers, every leader has."""
+        """Return whether this server has the leader's entry with this index and term."""
         if index < self.snapshot_index:
-            return True
+            return True  # The entry is committed, so it is the same as the leader's.
         return index <= self.last_index() and self.term_at(index) == term
 
-    # -- task 1: election
+    # Task 1: election
 
-    def expect_a_leader(self) -> None:
+    def restart_election_timer(self) -> None:
         self.election_timer.start(random.uniform(*ELECTION_TIMEOUT))
 
     def enter_term(self, term: int) -> None:
+        """Adopt a later term, and become a follower (rule 1)."""
         if self.role == "leader":
             self.heartbeat_timer.cancel()
-            self.expect_a_leader()
-        self.role, self.term, self.voted_for = "follower", term, None
+            self.restart_election_timer()
+        self.role = "follower"
+        self.term = term
+        self.voted_for = None
 
-    def stand_for_election(self) -> None:
-        self.role, self.term, self.voted_for = "candidate", self.term + 1, self.index
+    def start_election(self) -> None:
+        """Become a candidate in the next term, and ask for votes (rule 5)."""
+        self.role = "candidate"
+        self.term += 1
+        self.voted_for = self.index
         self.votes = {self.index}
-        self.expect_a_leader()
+        self.restart_election_timer()
         last = self.last_index()
         for other in self.others:
             self.medium.send(RequestVote(self.index, other, self.term, last, self.term_at(last)))
 
     def on_request_vote(self, request: RequestVote) -> None:
+        """Vote for at most one candidate per term, and only if its log is up to date (rule 6)."""
         last = self.last_index()
+        # Tuples compare by term first, and by index only if the terms are equal.
         is_behind = (request.last_log_term, request.last_log_index) < (self.term_at(last), last)
-        is_free = self.voted_for in (None, request.source)
-        granted = request.term == self.term and is_free and not is_behind
+        may_vote = self.voted_for in (None, request.source)
+        granted = request.term == self.term and may_vote and not is_behind
         if granted:
             self.voted_for = request.source
-            self.expect_a_leader()
+            self.restart_election_timer()
         self.medium.send(Vote(self.index, request.source, self.term, granted))
 
     def on_vote(self, vote: Vote) -> None:
+        """Count a vote from the current term, once per voter (rules 2 and 7)."""
         if self.role != "candidate" or vote.term != self.term or not vote.granted:
             return
         self.votes.add(vote.source)
         if self.is_majority(len(self.votes)):
-            self.lead()
+            self.become_leader()
 
-    def lead(self) -> None:
+    def become_leader(self) -> None:
+        """Take over, and tell the followers immediately (rules 8 and 9)."""
         self.role = "leader"
         self.election_timer.cancel()
         self.next_index = dict.fromkeys(self.others, self.last_index() + 1)
         self.match_index = dict.fromkeys(self.others, 0)
         self.send_to_all()
 
-    def follows(self, request: AppendEntries | InstallSnapshot) -> bool:
-        """Follow the sender, or refuse it if its term is over; return which."""
+    def accept_leader(self, request: AppendEntries | InstallSnapshot) -> bool:
+        """Follow the sender and return True, or refuse it if its term is over (rules 2, 4, 7)."""
         if request.term < self.term:
             self.medium.send(AppendReply(self.index, request.source, self.term, False))
             return False
         self.role = "follower"
-        self.expect_a_leader()
+        self.restart_election_timer()
         return True
 
-    # -- task 2: replication
+    # Task 2: replication
 
     def submit(self, command: Any) -> bool:
         if self.role != "leader":
@@ -158,46 +167,66 @@ class Server(BaseServer):
             self.send_entries(follower)
 
     def send_entries(self, follower: int) -> None:
+        """Send a follower all entries from its `next_index` onward, if any (rule 11)."""
         previous = self.next_index[follower] - 1
-        content = previous, self.term_at(previous), self.entries_after(previous), self.commit_index
-        self.medium.send(AppendEntries(self.index, follower, self.term, *content))
+        request = AppendEntries(
+            self.index,
+            follower,
+            self.term,
+            prev_log_index=previous,
+            prev_log_term=self.term_at(previous),
+            entries=self.entries_after(previous),
+            leader_commit=self.commit_index,
+        )
+        self.medium.send(request)
 
     def on_append_entries(self, request: AppendEntries) -> None:
-        if not self.follows(request):
+        """Store the leader's entries if the logs match up to that point (rules 12 to 14)."""
+        if not self.accept_leader(request):
             return
-        leader, previous = request.source, request.prev_log_index
+        leader = request.source
+        previous = request.prev_log_index
         if not self.has_entry(previous, request.prev_log_term):
-            self.medium.send(AppendReply(self.index, leader, self.term, False, self.skip(previous)))
+            retry_index = self.retry_index(previous)
+            self.medium.send(AppendReply(self.index, leader, self.term, False, retry_index))
             return
+
         matched = previous + len(request.entries)
-        for index, entry in enumerate(request.entries, previous + 1):
+        for index, entry in enumerate(request.entries, start=previous + 1):
+            # Truncate only at a conflict. A delayed message must not remove newer entries.
             if not self.has_entry(index, entry.term):
-                self.log[index - self.snapshot_index - 1 :] = [entry]
+                del self.log[index - self.snapshot_index - 1 :]
+                self.log.append(entry)
         self.commit(min(request.leader_commit, matched))
         self.medium.send(AppendReply(self.index, leader, self.term, True, matched))
 
-    def skip(self, refused: int) -> int:
-        """Task 5: return the index to try next, before all entries of the term that conflicts."""
+    def retry_index(self, refused: int) -> int:
+        """Return the `prev_log_index` that the leader should try after a refusal (task 5)."""
         if refused > self.last_index():
             return self.last_index()
+        # Skip all uncommitted entries from the conflicting term at once.
         index = refused - 1
         while index > self.commit_index and self.term_at(index) == self.term_at(refused):
             index -= 1
         return index
 
-    def on_append_reply(self, answer: AppendReply) -> None:
-        if self.role != "leader" or answer.term != self.term:
+    def on_append_reply(self, reply: AppendReply) -> None:
+        """Record a follower's progress, or retry from an earlier index (rule 15)."""
+        if self.role != "leader" or reply.term != self.term:
             return
-        follower = answer.source
-        if answer.success:
-            self.match_index[follower] = max(self.match_index[follower], answer.match_index)
+        follower = reply.source
+        if reply.success:
+            # Replies can be reordered, so an old one must not lower `match_index`.
+            self.match_index[follower] = max(self.match_index[follower], reply.match_index)
             self.next_index[follower] = self.match_index[follower] + 1
             self.commit_by_majority()
-        elif self.match_index[follower] <= answer.match_index < self.next_index[follower] - 1:
-            self.next_index[follower] = answer.match_index + 1
+        elif self.match_index[follower] <= reply.match_index < self.next_index[follower] - 1:
+            # In a refusal, `match_index` is the follower's `retry_index`.
+            self.next_index[follower] = reply.match_index + 1
             self.send_entries(follower)
 
     def commit_by_majority(self) -> None:
+        """Commit up to the last entry from this term that a majority has stored (rule 16)."""
         for index in range(self.last_index(), self.commit_index, -1):
             copies = 1 + sum(match >= index for match in self.match_index.values())
             if self.is_majority(copies) and self.term_at(index) == self.term:
@@ -205,6 +234,7 @@ class Server(BaseServer):
                 return
 
     def commit(self, index: int) -> None:
+        """Commit and apply all entries up to an index, in order (rule 17)."""
         while self.commit_index < index:
             entry = self.entries_after(self.commit_index)[0]
             self.commit_index += 1
@@ -212,12 +242,13 @@ class Server(BaseServer):
 
 
 class StoreServer(Server):
-    """Task 4: a server whose commands are operations on a key-value store."""
+    """Task 4: a server whose commands are operations on a key-value store (rules 19 to 21)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.store: dict[str, str] = {}
-        self.latest: dict[int, tuple[int, str | None]] = {}  # by client: number and result
+        # For each client: the number and the result of its latest operation.
+        self.latest: dict[int, tuple[int, str | None]] = {}
 
     def handle(self, message: Any) -> None:
         if isinstance(message, Request):
@@ -226,42 +257,49 @@ class StoreServer(Server):
             super().handle(message)
 
     def on_request(self, operation: Operation) -> None:
+        # Even a get goes through the log, because this server may no longer be the leader.
         if not self.submit(operation):
             self.refuse(operation)
 
+    def latest_number(self, client: int) -> int:
+        number, _ = self.latest.get(client, (0, None))
+        return number
+
     def apply(self, index: int, command: Operation) -> None:
         super().apply(index, command)
-        if command.number > self.latest.get(command.client, (0, None))[0]:
+        # A retried operation can be in the log twice, but it must take effect only once (rule 21).
+        if command.number > self.latest_number(command.client):
             self.latest[command.client] = command.number, self.execute(command)
         number, result = self.latest[command.client]
         if self.role == "leader" and number == command.number:
             self.answer(command, result)
 
     def execute(self, operation: Operation) -> str | None:
-        text = self.store.get(operation.key, "")
+        key = operation.key
+        value = operation.value or ""
         if operation.name == "put":
-            self.store[operation.key] = operation.value or ""
+            self.store[key] = value
             return None
         if operation.name == "append":
-            self.store[operation.key] = text = text + (operation.value or "")
-        return text
+            self.store[key] = self.store.get(key, "") + value
+        return self.store.get(key, "")
 
 
 class SnapshotServer(StoreServer):
-    """Task 6: a server that replaces the beginning of its log with a snapshot."""
+    """Task 6: a server that replaces old entries with a snapshot (rules 22 to 25)."""
 
     stable = (*Server.stable, "snapshot", "snapshot_index", "snapshot_term")
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self.snapshot: Any = ({}, {})
+        self.snapshot: Any = ({}, {})  # copies of `store` and `latest`
 
     def run(self) -> None:
         self.load_snapshot()
         super().run()
 
     def handle(self, message: Any) -> None:
-        super().handle(message)
+        super().handle(message)  # This adopts a later term first (rule 1).
         if isinstance(message, InstallSnapshot):
             self.on_install_snapshot(message)
 
@@ -269,38 +307,48 @@ class SnapshotServer(StoreServer):
         super().commit(index)
         if self.commit_index - self.snapshot_index >= SNAPSHOT_EVERY:
             state = dict(self.store), dict(self.latest)
-            self.keep_snapshot(self.commit_index, self.term_at(self.commit_index), state)
+            self.save_snapshot(self.commit_index, self.term_at(self.commit_index), state)
 
-    def keep_snapshot(self, index: int, term: int, state: Any) -> None:
+    def save_snapshot(self, index: int, term: int, state: Any) -> None:
+        """Replace the entries up to an index. Later ones stay only if the log matches there."""
         self.log = self.entries_after(index) if self.has_entry(index, term) else []
-        self.snapshot_index, self.snapshot_term, self.snapshot = index, term, state
+        self.snapshot_index = index
+        self.snapshot_term = term
+        self.snapshot = state
 
     def load_snapshot(self) -> None:
-        self.store, self.latest = dict(self.snapshot[0]), dict(self.snapshot[1])
+        """Continue from a copy of the snapshot, which itself must never change (rule 23)."""
+        store, latest = self.snapshot
+        self.store = dict(store)
+        self.latest = dict(latest)
         self.commit_index = self.snapshot_index
 
     def send_entries(self, follower: int) -> None:
         if self.next_index[follower] > self.snapshot_index:
             super().send_entries(follower)
             return
-        content = self.snapshot_index, self.snapshot_term, self.snapshot
-        self.medium.send(InstallSnapshot(self.index, follower, self.term, *content))
+        # The follower needs entries that this server has discarded (rule 24).
+        request = InstallSnapshot(
+            self.index, follower, self.term, self.snapshot_index, self.snapshot_term, self.snapshot
+        )
+        self.medium.send(request)
 
     def on_install_snapshot(self, request: InstallSnapshot) -> None:
-        if not self.follows(request):
+        """Adopt the leader's snapshot, unless its entries are already committed (rule 25)."""
+        if not self.accept_leader(request):
             return
         if request.last_index > self.commit_index:
-            self.keep_snapshot(request.last_index, request.last_term, request.state)
+            self.save_snapshot(request.last_index, request.last_term, request.state)
             self.load_snapshot()
-        answer = AppendReply(self.index, request.source, self.term, True, request.last_index)
-        self.medium.send(answer)
+        reply = AppendReply(self.index, request.source, self.term, True, request.last_index)
+        self.medium.send(reply)
 
 
-# -- given: the devices of each task
+# The devices that each task runs, as in the template
 
 
 class Voter(Server):
-    lingers = ELECT_WITHIN + 0.5  # a run without commands lasts until a leader is due
+    lingers = ELECT_WITHIN + 0.5  # Keep the run going long enough to elect a leader.
 
 
 class Proposer(BaseProposer):
@@ -314,34 +362,34 @@ class Client(BaseClient):
 
 
 class Naive(System):
-    """Given: a log without votes and majorities."""
+    """The opening example: a replicated log without votes or majorities."""
 
     roles = {NaiveServer: ..., Proposer: 2}
 
 
 class Election(System):
-    """Task 1: servers only."""
+    """Task 1: servers that elect a leader."""
 
     roles = {Voter: ...}
 
 
 class Replication(System):
-    """Task 2: servers, and a proposer of commands."""
+    """Task 2: servers, and a proposer that submits commands."""
 
     roles = {Server: ..., Proposer: PROPOSERS}
 
 
 class Recovery(Replication):
-    """Task 3: the same, but servers restart."""
+    """Task 3: like Replication, but the servers can crash and restart."""
 
 
 class Store(System):
-    """Task 4: servers with a store, and its clients."""
+    """Task 4: a key-value store and its clients."""
 
     roles = {StoreServer: ..., Client: CLIENTS}
 
 
 class CompactStore(System):
-    """Task 6: the same with snapshots."""
+    """Task 6: like Store, but with snapshots."""
 
     roles = {SnapshotServer: ..., Client: CLIENTS}

@@ -1,17 +1,17 @@
-"""Lecture 19, reference solution: two-phase commit in which the participants ask.
+"""Lecture 19, reference solution: two-phase commit.
 
-Task 1: a bank that has committed cannot take that back when another one refuses.
+Of the two remedies in rule 9, this solution uses the first: an uncertain participant keeps asking.
 
-Task 5: in both runs bank 1 gets Prepare, votes yes, and hears nothing more. It cannot tell them
-apart, so whatever it did by itself would be wrong in one of them.
+Task 1: a bank that has already committed cannot undo its commit when another bank refuses.
+
+Task 5: in both runs, bank 1 receives Prepare, votes yes, and receives nothing more. It cannot tell
+the runs apart, so any decision that it made on its own would be wrong in one of them.
 """
 
 from typing import Any
 
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from emulators.System import System
-from exercises.exercise19 import OnePhaseCommit  # noqa: F401  (given)
+from emulators.api.students import Medium, MessageStub, System
+from exercises.exercise19 import OnePhaseCommit
 from lectures.lecture19_commit.given import (
     ABORT,
     COMMIT,
@@ -24,18 +24,22 @@ from lectures.lecture19_commit.given import (
     Vote,
 )
 
+__all__ = ["CooperativeCommit", "OnePhaseCommit", "TwoPhaseCommit"]
+
 CLOSED = -1
-TIMEOUT = 1.0
+TIMEOUT = 1.0  # in seconds
 
 BLOCKING: dict[str, dict[str, Any]] = {
+    # The coordinator decides to commit, but its decision reaches only bank 2.
     "commit": {"crash": [{"device": 0, "at": 4}], "partition": [{"link": [0, 1], "start": 4}]},
+    # Bank 2 never receives Prepare, so it aborts on its own.
     "abort": {"crash": [{"device": 0, "at": 3}], "partition": [{"link": [0, 2], "start": 0}]},
 }
 SHOW = ""
 
 
 class Coordinator(Server):
-    """Collects the votes, decides, and tells whoever asks."""
+    """Collects the votes, decides, and repeats the decision to any participant that asks."""
 
     stable = ("has_begun", "decision")
 
@@ -46,8 +50,9 @@ class Coordinator(Server):
         self.decision: str | None = None
 
     def run(self) -> None:
-        """Decide, unless that was done before a crash; then spread the decision."""
+        """Decide, unless a decision is already stored, and then announce it (rules 3 and 4)."""
         if self.decision is None:
+            # A crash during the vote loses the votes. No bank has committed, so aborting is safe.
             self.decision = ABORT if self.has_begun else self.collect_votes()
         for participant in self.participants:
             self.medium.send(Decision(self.index, participant, self.decision))
@@ -57,10 +62,11 @@ class Coordinator(Server):
                 self.medium.send(Decision(self.index, message.source, self.decision))
 
     def collect_votes(self) -> str:
-        """Ask all participants, and return the outcome."""
+        """Ask all participants to vote, and return the outcome (rules 1 and 2)."""
         self.has_begun = True
         for participant in self.participants:
             self.medium.send(Prepare(self.index, participant))
+        # Wait until a fixed deadline, so that other messages cannot postpone the timeout.
         deadline = self.medium.now + TIMEOUT
         while len(self.yes_votes) < len(self.participants):
             message = self.medium.wait_for_message(timeout=max(0, deadline - self.medium.now))
@@ -72,7 +78,7 @@ class Coordinator(Server):
 
 
 class Participant(Bank):
-    """Votes, and then asks for the decision until it has it."""
+    """Votes, and then asks for the decision until it arrives."""
 
     stable = ("has_voted_yes", "outcome")
 
@@ -81,23 +87,23 @@ class Participant(Bank):
         self.is_closed = index == CLOSED
         self.has_voted_yes = False
         self.outcome: str | None = None
-        self.timer = self.medium.timer(self.time_out)
+        self.timer = self.medium.timer(self.on_timeout)
 
     def run(self) -> None:
-        """Serve for ever. The timer takes care of recovery, too."""
+        """Handle messages forever. After a restart, the timer also takes care of recovery."""
         self.timer.start(TIMEOUT)
         while True:
             self.handle(self.medium.wait_for_message())
 
     def handle(self, message: MessageStub | None) -> None:
-        """Answer a Prepare, or follow a Decision."""
+        """Reply to a Prepare, or follow a Decision."""
         if isinstance(message, Prepare):
             self.vote()
         elif isinstance(message, Decision):
             self.decide(message.outcome)
 
     def vote(self) -> None:
-        """Vote, or repeat the vote. A yes is stored before it is sent."""
+        """Vote, or repeat the earlier vote. The vote is stored before it is sent (rule 5)."""
         if self.outcome is None and not self.has_voted_yes:
             self.has_voted_yes = self.account.prepare()
             if not self.has_voted_yes:
@@ -105,7 +111,7 @@ class Participant(Bank):
         self.medium.send(Vote(self.index, COORDINATOR, self.has_voted_yes))
 
     def decide(self, outcome: str) -> None:
-        """Commit or abort, once."""
+        """Commit or abort, exactly once (rule 8)."""
         if self.outcome is None:
             self.outcome = outcome
             if outcome == COMMIT:
@@ -113,8 +119,8 @@ class Participant(Bank):
             else:
                 self.account.abort()
 
-    def time_out(self) -> None:
-        """Abort if nothing was promised; else ask, again and again."""
+    def on_timeout(self) -> None:
+        """Abort if this bank has not voted yes (rule 6). Otherwise, keep asking (rules 7 and 9)."""
         if not self.has_voted_yes:
             self.decide(ABORT)
         if self.outcome is None:
@@ -122,28 +128,28 @@ class Participant(Bank):
             self.timer.start(TIMEOUT)
 
     def ask(self) -> None:
-        """Ask for the decision."""
+        """Ask the coordinator for the decision."""
         self.medium.send(Ask(self.index, COORDINATOR))
 
 
 class TwoPhaseCommit(System):
-    """Two-phase commit: all banks commit, or all abort."""
+    """Two-phase commit: either all banks commit or all of them abort."""
 
     roles = {Coordinator: 1, Participant: ...}
 
 
 class CooperativeParticipant(Participant):
-    """A participant that also asks the other participants."""
+    """A participant that also asks the other participants for the decision (rule 10)."""
 
     def ask(self) -> None:
-        """Ask everybody."""
+        """Ask the coordinator and all other participants."""
         super().ask()
         for other in self.participants:
             if other != self.index:
                 self.medium.send(Ask(self.index, other))
 
     def handle(self, message: MessageStub | None) -> None:
-        """Also answer an Ask, if the outcome is known or can still be chosen."""
+        """Also reply to an Ask, unless this participant is uncertain itself."""
         super().handle(message)
         if isinstance(message, Ask):
             if not self.has_voted_yes:

@@ -1,8 +1,8 @@
 """Lecture 20, reference solution: three replicated data types, anti-entropy, and sloppy quorums.
 
-Each `merge` takes the least upper bound of two states, and each update makes a state larger. So
-replicas that have seen the same updates have the same state, in whatever order and however often
-they have merged. [Shapiro, Preguiça, Baquero, Zawirski: Conflict-free Replicated Data Types, 2011.]
+Each `merge` computes the least upper bound of two states, and no update makes a state smaller.
+Replicas that have seen the same updates therefore have the same state, regardless of the order and
+the number of their merges (Shapiro et al., Conflict-free Replicated Data Types, 2011).
 """
 
 import random
@@ -10,9 +10,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from emulators.System import System
+from emulators.api.students import Medium, MessageStub, System
 from lectures.lecture20_eventual_consistency.given import (
     HOME,
     STAND_INS,
@@ -28,12 +26,19 @@ from lectures.lecture20_eventual_consistency.given import (
     W,
 )
 
-GOSSIP_EVERY = 0.5  # seconds
-PATIENCE = 0.4  # seconds after which a client asks again, and asks the stand-ins
+GOSSIP_EVERY = 0.5  # the time between two rounds of anti-entropy, in seconds
+PATIENCE = 0.4  # how long a client waits before it retries, in seconds (rule 12)
+
+
+def pointwise_max(first: Iterable[int], second: Iterable[int]) -> list[int]:
+    return [max(pair) for pair in zip(first, second, strict=True)]
 
 
 class Counter(BaseCounter):
-    """Counter with two totals for each replica. Only that replica changes them, upwards."""
+    """A counter that keeps each replica's total increments and total decrements (rule 1).
+
+    Only that replica changes its totals, and they never decrease, so the larger copy is the newer.
+    """
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         super().__init__(index, number_of_replicas)
@@ -50,16 +55,16 @@ class Counter(BaseCounter):
         return sum(self.ups) - sum(self.downs)
 
     def merge(self, other: "Counter") -> None:
-        self.ups = list(map(max, self.ups, other.ups))
-        self.downs = list(map(max, self.downs, other.downs))
+        self.ups = pointwise_max(self.ups, other.ups)
+        self.downs = pointwise_max(self.downs, other.downs)
 
 
 class Register(BaseRegister):
-    """Register whose writes are ordered by a Lamport clock, and then by their replicas."""
+    """A register that orders writes by a Lamport clock, with ties broken by replica (rule 2)."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         super().__init__(index, number_of_replicas)
-        self.stamp = (0, 0)
+        self.stamp = (0, 0)  # the logical time of the last write, and the replica that made it
         self.content: str | None = None
 
     def write(self, value: str) -> None:
@@ -71,15 +76,17 @@ class Register(BaseRegister):
 
     def merge(self, other: "Register") -> None:
         if other.stamp > self.stamp:
-            self.stamp, self.content = other.stamp, other.content
+            self.stamp = other.stamp
+            self.content = other.content
 
 
 class ORSet(BaseSet):
-    """Set in which each add has a tag of its own, and a remove leaves tombstones of tags."""
+    """A set in which each add has a unique tag, and a remove leaves tombstones (rule 3)."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         super().__init__(index, number_of_replicas)
-        self.adds = 0
+        self.adds = 0  # the number of adds that this replica has made
+        # Both sets hold (element, tag) pairs. A tag is a replica's index and its count of adds.
         self.added: set[tuple[str, tuple[int, int]]] = set()
         self.removed: set[tuple[str, tuple[int, int]]] = set()
 
@@ -88,7 +95,7 @@ class ORSet(BaseSet):
         self.added.add((element, (self.index, self.adds)))
 
     def remove(self, element: str) -> None:
-        self.removed |= {pair for pair in self.added if pair[0] == element}
+        self.removed |= {(added, tag) for added, tag in self.added if added == element}
 
     def value(self) -> set[str]:
         return {element for element, _ in self.added - self.removed}
@@ -99,9 +106,10 @@ class ORSet(BaseSet):
 
 
 class AntiEntropy(Replica):
-    """Replica that sends its data to a random other one, again and again."""
+    """A replica that keeps sending its state to randomly chosen replicas (rules 5 to 7)."""
 
     def run(self) -> None:
+        # Unlike a timeout, a timer keeps its pace no matter how many messages arrive.
         self.medium.set_timer(random.uniform(0, GOSSIP_EVERY), self.gossip)
         while True:
             message = self.medium.wait_for_message()
@@ -137,17 +145,18 @@ class SharedSet(AntiEntropy):
     data_type = ORSet
 
 
-# -- sloppy quorums [DeCandia and others: Dynamo, 2007]
+# Task 6: sloppy quorums (DeCandia et al., Dynamo, 2007)
 
 
 class Version(NamedTuple):
-    """A value with its version vector: how many writes of each device it includes."""
+    """A value with its version vector, which counts the puts of each device (rule 8)."""
 
     value: str
     vector: tuple[int, ...]
 
     def __repr__(self) -> str:
-        return f"{self.value} {self.vector[len(HOME + STAND_INS) :]}"
+        client_counters = self.vector[len(HOME + STAND_INS) :]  # The nodes' counters are always 0.
+        return f"{self.value} {client_counters}"
 
     def replaces(self, other: "Version") -> bool:
         pairs = zip(self.vector, other.vector, strict=True)
@@ -155,27 +164,29 @@ class Version(NamedTuple):
 
 
 def siblings(versions: Iterable[Version]) -> list[Version]:
-    """Return the versions that no other one replaces."""
+    """Return the versions that no other version replaces."""
     known = set(versions)
     return sorted(old for old in known if not any(new.replaces(old) for new in known))
 
 
 @dataclass
 class Message(MessageStub):
+    """The base class of the messages between nodes and clients."""
+
     source: int
     destination: int
 
 
 @dataclass
 class Fetch(Message):
-    """Which versions do you hold?"""
+    """A client's request for the versions that a node holds."""
 
     request: int
 
 
 @dataclass
 class Store(Message):
-    """Keep this version. A stand-in keeps it for the home nodes in `hint`."""
+    """A client's request to store a version. A stand-in holds it for the home nodes in `hint`."""
 
     request: int
     version: Version
@@ -184,7 +195,7 @@ class Store(Message):
 
 @dataclass
 class Answer(Message):
-    """Answer to Fetch and Store: the versions that a node holds."""
+    """The reply to a `Fetch` or a `Store`, with the versions that the node holds."""
 
     request: int
     versions: list[Version]
@@ -192,25 +203,26 @@ class Answer(Message):
 
 @dataclass
 class Offer(Message):
-    """Versions for a home node, from another one or from a stand-in."""
+    """Versions for a home node, sent by another home node or by a stand-in."""
 
     versions: list[Version]
 
 
 @dataclass
 class Taken(Message):
-    """Answer to the Offer of a stand-in, which may now forget these versions."""
+    """The acknowledgment of a stand-in's `Offer`. The stand-in may now forget these versions."""
 
     versions: list[Version]
 
 
 class Node(StorageNode):
-    """A home node, which keeps the siblings, or a stand-in, which hands them off."""
+    """A home node, which keeps the siblings, or a stand-in, which hands them off (rule 13)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.versions: list[Version] = []
-        self.partners = {home for home in HOME if home != index} if index in HOME else set()
+        # The home nodes to which this node sends its versions. A stand-in learns them from hints.
+        self.partners = set(HOME) - {index} if index in HOME else set()
 
     def value(self) -> set[str]:
         return {version.value for version in self.versions}
@@ -221,8 +233,10 @@ class Node(StorageNode):
             self.handle(self.medium.wait_for_message())
 
     def offer(self) -> None:
-        for home in sorted(self.partners) if self.versions else ():
-            self.medium.send(Offer(self.index, home, self.versions))
+        """Send all versions to the partners. This serves as both anti-entropy and handoff."""
+        if self.versions:
+            for home in sorted(self.partners):
+                self.medium.send(Offer(self.index, home, self.versions))
         self.medium.set_timer(2 * GOSSIP_EVERY, self.offer)
 
     def handle(self, message: Any) -> None:
@@ -236,6 +250,7 @@ class Node(StorageNode):
             if message.source in STAND_INS:
                 self.medium.send(Taken(self.index, message.source, message.versions))
         elif isinstance(message, Taken):
+            # Versions that have arrived since the offer are not acknowledged yet, so they stay.
             self.versions = [held for held in self.versions if held not in message.versions]
 
     def keep(self, versions: list[Version]) -> None:
@@ -243,36 +258,50 @@ class Node(StorageNode):
 
 
 class Client(Shopper):
-    """A client that coordinates its own reads and writes."""
+    """A client that coordinates its own reads and writes (rules 9 to 12)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self.context = [0] * number_of_devices
-        self.request = 0
+        self.context = [0] * number_of_devices  # the highest counters that this client has seen
+        self.request = 0  # the number of the current operation
 
     def get(self) -> set[str]:
-        answers = self.ask(R, lambda node, _: Fetch(self.index, node, self.request))
-        found = siblings(version for answer in answers for version in answer.versions)
-        for version in found:
-            self.context = list(map(max, self.context, version.vector))
-        return {version.value for version in found}
+        def fetch(node: int, hint: list[int]) -> Fetch:
+            return Fetch(self.index, node, self.request)
+
+        answers = self.ask(R, fetch)
+        latest = siblings(version for answer in answers for version in answer.versions)
+        for version in latest:
+            self.context = pointwise_max(self.context, version.vector)
+        return {version.value for version in latest}
 
     def put(self, value: str) -> None:
         self.context[self.index] += 1
         version = Version(value, tuple(self.context))
-        self.ask(W, lambda node, hint: Store(self.index, node, self.request, version, hint))
 
-    def ask(self, quorum: int, question: Callable[[int, list[int]], MessageStub]) -> list[Answer]:
-        """Ask the home nodes, and later the stand-ins too, until enough nodes have answered."""
+        def store(node: int, hint: list[int]) -> Store:
+            return Store(self.index, node, self.request, version, hint)
+
+        self.ask(W, store)
+
+    def ask(self, quorum: int, make_request: Callable[[int, list[int]], Message]) -> list[Answer]:
+        """Ask the home nodes, and after a timeout the stand-ins too, until a quorum has replied.
+
+        `make_request(node, hint)` returns the message for one node.
+        """
         self.request += 1
-        answers: dict[int, Answer] = {}
+        answers: dict[int, Answer] = {}  # by node, so that a duplicate does not count twice
         nodes: tuple[int, ...] = HOME
         while len(answers) < quorum:
             silent = [home for home in HOME if home not in answers]
             for node in nodes:
                 if node not in answers:
-                    self.medium.send(question(node, silent if node in STAND_INS else []))
-            while len(answers) < quorum and (answer := self.medium.wait_for_message(PATIENCE)):
+                    hint = silent if node in STAND_INS else []
+                    self.medium.send(make_request(node, hint))
+            while len(answers) < quorum:
+                answer = self.medium.wait_for_message(PATIENCE)
+                if answer is None:
+                    break
                 if answer.request == self.request:
                     answers[answer.source] = answer
             nodes = HOME + STAND_INS
