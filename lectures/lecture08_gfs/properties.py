@@ -231,7 +231,7 @@ class SameRecords(Replicas):
             f"{self._named(handle, first)} holds …{model[start : start + 24]!r}, device "
             f"{second} holds …{copy[start : start + 24]!r}",
             *self._requests_at(handle, place, model, copy),
-            hint="the primary decides the order, so a replica must wait for earlier records",
+            hint="rule 4: the primary decides the order, so a replica waits for earlier records",
             about=[copy_at(second, handle), copy_at(first, handle)],
         )
 

@@ -1,4 +1,4 @@
-"""The rule for a reducer, judged at its report to the master."""
+"""Rule 5 of MapReduce, checked when a reducer reports to the master."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ class ReduceRule(Property):
                     f"reducer {event.device} reports its result, but has no answer from "
                     f"mapper {min(mappers)}, which counts {book}",
                     event,
-                    hint="rule “reduce”: a reducer reports after it has visited all mappers",
+                    hint="rule 5: a reducer reports only after all mappers have replied",
                     about=about.message(event),
                 )
 

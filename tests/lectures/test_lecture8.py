@@ -376,7 +376,7 @@ def every_replica_has_all(run):
             return run.wrong(
                 f"chunk servers {first} and {second} share one localchunks, so there is no "
                 "second copy",
-                hint="each chunk server must create its own in __init__",
+                hint="rule 7: each chunk server must create its own in __init__",
                 about=about.value(second, "localchunks"),
             )
     for place, handle, found in contents(run):
@@ -567,9 +567,9 @@ def what_comes_again_is_confirmed_again(run):
             if events := ignored_repetition(run, replica):
                 return run.wrong(
                     f"client {client} is not answered: a message is resent to chunk server "
-                    f"{replica}, which does not confirm it again",
+                    f"{replica}, which does not acknowledge it again",
                     *events,
-                    hint="the first confirmation was lost: how else can the primary know?",
+                    hint="rule 8: the first acknowledgment was lost, so the primary needs another",
                     about=about.ignored(events[-1]),
                     at_end=True,
                 )
@@ -659,7 +659,7 @@ def who_asks_again_is_answered(run):
                     "and is not answered again",
                     *twice,
                     about=about.ignored(twice[-1]),
-                    hint="the first answer was lost: a repeated request needs an answer, too",
+                    hint="rule 8: the first reply was lost, so the retry needs a reply too",
                     at_end=True,
                 )
     # A primary may also repeat its answer before the client has to ask again.
@@ -796,7 +796,9 @@ def there_is_a_shadow(run):
     """One device is neither the first master, nor a chunk server, nor a client."""
     others = {*range(run.config.devices)} - {MASTER, *servers(run), *asked(run)}
     reason = "there is no shadow: every device but the master is a chunk server or a client"
-    return None if others else run.wrong(reason, about=about.call(None, "__new__"))
+    # A file that is based on an earlier template assigns the roles in `__new__`.
+    subjects = about.call(None, "device_class"), about.call(None, "__new__")
+    return None if others else run.wrong(reason, about=subjects)
 
 
 @case(SHADOW, bonus=True, task="6", hint="does every device have the correct role for its index?")

@@ -215,7 +215,7 @@ def every_word_has_one_partition(run):
                     return run.wrong(
                         f"mapper {other} has {word!r} in partition {home}, "
                         f"mapper {mapper} in partition {partition}",
-                        hint="the partition of a word depends on the word alone",
+                        hint="rule 2: the partition of a word depends on the word alone",
                         about=[
                             about.value(mapper, "M_stored_results", partition, word),
                             about.value(other, "M_stored_results", home, word),
@@ -329,13 +329,15 @@ def every_reducer_visits_every_mapper(run):
                     *map(about.ignored, of_it[-1:]),
                     visit if news else about.device(mapper),
                 ]
-                return run.wrong(reason, *news, at_end=True, about=subjects)
+                hint = "rule 4: a reducer visits every mapper that has finished"
+                return run.wrong(reason, *news, hint=hint, at_end=True, about=subjects)
             visit = sent.index((reducer, mapper))
             if (mapper, reducer) not in sent[visit:]:
                 reason = f"mapper {mapper} does not answer the visit of reducer {reducer}"
                 visits = between(run, reducer, mapper)[:1]
                 subjects = [*map(about.ignored, visits)] or about.device(mapper)
-                return run.wrong(reason, *visits, at_end=True, about=subjects)
+                hint = "rule 4: a mapper replies to every visit, even if it has no counts"
+                return run.wrong(reason, *visits, hint=hint, at_end=True, about=subjects)
     return None
 
 
@@ -470,7 +472,7 @@ def results_come_from_the_mappers(run):
         return run.wrong(
             f"the results have the word {min(foreign)!r}, which is in no book that a mapper is "
             "given",
-            hint="a reducer adds up the answers of the mappers, and reads no book itself",
+            hint="rule 5: a reducer adds up the mappers' replies, and reads no book itself",
             about=reports[:1],
         )
     if len(parts) > 1 and len(words) > 100 and sum(1 for part in parts if part) == 1:

@@ -1,122 +1,95 @@
-"""Reference solution of lecture 8: record append with passive replication, and a shadow master.
+"""Reference solution of lecture 8: record append with passive replication.
 
-Passive replication, as section 18.3.1 of [CDK] has it, with the names of GFS:
+It follows the five phases of passive replication in section 18.3.1 of [CDK]:
 
-1. Request: the client sends its record to the primary. (Another replica hands it on.)
-2. Coordination: the primary gives the record the next serial number of the chunk and remembers
-   which replicas still have to confirm.
-3. Execution: the primary appends the record to its own copy.
-4. Agreement: the primary sends record and serial number to all other replicas. Each appends the
-   records in the order of their serial numbers, whatever order they arrive in, and confirms what
-   it has appended. The primary repeats what is not confirmed after a while.
-5. Response: when ALL replicas have confirmed, the primary tells the client "ok".
+- Request: the client sends its record to the primary. Any other replica forwards it there.
+- Coordination: the primary assigns the record the chunk's next serial number, and remembers which
+  replicas have yet to acknowledge it.
+- Execution: the primary appends the record to its own copy.
+- Agreement: the primary sends the record and its serial number to the other replicas. They append
+  records in the order of their serial numbers, and acknowledge each one as they append it. The
+  primary periodically resends any record that has not been acknowledged.
+- Response: once all replicas have acknowledged the record, the primary replies "ok".
 
-What follows: all replicas hold the same records in the same order; a record that was acknowledged
-is on every replica. A client that lost patience asks again, so a record may be there twice: at
-least once. The answer names the record, so that a late answer to an earlier try cannot pass for
-the answer to the next record.
+A client that times out retries, so a record may be stored more than once. The reply names its
+record, so that a late reply cannot be mistaken for the reply to the next record.
 
-The bonus tasks are `GfsShadowNetwork`, see `ShadowMaster`, and `GfsFailoverNetwork`, see
-`FailoverMaster`.
+The rules are in docs/lectures/08.md. The bonus tasks are solved further down, by
+`GfsShadowNetwork` (task 6) and `GfsFailoverNetwork` (task 7).
 """
 
 import random
 from dataclasses import dataclass
 
 import exercises.exercise8 as given
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub
 from exercises.exercise8 import (
+    Chunk,
     File2ChunkReqMessage,
     File2ChunkRspMessage,
     RecordAppendReqMessage,
     RecordAppendRspMessage,
 )
 
-RESEND_INTERVAL = 10  # rounds after which the primary repeats what is not confirmed
-READ_INTERVAL = 10  # rounds after which a reader asks again
+RESEND_INTERVAL = 10  # how many rounds the primary waits before it resends a record
+READ_INTERVAL = 10  # how many rounds a reading client waits before it retries
 NUMBER_OF_SHADOWS = 1
-MASTER_CRASHES_AT = float("inf")  # rounds (sync) or virtual seconds (async); bonus task only
+MASTER_CRASHES_AT = float("inf")  # for task 6, in rounds (sync) or virtual seconds (async)
 
 
+@dataclass
 class ForwardedAppendMessage(MessageStub):
-    """Replica to primary: a client sent me this record."""
+    """A client's request, which a replica forwards to the primary."""
 
-    def __init__(self, sender: int, destination: int, chunkhandle: int, data: str, client: int):
-        super().__init__(sender, destination)
-        self.chunkhandle = chunkhandle
-        self.data = data
-        self.client = client
-
-    def __str__(self) -> str:
-        return (
-            f"ForwardedAppend {self.source} -> {self.destination}:"
-            f" handle {self.chunkhandle} {self.data} of client {self.client}"
-        )
+    chunkhandle: int
+    data: str
+    client: int
 
 
+@dataclass
 class ReplicateMessage(MessageStub):
-    """Primary to replica: the record with this serial number of the chunk is this one."""
+    """The primary's request that a replica store a record under a serial number."""
 
-    def __init__(self, sender: int, destination: int, chunkhandle: int, serial: int, data: str):
-        super().__init__(sender, destination)
-        self.chunkhandle = chunkhandle
-        self.serial = serial
-        self.data = data
-
-    def __str__(self) -> str:
-        return (
-            f"Replicate {self.source} -> {self.destination}:"
-            f" handle {self.chunkhandle} number {self.serial} {self.data}"
-        )
+    chunkhandle: int
+    serial: int
+    data: str
 
 
+@dataclass
 class ReplicatedMessage(MessageStub):
-    """Replica to primary: I have appended the record with this serial number."""
+    """A replica's acknowledgment that it has stored the record with this serial number."""
 
-    def __init__(self, sender: int, destination: int, chunkhandle: int, serial: int):
-        super().__init__(sender, destination)
-        self.chunkhandle = chunkhandle
-        self.serial = serial
-
-    def __str__(self) -> str:
-        return (
-            f"Replicated {self.source} -> {self.destination}:"
-            f" handle {self.chunkhandle} number {self.serial}"
-        )
+    chunkhandle: int
+    serial: int
 
 
+@dataclass
 class StoredMessage(RecordAppendRspMessage):
-    """An "ok" that says which record it is about."""
+    """A reply that names the record it refers to."""
 
-    def __init__(self, sender: int, destination: int, data: str):
-        super().__init__(sender, destination, "ok")
-        self.data = data
-
-    def __str__(self) -> str:
-        return f"Stored {self.source} -> {self.destination}: {self.data}"
+    data: str
 
 
 @dataclass
 class PendingAppend:
-    """What the primary remembers of a record until all replicas have it."""
+    """What the primary remembers about a record until all replicas have stored it."""
 
     client: int
     data: str
-    missing: list[int]  # the replicas that have not confirmed
+    missing: list[int]  # the replicas that have not acknowledged it yet
     age: int = 0  # in rounds
 
 
 class GfsChunkserver(given.GfsChunkserver):
-    """A chunk server with record append: a primary for some chunks, a replica for others."""
+    """A chunk server that implements record append, both as a primary and as a plain replica."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        # chunk handle -> how many records are appended here; also the next serial number
+        # chunk handle -> how many records this copy has, which is also the next serial number
         self.number_of_records: dict[int, int] = {}
-        # as primary: (chunk handle, serial number) -> append under way
+        # As the primary: (chunk handle, serial number) -> an append that is in progress
         self.pending: dict[tuple[int, int], PendingAppend] = {}
-        # as replica: (chunk handle, serial number) -> record that arrived before its turn
+        # As another replica: (chunk handle, serial number) -> a record that arrived too early
         self.early: dict[tuple[int, int], str] = {}
 
     def do_allocate_chunk(self, chunkhandle: int, servers: list[int]) -> None:
@@ -139,7 +112,7 @@ class GfsChunkserver(given.GfsChunkserver):
     # -- the primary
 
     def do_append_request(self, chunkhandle: int, data: str, client: int) -> None:
-        """Request, coordination and execution; a replica hands the request to the primary."""
+        """Number, store and replicate a record (rule 4), or forward it to the primary."""
         if chunkhandle not in self.chunkservers:
             self.medium.send(RecordAppendRspMessage(self.index, client, "fail"))
             return
@@ -152,10 +125,10 @@ class GfsChunkserver(given.GfsChunkserver):
         self.pending[key] = PendingAppend(client, data, others)
         self.append(chunkhandle, data)
         self.send_to_missing(key)
-        self.answer_if_complete(key)  # at once if there is no other replica
+        self.answer_if_complete(key)  # there may be no other replica to wait for
 
     def send_to_missing(self, key: tuple[int, int]) -> None:
-        """Agreement: tell the replicas that have not confirmed."""
+        """Send a record to the replicas that have not acknowledged it yet."""
         chunkhandle, serial = key
         pending = self.pending[key]
         for replica in pending.missing:
@@ -169,10 +142,10 @@ class GfsChunkserver(given.GfsChunkserver):
             self.answer_if_complete(key)
 
     def answer_if_complete(self, key: tuple[int, int]) -> None:
-        """Response: all replicas have the record."""
+        """Reply to the client if all replicas have stored its record (rule 4)."""
         if not self.pending[key].missing:
             pending = self.pending.pop(key)
-            self.medium.send(StoredMessage(self.index, pending.client, pending.data))
+            self.medium.send(StoredMessage(self.index, pending.client, "ok", pending.data))
 
     def do_each_round(self) -> None:
         super().do_each_round()
@@ -184,15 +157,17 @@ class GfsChunkserver(given.GfsChunkserver):
     # -- the other replicas
 
     def do_replicate(self, ingoing: ReplicateMessage) -> None:
-        """Append what has its turn, and confirm it. A repeated record is only confirmed."""
+        """Append records in the primary's order, and acknowledge each one once it is stored."""
         chunkhandle = ingoing.chunkhandle
         if ingoing.serial < self.number_of_records[chunkhandle]:
+            # This is a duplicate, so the first acknowledgment may have been lost (rule 8).
             self.confirm(ingoing.source, chunkhandle, ingoing.serial)
             return
         self.early[(chunkhandle, ingoing.serial)] = ingoing.data
-        while (turn := (chunkhandle, self.number_of_records[chunkhandle])) in self.early:
-            self.append(chunkhandle, self.early.pop(turn))
-            self.confirm(ingoing.source, *turn)
+        while (chunkhandle, self.number_of_records[chunkhandle]) in self.early:
+            serial = self.number_of_records[chunkhandle]
+            self.append(chunkhandle, self.early.pop((chunkhandle, serial)))
+            self.confirm(ingoing.source, chunkhandle, serial)
 
     def confirm(self, primary: int, chunkhandle: int, serial: int) -> None:
         self.medium.send(ReplicatedMessage(self.index, primary, chunkhandle, serial))
@@ -212,73 +187,51 @@ class GfsClient(given.GfsClient):
 
 
 class GfsNetwork(given.GfsNetwork):
-    """The network of the template, with the classes of this solution."""
+    """The template's network, with this solution's chunk servers and clients."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+    @classmethod
+    def device_class(cls, index: int) -> type[Device]:
         if index < given.NUMBER_OF_MASTERS:
-            return given.GfsMaster(index, number_of_devices, medium)
+            return given.GfsMaster
         if index < given.NUMBER_OF_MASTERS + given.NUMBER_OF_CHUNKSERVERS:
-            return GfsChunkserver(index, number_of_devices, medium)
-        return GfsClient(index, number_of_devices, medium)
+            return GfsChunkserver
+        return GfsClient
 
 
-# ---------------------------------------------------------------------------------- bonus: shadows
+# -- task 6: a shadow master
 
 
+@dataclass
 class MetadataMessage(MessageStub):
-    """Master to shadow: this chunk is complete."""
+    """The master's notification to a shadow that a chunk is ready."""
 
-    def __init__(
-        self,
-        sender: int,
-        destination: int,
-        key: tuple[str, int],
-        chunk: tuple[int, list[int]],
-    ):
-        super().__init__(sender, destination)
-        self.key = key
-        self.chunk = chunk
-
-    def __str__(self) -> str:
-        filename, chunkindex = self.key
-        chunkhandle, locations = self.chunk
-        return (
-            f"Metadata {self.source} -> {self.destination}: {filename}, chunk {chunkindex} ="
-            f" handle {chunkhandle} on {locations}"
-        )
+    key: tuple[str, int]  # the file name and the chunk index
+    chunk: Chunk
 
 
+@dataclass
 class ReadReqMessage(MessageStub):
-    """Client to any replica: what is in this chunk?"""
+    """A client's request to any replica for the content of a chunk."""
 
-    def __init__(self, sender: int, destination: int, chunkhandle: int):
-        super().__init__(sender, destination)
-        self.chunkhandle = chunkhandle
-
-    def __str__(self) -> str:
-        return f"ReadReq {self.source} -> {self.destination}: handle {self.chunkhandle}"
+    chunkhandle: int
 
 
+@dataclass
 class ReadRspMessage(MessageStub):
-    """The content of the chunk."""
+    """A replica's reply, with its copy of the chunk."""
 
-    def __init__(self, sender: int, destination: int, content: str):
-        super().__init__(sender, destination)
-        self.content = content
-
-    def __str__(self) -> str:
-        return f"ReadRsp {self.source} -> {self.destination}: {len(self.content)} characters"
+    content: str
 
 
 class LoggingMaster(given.GfsMaster):
-    """A master that tells its shadows of each change. It can crash, to see what they are for."""
+    """A master that notifies its shadows of each new chunk. It stops at `MASTER_CRASHES_AT`."""
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if self.medium.now >= MASTER_CRASHES_AT:
             return False
         return super().handle_ingoing(ingoing)
 
-    def add_chunk_to_metadata(self, chunk: tuple[int, list[int]], chunkserver: int) -> None:
+    def add_chunk_to_metadata(self, chunk: Chunk, chunkserver: int) -> None:
         super().add_chunk_to_metadata(chunk, chunkserver)
         if self.is_ready(chunk):
             for shadow in GfsNetwork.gfsmaster[1:]:
@@ -287,9 +240,9 @@ class LoggingMaster(given.GfsMaster):
 
 
 class ShadowMaster(given.GfsMaster):
-    """Read-only: it answers with what it knows, which may be a little behind, and creates nothing.
+    """A read-only master. It replies from its own metadata, which may lag slightly behind.
 
-    It also counts the clients that are done, so that the run ends when the master has crashed.
+    It also counts the clients that have finished, so that the run ends even if the master crashes.
     """
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
@@ -304,7 +257,7 @@ class ShadowMaster(given.GfsMaster):
 
 
 class ReadableChunkserver(GfsChunkserver):
-    """A chunk server that shows what it has. Some of it may not be acknowledged yet."""
+    """A chunk server that serves reads. Its copy may include unacknowledged records."""
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if isinstance(ingoing, ReadReqMessage):
@@ -315,7 +268,7 @@ class ReadableChunkserver(GfsChunkserver):
 
 
 class ReadingClient(GfsClient):
-    """Appends its records like the others. Then it reads the file with the help of a shadow."""
+    """Appends its records, then asks a shadow where the chunk is, and reads it from a replica."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -351,40 +304,42 @@ class ReadingClient(GfsClient):
     def print_result(self) -> None:
         super().print_result()
         if self.content is None:
-            print(f"Client {self.index}: could not read")
+            print(f"Client {self.index}: could not read the file")
         else:
             print(f"Client {self.index}: read {len(self.content)} characters")
 
 
 class GfsShadowNetwork(given.GfsNetwork):
-    """One master, its shadows, the chunk servers, and clients that also read: 7 devices or more."""
+    """A network with shadow masters and clients that also read. It needs at least 7 devices."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+    @classmethod
+    def device_class(cls, index: int) -> type[Device]:
         masters = given.NUMBER_OF_MASTERS + NUMBER_OF_SHADOWS
         if index < given.NUMBER_OF_MASTERS:
-            return LoggingMaster(index, number_of_devices, medium)
+            return LoggingMaster
         if index < masters:
-            return ShadowMaster(index, number_of_devices, medium)
+            return ShadowMaster
         if index < masters + given.NUMBER_OF_CHUNKSERVERS:
-            return ReadableChunkserver(index, number_of_devices, medium)
-        return ReadingClient(index, number_of_devices, medium)
+            return ReadableChunkserver
+        return ReadingClient
 
 
-# ------------------------------------------------------------------------ bonus: a server fails
+# -- task 7: a chunk server fails
 
-MISSED = 2  # heartbeats of a chunk server, then it counts as failed
+MISSED = 2  # roughly how many heartbeats a chunk server may miss before it is considered failed
 
 
 class FailoverMaster(given.GfsMaster):
-    """Notices which chunk servers are silent, and gives their chunks to those that are left.
+    """Detects a chunk server whose heartbeats have stopped, and removes it from all replica lists.
 
-    The next replica in the list becomes the primary. Until all of them know the new list, the chunk
-    counts as one that is being created: so clients that ask for it wait, and then hear of it.
+    The first remaining replica is the primary. Until all replicas know the new list, the chunk is
+    treated as if it were still being created, so clients that ask for it have to wait.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.silence: dict[int, int] = {}  # chunk server -> heartbeats of all since its last one
+        # chunk server -> how many heartbeats the other servers have sent since its last one
+        self.silence: dict[int, int] = {}
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if isinstance(ingoing, given.HeartbeatMessage):
@@ -399,75 +354,84 @@ class FailoverMaster(given.GfsMaster):
 
     def replace(self, failed: int) -> None:
         for chunk in self._metadata.values():
-            planned = self.planned_servers[chunk[0]]
+            chunkhandle, locations = chunk
+            planned = self.planned_servers[chunkhandle]
             if failed in planned:
                 planned.remove(failed)
-                chunk[1].clear()
+                locations.clear()
                 self.send_allocate_requests(chunk)
 
 
+@dataclass
 class CopyMessage(MessageStub):
-    """Primary to replica: my copy of the chunk. It has the record with this serial number."""
+    """The primary's entire copy of a chunk, which includes the record with this serial number."""
 
-    def __init__(self, sender: int, destination: int, chunk: tuple, serial: int):
-        super().__init__(sender, destination)
-        self.chunk = chunk  # handle, replicas, number of records, content
-        self.serial = serial
-
-    def __str__(self) -> str:
-        return f"Copy {self.source} -> {self.destination}: {self.chunk} with number {self.serial}"
+    chunkhandle: int
+    servers: list[int]
+    number_of_records: int
+    content: str
+    serial: int
 
 
 class FailoverChunkserver(GfsChunkserver):
-    """A chunk server that can become the primary.
+    """A chunk server that can take over as the primary.
 
-    The old primary may have told some replicas of a record, and others not. So a primary sends its
-    whole copy each time, and the replicas take it over. What gets lost in this way was on some of
-    them only: nobody was told "ok" for it. A list of fewer replicas is the newer one.
+    The old primary may have sent a record to only some of the replicas. A primary therefore always
+    sends its entire copy, and the other replicas adopt it. This can discard a record, but only one
+    that some replica lacked, so no client has received an "ok" for it.
+
+    A list of replicas only ever shrinks, so the shorter of two lists is the newer one.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.copied_from: dict[int, int] = {}  # chunk handle -> the primary whose copy is here
+        self.copied_from: dict[int, int] = {}  # chunk handle -> the primary that sent this copy
 
     def do_allocate_chunk(self, chunkhandle: int, servers: list[int]) -> None:
         super().do_allocate_chunk(chunkhandle, servers)
         if len(servers) < len(self.chunkservers[chunkhandle]):
             self.chunkservers[chunkhandle] = servers
             for key, pending in list(self.pending.items()):
-                pending.missing = [one for one in pending.missing if one in servers]
+                pending.missing = [replica for replica in pending.missing if replica in servers]
                 self.answer_if_complete(key)
 
     def send_to_missing(self, key: tuple[int, int]) -> None:
-        handle, serial = key
-        servers, number = self.chunkservers[handle], self.number_of_records[handle]
-        chunk = (handle, servers, number, self.localchunks[handle])
+        chunkhandle, serial = key
+        servers = self.chunkservers[chunkhandle]
+        records = self.number_of_records[chunkhandle]
+        content = self.localchunks[chunkhandle]
         for replica in self.pending[key].missing:
-            self.medium.send(CopyMessage(self.index, replica, chunk, serial))
+            copy = CopyMessage(self.index, replica, chunkhandle, servers, records, content, serial)
+            self.medium.send(copy)
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
-        if not isinstance(ingoing, CopyMessage):
-            return super().handle_ingoing(ingoing)
-        handle, servers, number, content = ingoing.chunk
-        known = self.chunkservers.setdefault(handle, servers)
-        if len(servers) > len(known):
-            return True  # from a primary that was replaced
-        is_new = self.copied_from.get(handle) != ingoing.source
-        if is_new or number > self.number_of_records[handle]:
-            self.copied_from[handle] = ingoing.source
-            self.chunkservers[handle] = servers
-            self.number_of_records[handle] = number
-            self.localchunks[handle] = content
-        self.confirm(ingoing.source, handle, ingoing.serial)
-        return True
+        if isinstance(ingoing, CopyMessage):
+            self.adopt_copy(ingoing)
+            return True
+        return super().handle_ingoing(ingoing)
+
+    def adopt_copy(self, copy: CopyMessage) -> None:
+        """Replace the local copy if the primary's is newer, and acknowledge the record."""
+        chunkhandle = copy.chunkhandle
+        known_servers = self.chunkservers.setdefault(chunkhandle, copy.servers)
+        if len(copy.servers) > len(known_servers):
+            return  # it was sent before the failure
+        is_new_primary = self.copied_from.get(chunkhandle) != copy.source
+        if is_new_primary or copy.number_of_records > self.number_of_records[chunkhandle]:
+            self.copied_from[chunkhandle] = copy.source
+            self.chunkservers[chunkhandle] = copy.servers
+            self.number_of_records[chunkhandle] = copy.number_of_records
+            self.localchunks[chunkhandle] = copy.content
+        self.confirm(copy.source, chunkhandle, copy.serial)
 
 
 class GfsFailoverNetwork(given.GfsNetwork):
-    """The network in which a chunk server may fail."""
+    """A network that tolerates the failure of a chunk server."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+    @classmethod
+    def device_class(cls, index: int) -> type[Device]:
         if index < given.NUMBER_OF_MASTERS:
-            return FailoverMaster(index, number_of_devices, medium)
+            return FailoverMaster
         if index < given.NUMBER_OF_MASTERS + given.NUMBER_OF_CHUNKSERVERS:
-            return FailoverChunkserver(index, number_of_devices, medium)
-        return GfsClient(index, number_of_devices, medium)
+            return FailoverChunkserver
+        return GfsClient

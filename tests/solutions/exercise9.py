@@ -1,54 +1,44 @@
-"""Lecture 9, reference solution: the shuffle, the visits, and the reducers.
+"""Reference solution of lecture 9: the shuffle, the visits, and the reducers.
 
-The rules, after Dean and Ghemawat, OSDI 2004, section 3.1:
+It follows steps 4 to 6 in section 3.1 of Dean and Ghemawat's paper (OSDI 2004). There, a reducer
+reads a mapper's disk with a remote procedure call. Here, the call is a pair of messages: a
+ReducerVisitMapperMessage goes to the mapper empty, and comes back with the counts.
 
-    shuffle   "Periodically, the buffered pairs are written to local disk, partitioned into R
-              regions by the partitioning function."                               (step 4)
-    visit     A reducer that hears from the master where a mapper's data lies reads its own
-              region from there. It need not wait for the other mappers.           (step 5)
-    reduce    When it has read all regions, it brings equal keys together and writes one
-              output file.                                                         (steps 5, 6)
+Two details make it robust against reordered and duplicated messages:
 
-In the paper a reducer reads a mapper's disk by remote procedure call. Here the call is a pair of
-messages: ReducerVisitMapperMessage goes to the mapper empty and comes back with the counts.
+- A reducer may learn that a mapper has finished before it receives its own task. It remembers the
+  mapper, and visits it once the task has arrived.
+- A reducer stores the replies by mapper, so a duplicate reply is not counted twice.
 
-Two things can go wrong, because messages overtake each other and might come twice:
-    - The news of a finished mapper may reach a reducer before its task does. It is remembered,
-      and used once the role is known.
-    - An answer that comes twice must not count twice: answers are kept by mapper.
+The rules are in docs/lectures/09.md. The bonus task is solved further down, by
+`BackupMapReduceNetwork`.
 """
 
 from collections import Counter
+from dataclasses import dataclass
 
 import exercises.exercise9 as template
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub
 from exercises.exercise9 import (
-    BOOKS_FOLDER,
-    NUMBER_OF_BOOKS,
-    NUMBER_OF_PARTITIONS,
-    RESULTS_FOLDER,
+    NUMBER_OF_PARTITIONS,  # noqa: F401 (it determines the minimum number of devices)
     MappingDoneMessage,
     ReducingDoneMessage,
     Role,
 )
 
 
+@dataclass
 class ReducerVisitMapperMessage(MessageStub):
-    """A visit. On the way to the mapper `counts` is None, on the way back it is the answer."""
+    """A reducer's request if `counts` is None, and otherwise the mapper's reply."""
 
-    def __init__(
-        self, sender: int, destination: int, partition: int, counts: Counter[str] | None = None
-    ):
-        super().__init__(sender, destination)
-        self.partition = partition
-        self.counts = counts
+    partition: int | tuple[int, int]  # in task 7, a share of the books and a partition
+    counts: Counter[str] | None = None
 
-    def __str__(self):
-        what = "please" if self.counts is None else f"{len(self.counts)} words"
+    def __str__(self) -> str:
+        content = "request" if self.counts is None else f"{len(self.counts)} words"
         return (
             f"ReducerVisitMapperMessage {self.source} -> {self.destination}: "
-            f"partition {self.partition}, {what}"
+            f"partition {self.partition}, {content}"
         )
 
 
@@ -57,39 +47,38 @@ class MapReduceWorker(template.MapReduceWorker):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.R_to_visit: list[int] = []  # mappers that have finished, not visited yet
-        self.R_answers: dict[int, Counter[str]] = {}  # mapper -> its counts of my partition
+        self.R_to_visit: list[int] = []  # the finished mappers that have not been visited yet
+        self.R_answers: dict[int, Counter[str]] = {}  # mapper -> its counts for this partition
         self.R_result: Counter[str] = Counter()
         self.R_finished = False
 
-    def mapper_shuffle(self):
-        # Step 4: each cached pair goes to the region of its partition; the cache is empty again.
+    def mapper_shuffle(self) -> None:
+        """Add each cached count to its partition, and empty the cache (rule 3)."""
         for word, count in self.M_cached_results.items():
             partition = self.mapper_partition_function(word)
             self.M_stored_results.setdefault(partition, Counter())[word] += count
         self.M_cached_results.clear()
 
-    def do_some_work(self):
+    def do_some_work(self) -> None:
         if self.role is Role.REDUCER:
             self.reduce()
         else:
             super().do_some_work()
 
-    def reduce(self):
-        """The work of a reducer in one round."""
-        # Step 5: read my region from each mapper that has finished.
+    def reduce(self) -> None:
+        """Do one round of a reducer's work."""
+        # Rule 4: visit each mapper once it has finished, without waiting for the others.
         for mapper in self.R_to_visit:
             self.medium.send(ReducerVisitMapperMessage(self.index, mapper, self.R_my_partition))
         self.R_to_visit.clear()
-        # Step 6: with the regions of all mappers, bring equal words together.
+        # Rule 5: once all mappers have replied, add up their counts.
         if len(self.R_answers) == self.R_number_mappers and not self.R_finished:
             self.R_finished = True
             for counts in self.R_answers.values():
                 self.R_result.update(counts)
             filename = self.reducer_write_result(self.R_result)
-            self.medium.send(
-                ReducingDoneMessage(self.index, template.MapReduceNetwork.master_index, filename)
-            )
+            master = template.MapReduceNetwork.master_index
+            self.medium.send(ReducingDoneMessage(self.index, master, filename))
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if isinstance(ingoing, MappingDoneMessage):
@@ -100,8 +89,8 @@ class MapReduceWorker(template.MapReduceWorker):
             return super().handle_ingoing(ingoing)
         return True
 
-    def handle_visit(self, visit: ReducerVisitMapperMessage):
-        """A mapper answers with its counts of the partition, a reducer keeps the answer."""
+    def handle_visit(self, visit: ReducerVisitMapperMessage) -> None:
+        """As a mapper, reply with the requested partition. As a reducer, store the reply."""
         if visit.counts is None:
             counts = self.M_stored_results.get(visit.partition, Counter())
             self.medium.send(
@@ -110,12 +99,12 @@ class MapReduceWorker(template.MapReduceWorker):
         else:
             self.R_answers[visit.source] = visit.counts
 
-    def appearance(self):
+    def appearance(self) -> dict:
         if self.role is not Role.REDUCER:
             return {}
         return {"pips": {"fetched": (len(self.R_answers), self.R_number_mappers)}}
 
-    def print_result(self):
+    def print_result(self) -> None:
         if self.role is Role.REDUCER:
             print(
                 f"Reducer {self.index}: partition {self.R_my_partition}, "
@@ -127,42 +116,29 @@ class MapReduceWorker(template.MapReduceWorker):
 
 
 class MapReduceNetwork(template.MapReduceNetwork):
-    """The network of the template, with these workers."""
+    """The template's network, with this solution's workers."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
-        if index == cls.client_index:
-            hand_on_constants()
+    @classmethod
+    def device_class(cls, index: int) -> type[Device]:
         if index in (cls.client_index, cls.master_index):
-            return super().__new__(cls, index, number_of_devices, medium)
-        cls.workers.append(index)
-        return MapReduceWorker(index, number_of_devices, medium)
+            return super().device_class(index)
+        return MapReduceWorker
 
 
-def hand_on_constants():
-    """What `--set` has changed in this file holds for the given parts too."""
-    template.BOOKS_FOLDER = BOOKS_FOLDER
-    template.NUMBER_OF_BOOKS = NUMBER_OF_BOOKS
-    template.NUMBER_OF_PARTITIONS = NUMBER_OF_PARTITIONS
-    template.RESULTS_FOLDER = RESULTS_FOLDER
+# -- task 7: backup tasks
+
+PATIENCE = 40  # how many rounds the master waits for the next report before it starts backup tasks
 
 
-# ----------------------------------------------------------------------------- bonus: backup tasks
-
-PATIENCE = 40  # rounds without news from a mapper, then others do the work of those that are late
-
-
+@dataclass
 class BackupTaskMessage(template.MapTaskMessage):
-    """Master to mapper: count the share of another mapper, too."""
+    """The master's request that a mapper also count another mapper's share of the books."""
 
-    def __init__(
-        self, sender: int, destination: int, filenames: list, number_partitions: int, share: int
-    ):
-        super().__init__(sender, destination, filenames, number_partitions)
-        self.share = share
+    share: int
 
 
 class ShareDoneMessage(MappingDoneMessage):
-    """Master to reducer: `mapper` has counted this share of the books."""
+    """The master's notification to a reducer that `mapper` has counted a share of the books."""
 
     def __init__(self, sender: int, destination: int, mapper: int, share: int):
         super().__init__(sender, destination)
@@ -171,25 +147,26 @@ class ShareDoneMessage(MappingDoneMessage):
 
 
 class BackupMaster(template.MapReduceMaster):
-    """Gives the work of a slow mapper to one that has finished: a backup task (section 3.6).
+    """Reassigns a slow mapper's books to an idle mapper, as in section 3.6 of the paper.
 
-    A share of the books is named after the mapper that gets it first. The reducers hear of each
-    share once, from whoever counts it first. So it does no harm that a task runs twice.
+    A share of the books is identified by the mapper that it was first assigned to. The master
+    announces each share only once, naming the mapper that finished it first. It is therefore
+    harmless if two mappers count the same share.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.open_shares: dict[int, list[str]] = {}
-        self.at_work: dict[int, int] = {}  # mapper -> the share that it counts
+        self.open_shares: dict[int, list[str]] = {}  # unfinished share -> its books
+        self.at_work: dict[int, int] = {}  # mapper -> the share that it is counting
         self.quiet_rounds = 0
 
-    def start_job(self, filenames: list[str], number_partitions: int):
+    def start_job(self, filenames: list[str], number_partitions: int) -> None:
         super().start_job(filenames, number_partitions)
         for position, mapper in enumerate(self.mappers):
             self.open_shares[mapper] = filenames[position :: len(self.mappers)]
             self.at_work[mapper] = mapper
 
-    def run(self):
+    def run(self) -> None:
         while True:
             for ingoing in self.medium.receive_all():
                 if not self.handle_ingoing(ingoing):
@@ -199,14 +176,15 @@ class BackupMaster(template.MapReduceMaster):
                 self.start_backup_tasks()
             self.medium.wait_for_next_round()
 
-    def tell_reducers(self, mapper: int):
+    def tell_reducers(self, mapper: int) -> None:
         self.quiet_rounds = 0
         share = self.at_work.pop(mapper)
-        if self.open_shares.pop(share, None) is not None:
+        if share in self.open_shares:
+            del self.open_shares[share]
             for reducer in self.reducers:
                 self.medium.send(ShareDoneMessage(self.index, reducer, mapper, share))
 
-    def start_backup_tasks(self):
+    def start_backup_tasks(self) -> None:
         self.quiet_rounds = 0
         idle = [mapper for mapper in self.mappers if mapper not in self.at_work]
         for mapper, (share, books) in zip(idle, self.open_shares.items(), strict=False):
@@ -217,11 +195,11 @@ class BackupMaster(template.MapReduceMaster):
 
 
 class BackupWorker(MapReduceWorker):
-    """As a mapper it keeps the counts of each share apart, as a reducer the answers."""
+    """A worker that stores counts and replies by share, because a mapper may count several."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.M_shares: dict[int, dict[int, Counter[str]]] = {}
+        self.M_shares: dict[int, dict[int, Counter[str]]] = {}  # share -> partition -> counts
         self.R_shares_to_visit: list[ShareDoneMessage] = []
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
@@ -234,14 +212,14 @@ class BackupWorker(MapReduceWorker):
             self.M_finished = False
         return super().handle_ingoing(ingoing)
 
-    def reduce(self):
-        for news in self.R_shares_to_visit:
-            wanted = (news.share, self.R_my_partition)
-            self.medium.send(ReducerVisitMapperMessage(self.index, news.mapper, wanted))
+    def reduce(self) -> None:
+        for notification in self.R_shares_to_visit:
+            wanted = (notification.share, self.R_my_partition)
+            self.medium.send(ReducerVisitMapperMessage(self.index, notification.mapper, wanted))
         self.R_shares_to_visit.clear()
         super().reduce()
 
-    def handle_visit(self, visit: ReducerVisitMapperMessage):
+    def handle_visit(self, visit: ReducerVisitMapperMessage) -> None:
         share, partition = visit.partition
         if visit.counts is None:
             counts = self.M_shares[share].get(partition, Counter())
@@ -253,13 +231,12 @@ class BackupWorker(MapReduceWorker):
 
 
 class BackupMapReduceNetwork(template.MapReduceNetwork):
-    """The network in which a mapper may be slow."""
+    """A network that does not have to wait for a slow mapper."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+    @classmethod
+    def device_class(cls, index: int) -> type[Device]:
         if index == cls.client_index:
-            hand_on_constants()
-            return super().__new__(cls, index, number_of_devices, medium)
+            return template.MapReduceClient
         if index == cls.master_index:
-            return BackupMaster(index, number_of_devices, medium)
-        cls.workers.append(index)
-        return BackupWorker(index, number_of_devices, medium)
+            return BackupMaster
+        return BackupWorker

@@ -116,18 +116,15 @@ def test_a_gfs_client_may_insist_that_an_answer_names_one_of_its_records(tmp_pat
 
 
 def test_a_primary_may_answer_twice(tmp_path):
-    answer = (
-        "            self.medium.send(StoredMessage(self.index, pending.client, pending.data))\n"
-    )
+    reply = 'StoredMessage(self.index, pending.client, "ok", pending.data)'
+    answer = f"            self.medium.send({reply})\n"
     folder = edited(8, tmp_path, {answer: 2 * answer})
     assert verdict_on("impatient_clients_do_no_harm", 8, folder).points == 1
 
 
 OWN_BACKUP_TASKS = {
     "BackupTaskMessage(template.MapTaskMessage)": "BackupTaskMessage(MessageStub)",
-    "super().__init__(sender, destination, filenames, number_partitions)": (
-        "super().__init__(sender, destination)\n        self.filenames = filenames"
-    ),
+    "    share: int\n": "    filenames: list\n    number_partitions: int\n    share: int\n",
     "        if isinstance(ingoing, template.MapTaskMessage):\n": """\
         if isinstance(ingoing, BackupTaskMessage):
             self.M_files_to_process = ingoing.filenames

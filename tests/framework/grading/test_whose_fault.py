@@ -93,7 +93,7 @@ def test_no_value_of_the_attributes_that_are_read_is_blamed_on_the_suite(lecture
 
 @pytest.mark.slow
 def test_so_it_is_in_a_class_and_in_a_handout_without_solutions(tmp_path):
-    without_bonus = pasted("exercise8").partition("class MetadataMessage")[0]
+    without_bonus = pasted("exercise8").partition("@dataclass\nclass MetadataMessage")[0]
     text = without_bonus + DAMAGED_FIELD.format(name="chunkhandle", value="[]")
     folder = tmp_path / "class" / "ada"
     folder.mkdir(parents=True)
