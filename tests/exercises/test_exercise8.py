@@ -3,7 +3,7 @@
 import pytest
 
 from exercises import exercise8 as given
-from tests.running import run
+from tests.running import EXERCISES, run
 
 pytestmark = pytest.mark.content
 SHORT = {"PATIENCE": 20, "ATTEMPTS": 1}  # the clients give up soon
@@ -120,3 +120,29 @@ def test_messages_can_be_read():
     request = given.File2ChunkReqMessage(5, 0, "log.txt", 0, True)
     assert str(request) == "File2ChunkReq 5 -> 0: log.txt, chunk 0, create it if missing"
     assert str(given.QuitMessage(5, 0)) == "Quit 5 -> 0"
+
+
+SECOND_DEFINITIONS = """
+RECORDS_PER_CLIENT = 2
+
+
+@dataclass
+class StoredMessage(RecordAppendRspMessage):
+    data: str
+
+
+class GfsChunkserver(GfsChunkserver):
+    def handle_ingoing(self, ingoing):
+        if isinstance(ingoing, RecordAppendReqMessage):
+            self.medium.send(StoredMessage(self.index, ingoing.source, "ok", ingoing.data))
+            return True
+        return super().handle_ingoing(ingoing)
+"""
+
+
+def test_definitions_below_the_template_replace_its_own(tmp_path):
+    template = (EXERCISES / "exercise8.py").read_text("utf-8")
+    (tmp_path / "exercise8.py").write_text(template + SECOND_DEFINITIONS, "utf-8")
+    result = run(8, "GfsNetwork", "sync", devices=6, exercises=tmp_path)
+    assert (result.ended, result.failures, result.todos) == ("done", [], [])
+    assert "Client 5: 2 of 2 records stored" in result.output

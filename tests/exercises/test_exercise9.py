@@ -12,7 +12,7 @@ from emulators.base.errors import UsageError
 from ex9data.files import read_counts
 from ex9data.unpack import PROJECT, ensure_books
 from exercises import exercise9 as template
-from tests.running import run
+from tests.running import EXERCISES, run
 
 pytestmark = pytest.mark.content
 NETWORKS = ("sync", "async")
@@ -158,3 +158,22 @@ def test_the_result_lines_say_what_came_out(small):
     assert f"Client 0: 7 books, {total} words" in result.output
     assert "Master 1: 3 mappers, 2 reducers, 2 of them have finished" in result.output
     assert "fetched from 3 of 3 mappers" in result.output
+
+
+SECOND_DEFINITIONS = """
+NUMBER_OF_PARTITIONS = 3
+
+
+class MapReduceWorker(MapReduceWorker):
+    def print_result(self):
+        print("Second worker", self.index, self.role.name)
+"""
+
+
+def test_definitions_below_the_template_replace_its_own(small, tmp_path):
+    text = (EXERCISES / "exercise9.py").read_text("utf-8")
+    (tmp_path / "exercise9.py").write_text(text + SECOND_DEFINITIONS, "utf-8")
+    options = {"devices": 6, "exercises": tmp_path, "settings": small, "max_rounds": 5}
+    result = run(9, "MapReduceNetwork", "sync", **options)
+    assert "Second worker 2 MAPPER" in result.output
+    assert "Second worker 3 REDUCER" in result.output

@@ -69,6 +69,9 @@ class StoredMessage(RecordAppendRspMessage):
 
     data: str
 
+    def __str__(self) -> str:
+        return f"Stored {self.source} -> {self.destination}: {self.data}"
+
 
 @dataclass
 class PendingAppend:
