@@ -21,12 +21,13 @@ class Role(Enum):
 
 def check_size(number_of_workers: int, number_partitions: int) -> None:
     """Raise `ValueError` unless there is a reducer for each partition, and at least one mapper."""
-    if not 1 <= number_partitions < number_of_workers:
-        min_devices = max(number_partitions, 1) + 3
+    problem = f"{number_partitions} partitions do not fit {number_of_workers} workers"
+    if number_partitions < 1:
+        raise ValueError(f"{problem}: a job needs at least one partition")
+    if number_partitions >= number_of_workers:
         raise ValueError(
-            f"{number_partitions} partitions do not fit {number_of_workers} workers: a job needs "
-            "at least one partition, and more workers than partitions. The client and the master "
-            f"are not workers, so {min_devices} devices would do."
+            f"{problem}: a job needs a reducer for each partition, a mapper, the client and the "
+            f"master, so {number_partitions + 3} devices would do"
         )
 
 
