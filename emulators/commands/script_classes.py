@@ -27,7 +27,7 @@ from emulators.inspection.referenced_classes import classes_used_by
 from emulators.inspection.script_extraction import DefinitionNotFound, extract_definitions
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
-from emulators.MessageStub import MessageStub
+from emulators.MessageStub import MessageStub, complete_message_classes
 from emulators.stand_ins.loader import Loader
 from emulators.stand_ins.output_capture import capture_output
 
@@ -95,6 +95,8 @@ def _differences(classes: Sequence[type], file: Path, script: str) -> list[CopyD
             module = Loader(file.parent).load(file.stem)
     except Exception as error:  # of a file of its own, the run says why
         return [CopyDifference(describe(error), False)] if script else []
+    # A dataclass message gets its final constructor on first use, which only one copy may have had.
+    complete_message_classes()
     copies = (getattr(module, kind.__name__, None) for kind in classes)
     pairs = zip(classes, copies, strict=True)
     return [found for kind, copy in pairs for found in find_copy_differences(kind, copy, script)]

@@ -17,7 +17,7 @@ from emulators.api.scripts import Network, Trace, UsageError, explore, grade, ru
 from emulators.api.students import Device, MessageStub
 from emulators.commands.script_classes import GivenClasses
 from emulators.course.catalog import BUILTIN_COURSE
-from exercises.demo import PingPong
+from exercises.demo import PingMessage, PingPong
 from tests.framework.command_line import PING, ROOT, command, process
 from tests.solutions.exercise1 import Gossip, ImprovedGossip
 from tests.solutions.exercise6 import FResilientConsensus
@@ -326,3 +326,8 @@ def test_a_run_in_processes_has_the_hint_of_its_failure_or_violation():
 
     assert run(Broken, type="process").place.file.endswith(".py")
     assert run(PingPong, type="process", checks="message_budget=1").failed
+
+
+def test_a_class_can_be_run_after_the_script_has_built_one_of_its_dataclass_messages():
+    PingMessage(0, 1, is_ping=True)
+    assert run(PingPong, seed=1)
