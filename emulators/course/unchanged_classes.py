@@ -19,8 +19,9 @@ from emulators.inspection.class_source import (
     methods_of,
     used_classes,
 )
+from emulators.inspection.device_classes import per_run_files
 from emulators.inspection.fingerprints import is_noop_or_print, structural_fingerprint
-from emulators.inspection.source import decode_source_leniently
+from emulators.inspection.source import cached_syntax_tree, decode_source_leniently, read_source
 
 
 def is_unchanged_class(file: Path, name: str, template: Path | None = None) -> bool:
@@ -85,7 +86,7 @@ def _find_duplicated_class_cached(
     """Implement `find_duplicated_class`. The `contents` of the two files are only a cache key."""
     try:
         definition = _classes_without_unused_additions(file, template).get(name)
-        template_classes = classes_in(template)
+        template_classes = _provided_classes(template)
     except (OSError, SyntaxError, ValueError):
         return ""
     if definition is None or name in template_classes:
@@ -104,6 +105,16 @@ def _find_duplicated_class_cached(
         if _matches_provided_class(definition, original, earlier, copy_of=provided_name):
             return provided_name
     return ""
+
+
+def _provided_classes(template: Path) -> dict[str, ast.ClassDef]:
+    """Return the classes of a template, and those of the per-run modules that it imports."""
+    classes: dict[str, ast.ClassDef] = {}
+    for statement in cached_syntax_tree(read_source(template)).body:
+        if isinstance(statement, ast.ImportFrom):
+            for module_file in per_run_files(statement.module or ""):
+                classes |= classes_in(Path(module_file))
+    return classes | classes_in(template)
 
 
 def _only_base_name(definition: ast.ClassDef) -> str:

@@ -157,6 +157,15 @@ def test_an_empty_subclass_of_a_given_class_is_no_solution(tmp_path, source, bas
     )
 
 
+def test_a_class_from_a_lectures_module_counts_as_given_too(tmp_path):
+    module = EXERCISES.parent / "lectures/lecture05_multicast/reliable_and_causal.py"
+    copy = module.read_text(encoding="utf-8").replace("class COMulticast(", "class Mine(")
+    file = tmp_path / "exercise5.py"
+    for source in ("class Mine(COMulticast):\n    pass\n", copy):
+        file.write_text(source, encoding="utf-8")
+        assert find_duplicated_class(file, "Mine", EXERCISES / file.name) == "COMulticast"
+
+
 def test_a_copy_that_prints_more_is_no_solution(tmp_path):
     file = tmp_path / "exercise4.py"
     text = (EXERCISES / file.name).read_text(encoding="utf-8")
