@@ -1,11 +1,7 @@
 """A lecture's module with `__per_run__` behaves as if its code stood in the exercise file."""
 
-import importlib
-import sys
-
 import pytest
 
-from emulators.base.source_locations import is_program_file
 from emulators.course.catalog import using_course
 from emulators.explanation.queries import explain
 from emulators.inspection.device_classes import find_algorithms
@@ -13,6 +9,7 @@ from emulators.inspection.lineage import lineage_names
 from emulators.properties.property import Violation
 from emulators.properties.subjects import value
 from emulators.runs.config import RunConfig
+from tests.framework.export.told_runs import in_window
 from tests.running import run
 
 GIVEN = """
@@ -133,7 +130,9 @@ def test_why_follows_a_value_through_it_and_shows_only_the_students_lines(templa
     ]
 
 
-def test_its_code_is_shown_like_that_of_the_exercise_file(template):
-    given = importlib.import_module("lectures.lecture42_hall.given")
-    assert is_program_file(given.__file__)
-    assert not is_program_file(sys.modules["lectures.lecture42_hall"].__file__)
+def test_the_window_shows_its_code_while_its_algorithm_runs(template):
+    write_device(template, "pass")
+    steps, _ = in_window(RunConfig(42, "Listener", "async", 2, 1, template.parent))
+    place = steps[-1].devices[0].place
+    assert place.file.endswith("given.py")
+    assert "wait_for_message()" in GIVEN.splitlines()[place.line - 1]
