@@ -37,10 +37,10 @@ from lectures.lecture10_blockchain.given import (
 # In task 6, use the names BlockchainAttacker and FRACTION_OF_ATTACKERS.
 
 TRANSACTIONS_PER_CLIENT = 3
-NONCES_PER_STEP = 1  # the nonces that a miner tries per round, which determines its speed
-REQUEST_INTERVAL = 10  # the rounds between a client's requests for the chain
+NONCES_PER_STEP = 1  # how many nonces a miner tries per round, which determines its speed
+REQUEST_INTERVAL = 10  # the number of rounds between a client's requests for the chain
 PATIENCE = 25  # how long a client waits for a block, as a multiple of the expected mining time
-LINGER = 20  # the rounds that a miner waits for late blocks before it stops
+LINGER = 20  # how many rounds a miner waits for late blocks before it stops
 
 
 class BlockchainMiner(BaseBlockchainMiner):
@@ -54,7 +54,7 @@ class BlockchainMiner(BaseBlockchainMiner):
         self.blocks_mined = 0
         self.miners_done: set[int] = set()  # the miners whose clients are done
         self.last_hash = ""  # the hash of the last block, as of the previous round
-        self.quiet_rounds = 0  # the rounds since the chain last changed
+        self.quiet_rounds = 0  # the number of rounds since the chain last changed
 
     def consider_chain(self, chain: list["Block"]) -> None:
         """Decide whether to replace this miner's chain with one that another miner has sent."""
@@ -91,7 +91,7 @@ class BlockchainMiner(BaseBlockchainMiner):
             self.disseminate_chain()
 
     def try_mining(self) -> bool:
-        """Try the next nonces on a block of the whole pool, and return whether one fit (rule 2)."""
+        """Try the next nonces on a new block, and return whether one of them worked (rule 2)."""
         transactions = list(self.blockchain.unconfirmed_transactions)
         previous = self.blockchain.last_block
         block = Block(previous.index + 1, transactions, time.time(), previous.hash)

@@ -236,7 +236,7 @@ class ChordNetwork(BaseChordNetwork):
 class ChordClient(BaseChordClient):
     """The provided client, configured with the constants of this file."""
 
-    patience = 10  # the rounds that it waits without progress, per device in the network
+    patience = 10  # how many rounds it waits without progress, per device in the network
 
     def client_settings(self) -> ClientSettings:
         return ClientSettings(address_size, number_of_puts, entry_node)
