@@ -284,7 +284,7 @@ class Graph:
             if binders := self._binders(execution, name, binder, earlier):
                 yield from edges(binders, Link.VARIABLE)
             elif name in call.function.parameters:
-                if call.caller is not None and name != "self":
+                if call.caller is not None and name != "self" and _can_call(call.caller):
                     yield Edge(call.caller, Link.ARGUMENT)
             elif outer := self._outer_binder(execution, name):
                 yield Edge(
@@ -364,7 +364,7 @@ class Graph:
                     break
         yield from edges(found, Link.CONTROL)
         cause, caller = execution.cause, execution.call.caller
-        if caller is not None:
+        if caller is not None and _can_call(caller):
             yield Edge(caller, Link.CALLER)
         elif cause.kind == MESSAGE and (sender := self.behind(self.send_of(cause))):
             yield Edge(sender, Link.SENDER, 1)
@@ -443,6 +443,18 @@ def lost_by(write: Write | None) -> Write | None:
     before = write.before
     is_update = any(read is before for _, read in write.execution.reads)
     return before if before is not None and before.restart and is_update else None
+
+
+def _can_call(caller: Execution) -> bool:
+    """Return False for a constant's definition that only appears to have made a call.
+
+    Definitions of classes and functions are not traced. So the calls of their decorators and of
+    `__init_subclass__` are attributed to whichever statement precedes them in the file.
+    """
+    statement = caller.statement
+    if not statement.function.is_body:
+        return True
+    return any(isinstance(node, ast.Call) for root in statement.nodes for node in ast.walk(root))
 
 
 def _binds(execution: Execution, name: str) -> bool:

@@ -283,7 +283,8 @@ class Master(CommandingDevice):
         return self._nodes[number]
 
     def _ends(self, sender: int, receiver: int) -> tuple[int, int]:
-        source, destination = self._node(sender), self._node(receiver)
+        source = self._node(sender)
+        destination = self._node(receiver)
         if source == destination:
             raise CommandError(f"node {sender} has no channel to itself")
         return source, destination

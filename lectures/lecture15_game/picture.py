@@ -81,6 +81,8 @@ def _score(devices: Sequence[object]) -> ShownScore | None:
 
 def _label_without_numbers(message: Any) -> str:
     """Return a message without the two numbers that pair a request with its answer."""
+    if message.class_name == "ServerMessage":  # the lecture text uses it as an empty reply
+        return "Reply"
     name = str(message.class_name).removeprefix("Client").removesuffix("Message")
     name = name.removesuffix("Request").replace("Response", " reply").strip()
     fields = [field for field in message if field not in ("number", "answers", "value")]

@@ -315,3 +315,39 @@ def test_a_network_that_creates_its_own_devices_is_noted(tmp_path):
     (tmp_path / "exercise15.py").write_text(source, encoding="utf-8")
     note = note_on_changes(Submission(15, tmp_path), suite(15))
     assert note == "Provided code was changed: ReplicationNetwork.__new__"
+
+
+WRITE_TO_ALL = """
+@dataclass
+class StoreRequest(ServerMessage):
+    value: Any
+
+class WriteAll(Node):
+    def process_read_request(self, request):
+        return ClientReadResponse(self.value)
+
+    def process_write_request(self, request):
+        wait_all([self.send_message(node, StoreRequest(request.value)) for node in self.nodes])
+        return ClientWriteResponse()
+
+    @endpoint(StoreRequest)
+    def process_store(self, request):
+        self.value = request.value
+        return ServerMessage()
+
+ReplicationNetwork.node = WriteAll
+"""
+
+
+def test_the_messages_of_task_2_work_and_are_explained_without_unrelated_constants(
+    tmp_path, capsys
+):
+    template = (EXERCISES / "exercise15.py").read_text(encoding="utf-8")
+    (tmp_path / "exercise15.py").write_text(template + WRITE_TO_ALL, encoding="utf-8")
+    arguments = ["--exercises", str(tmp_path), "--lecture", "15", "--devices", "8", "--quiet"]
+    arguments += ["--type", "async", "--set", "level=2", "--set", "OPERATIONS_PER_CLIENT=8"]
+    arguments += ["--algorithm", "ReplicationNetwork", "--seed", "1"]
+    assert command_line.main([*arguments, "--check", "linearizable"]) == 1
+    explanation = "".join(capsys.readouterr()).partition("Step by step")[2]
+    assert "sends Reply to node" in explanation
+    assert "ROUTING" not in explanation
