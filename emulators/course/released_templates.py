@@ -21,7 +21,7 @@ tests/contract/make_released_templates.py writes them.
 
 
 def editions_file_name(name: str) -> str:
-    """Return where a course keeps the released editions of an exercise file, such as `demo.py`."""
+    """Return where a course keeps the released editions of the exercise file `name`."""
     return f"{RELEASED_TEMPLATES_FOLDER}/{name.removesuffix('.py')}.json"
 
 
