@@ -86,8 +86,10 @@ def test_too_few_devices_for_the_roles_are_refused_in_one_line(tmp_path):
     "addition",
     [
         "class Client(Client):\n    def run(self): print('replaced')",
-        "class Mine(Client):\n    def run(self): print('replaced')\n"
-        "Shop.roles = {Server: ..., Mine: 3}",
+        (
+            "class Mine(Client):\n    def run(self): print('replaced')\n"
+            "Shop.roles = {Server: ..., Mine: 3}"
+        ),
     ],
     ids=["second definition", "new table"],
 )

@@ -36,6 +36,11 @@ for _kind in list(globals().values()):
     if isinstance(_kind, type) and issubclass(_kind, _Device) and _kind.__module__ == __name__:
         _damage(_kind)
 """
+WITHOUT_BASE_CONSTRUCTOR = """
+class GossipMessage(MessageStub):
+    def __init__(self, sender, destination, secrets):
+        self.secrets = secrets
+"""
 
 
 def verdicts_on(lecture, text, folder):
@@ -56,6 +61,8 @@ def with_attributes(lecture, value):
     for node in ast.walk(tree):
         if isinstance(node, ast.Attribute) and node.attr in names:
             node.attr += "_of_my_own"
+        elif isinstance(node, ast.AnnAssign) and getattr(node.target, "id", None) in names:
+            node.target.id += "_of_my_own"  # a field of a dataclass
     classes = (node for node in tree.body if isinstance(node, ast.ClassDef))
     for kind in classes:
         own = re.findall(r"self\.(\w+)_of_my_own", ast.unparse(kind))
@@ -69,8 +76,7 @@ def is_read(name, lecture):
 
 @pytest.mark.slow
 def test_a_message_without_its_base_constructor_fails_there(tmp_path):
-    text = re.sub(r" +super\(\).__init__\(sender, destination\)\n", "", pasted("exercise1"))
-    first = verdicts_on(1, text, tmp_path)[0]
+    first = verdicts_on(1, pasted("exercise1") + WITHOUT_BASE_CONSTRUCTOR, tmp_path)[0]
     assert first.outcome is Outcome.FAILED
     assert "super().__init__" in f"{first.happened} {first.hint}"
 
