@@ -1,7 +1,7 @@
 """Lecture 17: remote procedure calls.
 
 Clients call put, append and get on a store that runs on another device. The network loses, delays
-and duplicates messages, yet each call should behave like an ordinary function call.
+and duplicates messages, but each call should still behave like a local function call.
 
 Start with `Client.call` (task 1). Search for TODO.
 
@@ -9,7 +9,7 @@ Run it:
     python3 exercise_runner.py --lecture 17 --algorithm Retrying --loss 0.3
 
 The rules and tasks are in docs/lectures/17.md.
-The messages and the base classes are provided in lectures/lecture17_rpc/given.py.
+The messages and base classes are provided in lectures/lecture17_rpc/given.py.
 """
 
 import random
@@ -35,35 +35,34 @@ from lectures.lecture17_rpc.given import (
     WhichView,
 )
 
-# Keep these names, because the grader reads them: OPERATIONS, PAUSE, Application, Retrying,
-# ExactlyOnce, Forgetful and PrimaryBackup.
+# Keep these names unchanged. The grader depends on them:
+# OPERATIONS, PAUSE, Application, Retrying, ExactlyOnce, Forgetful, PrimaryBackup
 
-OPERATIONS = 4  # the number of calls that each client makes
-PAUSE = 0.0  # the longest pause between two calls, in seconds
-TIMEOUT = 0.5  # how long a client waits for a reply, in seconds (rule 3)
+OPERATIONS = 4  # the number of calls per client
+PAUSE = 0.0  # the maximum pause between calls, in seconds
+TIMEOUT = 0.5  # the time to wait for a reply, in seconds (rule 3)
 
 
 class Application(StoreClient):
-    """The provided base of all clients. It runs `call` for each operation, and then `close`."""
+    """The base class for all clients. It invokes `call` for each operation, then `close`."""
 
     def run(self) -> None:
         self.work(OPERATIONS, PAUSE, random.choice)
 
 
 class Client(Application):
-    """Task 1: a client that retries."""
+    """Task 1: a client that retries until it gets a reply (rules 1 to 3)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
 
     def call(self, operation: Operation) -> Any:
-        # TODO (task 1, rules 1 to 3): Talk to SERVER with `self.medium.send` and
-        # `self.medium.wait_for_message(timeout)`. Do not use `request`.
-        todo("Client.call: send a Request until its Reply arrives, and return the result")
+        # TODO: Use `self.medium.send` and `self.medium.wait_for_message(timeout)`, not `request`.
+        todo("Client.call: keep sending a Request until its Reply arrives, then return the result")
 
 
 class Server(StoreServer):
-    """The provided server of task 1. It executes every request, even a duplicate."""
+    """The provided server for task 1. It executes every request, including duplicates."""
 
     def handle(self, message: Request) -> None:
         result = self.execute(message.operation)
@@ -71,25 +70,23 @@ class Server(StoreServer):
 
 
 class OnceServer(StoreServer):
-    """Task 2: a server that detects duplicates."""
+    """Task 2: a server that detects duplicates (rules 5 and 6)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
 
     def handle(self, message: Request) -> None:
-        # TODO (task 2, rules 5 and 6): `Server.handle` shows how to execute a request and reply.
-        todo("OnceServer.handle: reply to every Request, but execute it only once")
+        todo("OnceServer.handle: reply to every Request, but never execute one twice")
 
 
 class ForgetfulServer(StoreServer):
-    """Task 3: a server that detects duplicates with a bounded amount of memory."""
+    """Task 3: a server that detects duplicates using bounded memory (rules 5 to 7)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
 
     def handle(self, message: Request | Done) -> None:
-        # TODO (task 3, rules 5 to 7): Keep all state in attributes, so that it can be measured.
-        todo("ForgetfulServer.handle: execute each Request once, and forget delivered results")
+        todo("ForgetfulServer.handle: execute each Request once and forget delivered results")
 
 
 class PoliteClient(Client):
@@ -107,40 +104,39 @@ class ViewServer(Service):
         self.view = FIRST_VIEW
 
     def handle(self, message: Ping | WhichView) -> None:
-        todo("ViewServer.handle: replace a silent replica, and reply with ViewIs")
+        todo("ViewServer.handle: replace silent replicas and reply with a ViewIs message")
 
 
 class Replica(StoreServer):
-    """Task 4 (bonus): a copy of the store (rules 8 and 13 to 16)."""
+    """Task 4 (bonus): a server that holds a copy of the store (rules 8 and 13 to 16)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.view = FIRST_VIEW
 
     def run(self) -> None:
-        # TODO (task 4): Define your own messages between the primary and the backup.
-        todo("Replica.run: ping the view server, and act as the primary, the backup or a spare")
+        todo("Replica.run: ping the view server and act as the primary, the backup or a spare")
 
 
 class ViewClient(Application):
     """Task 4 (bonus): a client that finds the current primary (rule 17)."""
 
     def call(self, operation: Operation) -> Any:
-        todo("ViewClient.call: send a Request to the primary, and return the result")
+        todo("ViewClient.call: send a Request to the primary and return the result")
 
 
-# The rest of this file is provided: the opening example, and the devices that each task runs.
+# You do not need to change the code below. It sets up the opening example and the tasks.
 
 
 class LibraryClient(Application):
-    """A client that leaves its retries to the framework."""
+    """A client that lets the framework handle retries."""
 
     def call(self, operation: Operation) -> Any:
         return request(self, Call(self.index, SERVER, operation), TIMEOUT).result
 
 
 class LibraryServer(StoreServer):
-    """A server that executes every call, even a duplicate."""
+    """A server that executes every call, including duplicates."""
 
     def handle(self, message: Call) -> None:
         result = self.execute(message.operation)

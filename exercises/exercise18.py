@@ -1,7 +1,7 @@
 """Lecture 18: Raft, a replicated log.
 
 Several servers must apply the same commands in the same order, even if some of them crash or are
-cut off. They elect a leader, which decides the order and copies its log to the others.
+cut off. They elect a leader, which chooses the order and replicates its log to the other servers.
 
 Start with `Server`, which you build up in tasks 1 to 3. Search for TODO.
 
@@ -9,8 +9,7 @@ Run it:
     python3 exercise_runner.py --lecture 18 --algorithm Election --type async --quiet
 
 The rules and tasks are in docs/lectures/18.md.
-The messages and the base classes are provided in messages.py and given.py, both in
-lectures/lecture18_raft/.
+The messages and base classes are provided in lectures/lecture18_raft/ (messages.py and given.py).
 """
 
 import random
@@ -31,11 +30,12 @@ from lectures.lecture18_raft.messages import (
 )
 from lectures.lecture18_raft.naive import NaiveServer
 
-# Keep these names, because the grader reads them: PROPOSERS, COMMANDS, CLIENTS, OPERATIONS, the
-# classes from Voter to the end of the file, and a server's role, term, voted_for, log,
-# commit_index, submit, snapshot_index and snapshot_term. It also checks match_index if you use it.
+# Keep these names unchanged. The grader depends on them:
+# PROPOSERS, COMMANDS, CLIENTS, OPERATIONS, Server.role, Server.term, Server.voted_for, Server.log,
+# Server.commit_index, Server.submit, SnapshotServer.snapshot_index, SnapshotServer.snapshot_term,
+# Proposer, Client, Election, Replication, Recovery, Store, CompactStore
 
-HEARTBEAT = 0.2  # the time between two heartbeats, in seconds
+HEARTBEAT = 0.2  # the time between heartbeats, in seconds
 ELECTION_TIMEOUT = (0.5, 1.0)  # in seconds; pick a timeout with random.uniform(*ELECTION_TIMEOUT)
 
 PROPOSERS = 1
@@ -45,24 +45,22 @@ OPERATIONS = 6  # per client
 
 
 class Server(BaseServer):
-    """A follower, a candidate or a leader. `self.others` holds the indices of the other servers."""
+    """A Raft server. Implement rules 1 to 8 in task 1 and rules 9 to 17 in task 2."""
 
-    stable = ()  # TODO (task 3, rule 18): Name the attributes that must survive a crash.
+    stable = ()  # TODO (task 3, rule 18): List the attributes that must survive a crash.
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.role = "follower"  # "follower", "candidate" or "leader"
         self.term = 0
-        self.voted_for = None  # the server that this one has voted for in the current term
+        self.voted_for = None  # the candidate this server voted for in the current term
         self.log = []  # a list of Entry objects; the entry at index 1 is log[0]
         self.commit_index = 0
-        self.next_index = {}  # on a leader: for each follower, the next index to send
-        self.match_index = {}  # on a leader: for each follower, the last index known to match
+        self.next_index = {}  # leader only: the next index to send to each follower
+        self.match_index = {}  # leader only: the highest index known to match on each follower
 
     def run(self):
-        # TODO (task 1, rules 4 and 5): `timer = self.medium.timer(function)` creates a timer, and
-        # `timer.start(seconds)` starts or restarts it.
-        todo("Server.run: start an election after a timeout (task 1)")
+        todo("Server.run: start an election after a timeout (rules 4 and 5)")
         while True:
             self.handle(self.medium.wait_for_message())
 
@@ -78,29 +76,22 @@ class Server(BaseServer):
         elif isinstance(message, AppendReply):
             self.on_append_reply(message)
 
+    # Rules 1 to 3 apply to all four message handlers below.
+
     def on_request_vote(self, request: RequestVote):
-        # TODO (task 1, rule 6): Rules 1 to 3 apply here too, and to the next three methods.
-        todo("Server.on_request_vote: reply with a Vote (task 1)")
+        todo("Server.on_request_vote: reply with a Vote (rule 6)")
 
     def on_vote(self, vote: Vote):
-        # TODO (task 1, rules 7 and 8; task 2, rule 9)
-        todo("Server.on_vote: count the vote, and become the leader with a majority (task 1)")
+        todo("Server.on_vote: count the vote and check for a majority (rules 7 to 9)")
 
     def on_append_entries(self, request: AppendEntries):
-        # TODO (task 1, rules 4 and 7; task 2, rules 12 to 14 and 17)
-        todo("Server.on_append_entries: follow the leader (task 1), store its entries (task 2)")
+        todo("Server.on_append_entries: accept or refuse the request (rules 4, 7, 12 to 14, 17)")
 
     def on_append_reply(self, answer: AppendReply):
-        # TODO (task 1, rule 1; task 2, rules 15 to 17)
-        todo("Server.on_append_reply: adopt a later term (task 1), commit or retry (task 2)")
+        todo("Server.on_append_reply: check the term, then commit or retry (rules 1, 15 to 17)")
 
     def submit(self, command) -> bool:
-        """On a leader, append a command to the log and return True immediately.
-
-        On any other server, return False.
-        """
-        # TODO (task 2, rules 10 and 11)
-        todo("Server.submit: append the command, and send it to the followers (task 2)")
+        todo("Server.submit: append the command and send it to the followers (rules 10 and 11)")
         return False
 
 
@@ -114,11 +105,11 @@ class StoreServer(Server):
             super().handle(message)
 
     def on_request(self, operation: Operation):
-        todo("StoreServer.on_request: submit the operation, or refuse it (task 4)")
+        todo("StoreServer.on_request: submit or refuse the operation (task 4)")
 
     def apply(self, index: int, command):
         super().apply(index, command)
-        todo("StoreServer.apply: execute the operation once, and answer its client (task 4)")
+        todo("StoreServer.apply: execute the operation once and reply to the client (task 4)")
 
 
 class SnapshotServer(StoreServer):
@@ -126,12 +117,12 @@ class SnapshotServer(StoreServer):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.snapshot_index = 0  # the index of the last entry that the snapshot covers
+        self.snapshot_index = 0  # the index of the last entry in the snapshot
         self.snapshot_term = 0  # the term of that entry
-        todo("SnapshotServer: keep the log short, and send InstallSnapshot (task 6)")
+        todo("SnapshotServer: compact the log and send snapshots to lagging followers (task 6)")
 
 
-# The rest of this file is provided: the devices that each task runs.
+# You do not need to change the code below. It sets up the opening example and the tasks.
 
 
 class Voter(Server):
@@ -161,7 +152,7 @@ class Election(System):
 
 
 class Replication(System):
-    """Task 2: servers, and a proposer that submits commands."""
+    """Task 2: servers that replicate commands from a proposer."""
 
     roles = {Server: ..., Proposer: PROPOSERS}
 

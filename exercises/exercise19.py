@@ -1,8 +1,8 @@
 """Lecture 19: two-phase commit.
 
-Bank 1 pays 10 to each of the other banks. Either all banks must record the transfer or none may,
-even if messages are lost and devices crash. Device 0 is the coordinator, and the banks are the
-participants.
+Bank 1 pays 10 to each of the other banks. Even if messages are lost and devices crash, the transfer
+must be atomic: either every bank records it or none does. Device 0 is the coordinator, and the
+banks are the participants.
 
 Write `Coordinator` and then `Participant` (tasks 2 to 4). Search for TODO.
 
@@ -10,7 +10,7 @@ Run it:
     python3 exercise_runner.py --lecture 19 --algorithm TwoPhaseCommit --devices 4
 
 The rules and tasks are in docs/lectures/19.md.
-The messages and the accounts are provided in lectures/lecture19_commit/given.py.
+The messages and accounts are provided in lectures/lecture19_commit/given.py.
 """
 
 from emulators.api.students import Medium, System, todo
@@ -29,22 +29,21 @@ from lectures.lecture19_commit.given import (
     Vote,
 )
 
-# Keep these names, because the grader reads them: CLOSED, BLOCKING, SHOW, Participant.is_closed,
-# TwoPhaseCommit and CooperativeCommit.
+# Keep these names unchanged. The grader depends on them:
+# CLOSED, BLOCKING, SHOW, Participant.is_closed, TwoPhaseCommit, CooperativeCommit
 
-CLOSED = -1  # the index of the bank whose account refuses to prepare, or -1 for none
+CLOSED = -1  # the index of the bank whose account is closed, or -1 for none
 TIMEOUT = 1.0  # in seconds; any value from 0.5 to 2 is fine
 
-# TODO (task 5): Describe two runs in which one bank is blocked. The other bank commits in the
-# first run and aborts in the second. The lecture text shows the format.
+# TODO (task 5): Describe two scenarios that block a bank. See the lecture text for the format.
 BLOCKING = {"commit": {}, "abort": {}}
 SHOW = ""  # Use --set SHOW=commit or --set SHOW=abort to run one of these scenarios.
 
 
 class Coordinator(Server):
-    """Collects the votes, decides, and makes sure that every participant learns the decision."""
+    """The device that decides whether the transaction commits (rules 1 to 4 and 9)."""
 
-    stable = ()  # TODO (task 4): Name the attributes that must survive a crash.
+    stable = ()  # TODO (task 4): List the attributes that must survive a crash.
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -53,35 +52,32 @@ class Coordinator(Server):
         self.decision = None  # COMMIT or ABORT, once the coordinator has decided
 
     def run(self):
-        # TODO (tasks 2 to 4, rules 1 to 4 and 9): `self.participants` lists the banks' indices.
-        todo("Coordinator.run: collect the votes, decide, and tell the participants")
+        todo("Coordinator.run: collect the votes, make a decision and announce it")
 
 
 class Participant(Bank):
-    """Votes, and then commits or aborts according to the decision."""
+    """A bank that takes part in the transaction (rules 5 to 9)."""
 
-    stable = ()  # TODO (task 4): Name your own attributes only. The account always survives.
+    stable = ()  # TODO (task 4): List only your own attributes. The account is already stable.
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.is_closed = index == CLOSED  # Keep this line: the account depends on it.
-        # TODO: What does a participant have to remember? It cannot ask its account.
+        # TODO: Add attributes to track this bank's progress. You cannot query the account's state.
 
     def run(self):
-        # TODO (tasks 2 to 4, rules 5 to 9): `self.account` has `prepare`, `commit` and `abort`.
-        todo("Participant.run: vote, and follow the decision")
+        todo("Participant.run: send a vote, then commit or abort according to the decision")
 
 
 class CooperativeParticipant(Participant):
-    """Task 6 (bonus): a participant that also asks the other participants for the decision."""
+    """Task 6 (bonus): a participant that also asks its peers for the decision (rule 10)."""
 
     def run(self):
-        # TODO (task 6, rule 10): Replace this method with overrides of the `Participant` methods
-        # that have to change.
-        todo("CooperativeParticipant: ask the other participants, and reply when they ask")
+        # TODO: If you split `Participant.run` into helper methods, you can override those instead.
+        todo("CooperativeParticipant: send Ask messages to the other banks and reply to theirs")
 
 
-# The rest of this file is provided: the devices that each task runs, and the opening example.
+# You do not need to change the code below. It sets up the tasks and the opening example.
 
 
 class TwoPhaseCommit(System):
@@ -97,7 +93,7 @@ class CooperativeCommit(System):
 
 
 class OnePhaseParticipant(OnePhaseBank):
-    """Commits as soon as it is told to, unless its account is closed."""
+    """A bank that commits as soon as it is told to, unless its account is closed."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -105,6 +101,6 @@ class OnePhaseParticipant(OnePhaseBank):
 
 
 class OnePhaseCommit(System):
-    """Wrong on purpose: the coordinator tells the banks to commit without asking them first."""
+    """A deliberately flawed protocol: the coordinator tells the banks to commit without a vote."""
 
     roles = {OnePhaseCoordinator: 1, OnePhaseParticipant: ...}

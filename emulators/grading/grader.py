@@ -456,6 +456,8 @@ def _verdict_of_harmful_rule(
     """Lead with the broken rule, which is nearer to the bug than its consequence is."""
     verdict = _verdict_of(case, broken_rule)
     reason = ending.happened.partition("\n")[0]
+    if isinstance(ending, Failed) and reason == broken_rule.happened.partition("\n")[0]:
+        return replace(verdict, details=(*verdict.details, "This also breaks a guarantee."))
     trace = ending.evidence.trace if ending.evidence else None
     if trace and submission.evidence and submission.traces and mentions_devices(reason):
         # This may be another run than that of the rule, and its devices may have other names.

@@ -1,4 +1,4 @@
-"""The provided code of lecture 17: operations, messages, and base classes for the devices."""
+"""Provided code for lecture 17: operations, messages and device base classes."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ SERVER = 0
 KEYS = ("x", "y")
 
 _OPENING_CALLS = (("append", "x"), ("get", "x"), ("append", "x"))
-"""The calls that a client normally starts with. They expose an append that is executed twice."""
+"""A client's usual first calls. They reveal whether an append is executed twice."""
 _MIX = [
     (name, key)
     for name in ("append", "append", "append", "get", "get", "put")
     for key in ("x", "x", "y")
 ]
-"""The calls from which a client chooses after that. Repeated entries are chosen more often."""
+"""The pool from which later calls are drawn. Repeated entries are drawn more often."""
 
 
 class Operation(NamedTuple):
-    """An operation on the string under `key`: ``put`` or ``append`` a `word`, or ``get`` it."""
+    """A ``put``, ``append`` or ``get`` on the string stored under `key`. A get has no `word`."""
 
     name: str
     key: str
@@ -55,7 +55,7 @@ FIRST_VIEW = View(1, primary=1, backup=2)
 
 
 class Message(MessageStub):
-    """The base class of messages that format their own content for the output."""
+    """The base class for messages that format their own content."""
 
     def words(self) -> str:
         """Return the content of the message as it appears in the output."""
@@ -79,7 +79,7 @@ class Request(Message):
 
 @dataclass
 class Reply(Message):
-    """A server's reply to the `Request` with this number."""
+    """A server's reply to the `Request` with the same `number`."""
 
     number: int
     result: str | None
@@ -91,7 +91,7 @@ class Reply(Message):
 
 @dataclass
 class Done(Message):
-    """A client's acknowledgment that it has the result of the `Request` with this number."""
+    """A client's acknowledgment that it has received the result of request `number`."""
 
     number: int
 
@@ -102,9 +102,9 @@ class Done(Message):
 
 @dataclass
 class Ping(MessageStub):
-    """A replica's sign of life to the view server.
+    """A heartbeat from a replica to the view server.
 
-    `confirmed` is the number of the last view that the replica has confirmed, or 0 if it has none.
+    `confirmed` is the number of the last view the replica confirmed, or 0 if there is none.
     """
 
     confirmed: int
@@ -151,7 +151,7 @@ class Answer(Message):
 
 
 class Service(Device):
-    """The base class of all servers. A server handles one message at a time, forever."""
+    """The base class for all servers. A server runs forever and handles one message at a time."""
 
     time_unit = "seconds"
     serves = True
@@ -167,14 +167,14 @@ class Service(Device):
 
 
 class StoreServer(Service):
-    """The base class of servers with a `store`, which maps each key to a string."""
+    """The base class for servers with a `store`, which maps each key to a string."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.store = dict.fromkeys(KEYS, "")
 
     def execute(self, operation: Operation) -> str | None:
-        """Apply an operation to the store. Return None for a put, and otherwise the string."""
+        """Apply an operation to the store. Return the key's value, or None for a put."""
         name, key, word = operation
         if word is not None:
             if name == "append":
@@ -200,7 +200,7 @@ def execution(operation: Operation, result: object) -> str:
 
 
 class StoreClient(Device):
-    """The base class of clients. A subclass implements `call`, and may override `close`."""
+    """The base class for clients. A subclass implements `call` and may override `close`."""
 
     time_unit = "seconds"
 
@@ -210,9 +210,9 @@ class StoreClient(Device):
         self.calls_answered = 0
 
     def work(self, operations: int, pause: float, choice: Callable[[Any], Any]) -> None:
-        """Make `operations` calls, with up to `pause` seconds after each one, and then close.
+        """Make `operations` calls, pausing up to `pause` seconds after each, then call `close`.
 
-        `choice` picks a random element of a sequence. Every word that is written in a run is
+        `choice` picks a random element of a sequence. Every word written during a run is
         unique, except in the corner cases `equal_values` and `empty_values`.
         """
         # The clients are called a to z, then aa to zz, and so on. Client b writes b1, b2, ...
@@ -236,7 +236,7 @@ class StoreClient(Device):
         self.close()
 
     def perform(self, name: str, key: str, word: str | None = None) -> None:
-        """Make one call, and record its invocation and its response in the run's history."""
+        """Make one call and record its invocation and response in the run's history."""
         operation = Operation(name, key, word)
         self.last_call = f"{operation}…"
         invoke(self, name, word, key)
@@ -246,13 +246,13 @@ class StoreClient(Device):
         respond(self, result)
 
     def call(self, operation: Operation) -> str | None:
-        """Have the server execute an operation, and return its result."""
+        """Have the server execute an operation and return the result."""
         raise NotImplementedError
 
     def close(self) -> None:
         """Clean up after the last call. By default, this does nothing."""
 
     def print_result(self) -> None:
-        """Print how many calls have returned, and the last call."""
+        """Print the number of completed calls, followed by the last call."""
         calls = "1 call" if self.calls_answered == 1 else f"{self.calls_answered} calls"
         print(f"Client {self.index}: {calls} answered (last call: {self.last_call or 'none'})")

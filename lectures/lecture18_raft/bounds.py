@@ -1,7 +1,7 @@
-"""The bounds that the text of lecture 18 states. All times are in seconds."""
+"""The bounds stated in the text of lecture 18. All times are in seconds."""
 
 HEARTBEAT_RANGE = (0.1, 0.2)
-"""The time between two heartbeats lies in this range."""
+"""The time between heartbeats lies in this range."""
 ELECTION_TIMEOUT_RANGE = (0.4, 1.2)
 """Every election timeout lies in this range."""
 LEAST_SPREAD = 0.4
@@ -24,16 +24,16 @@ MESSAGES_PER_SECOND = 20
 MESSAGES_PER_ENTRY = 5
 
 MOST_REFUSALS = 10
-"""How often a follower may refuse a new leader, if the logs span at most 4 terms (task 5)."""
+"""The number of times a follower may refuse a new leader if the logs span up to 4 terms."""
 LONGEST_LOG = 8
 """The maximum number of committed entries in the log of an idle server (task 6)."""
 
 
 def time_to_agree(entries: int) -> float:
-    """Return the time that the servers have to catch up with a leader's log of this length."""
+    """Return the time allowed for catching up with a leader whose log has length `entries`."""
     return AGREE_WITHIN + AGREE_PER_ENTRY * max(0, entries - SHORT_LOG)
 
 
 def message_budget(seconds: float, entries: int) -> int:
-    """Return how many messages one server may send to another, given the time and the entries."""
+    """Return the number of messages one server may send to another over a run."""
     return int(MESSAGES_AT_FIRST + MESSAGES_PER_SECOND * seconds + MESSAGES_PER_ENTRY * entries)

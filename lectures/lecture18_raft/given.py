@@ -1,4 +1,4 @@
-"""The provided code of lecture 18: the base classes of servers, proposers and clients."""
+"""Provided code for lecture 18: base classes for servers, proposers and clients."""
 
 import random
 import time
@@ -11,11 +11,11 @@ from lectures.lecture18_raft.bounds import AGREE_WITHIN
 from lectures.lecture18_raft.messages import Entry, Operation, Reply, Request, Submit
 
 PATIENCE = 0.5
-"""How many seconds a proposer or a client waits for a server before it tries the next one."""
+"""The number of seconds a proposer or client waits for a server before trying the next one."""
 
 
 class BaseServer(Device):
-    """The base class of servers. It handles the replies to proposers and clients."""
+    """The base class for servers. It takes care of replying to proposers and clients."""
 
     time_unit = "seconds"
     serves = True
@@ -27,7 +27,7 @@ class BaseServer(Device):
     log: list[Entry]
     commit_index: int
     snapshot_index = 0
-    """The index of the last entry that the snapshot covers (task 6). `log` starts after it."""
+    """The index of the last entry in the snapshot (task 6). `log` starts after that entry."""
     snapshot_term = 0
     """The term of that entry."""
 
@@ -46,7 +46,7 @@ class BaseServer(Device):
         self.applied_commands.append((index, command))
 
     def on_submit(self, message: Submit) -> None:
-        """Submit a proposer's command, and tell the proposer whether it was accepted."""
+        """Submit a proposer's command and tell the proposer whether it was accepted."""
         accepted = bool(self.submit(message.command))
         reply(self, message, Reply(self.index, message.source, accepted))
 
@@ -55,15 +55,15 @@ class BaseServer(Device):
         reply(self, operation.number, Reply(self.index, operation.client, True, result))
 
     def refuse(self, operation: Operation) -> None:
-        """Tell the client of an operation to ask another server."""
+        """Tell the client to send the operation to another server."""
         reply(self, operation.number, Reply(self.index, operation.client, False))
 
     def appearance(self) -> dict[str, Any]:
-        """Show the role, term and log. Entries that the snapshot covers are left blank."""
+        """Show the role, term and log. Entries covered by the snapshot are left blank."""
         role = str(getattr(self.role, "name", self.role)).lower()  # It may be an enum member.
         cells = [("", "")] * self.snapshot_index
         for entry in self.log:
-            if entry.term:  # An entry with term 0 is a sentinel that a solution has added.
+            if entry.term:  # An entry with term 0 is a sentinel added by the solution.
                 cells.append((str(Entry(entry.term, entry.command)), f"term {entry.term}"))
         return {
             "name": f"server {self.index}",
@@ -83,7 +83,7 @@ class BaseServer(Device):
 
 
 class Caller(Device):
-    """The base class of devices that try each server in turn until they find the leader."""
+    """The base class for devices that try each server in turn until they find the leader."""
 
     title = ""
     time_unit = "seconds"
@@ -96,12 +96,12 @@ class Caller(Device):
         self.done = 0  # the number of commands or operations that have succeeded
 
     def appearance(self) -> dict[str, Any]:
-        """Show the device as a square, labeled with its title."""
+        """Show the device as a square labeled with its title."""
         return {"name": f"{self.title} {self.index}", "role": self.title, "shape": "square"}
 
 
 def _command_name(number: int) -> str:
-    """Return the name of the command with this number: A to Z, then A1 to Z1, and so on."""
+    """Return the name of command `number`: A to Z, then A1 to Z1, and so on."""
     suffix, letter_index = divmod(number, len(ascii_uppercase))
     letter = ascii_uppercase[letter_index]
     return f"{letter}{suffix}" if suffix else letter
@@ -117,7 +117,7 @@ class BaseProposer(Caller):
 
         A command that gets no reply may still be in a log, so the next server is offered a new one.
         """
-        # The proposers take turns through the alphabet, so that their commands differ.
+        # The proposers use alternating letters so that their commands differ.
         proposers = self.number_of_devices - len(self.servers)
         number = self.rank
         time.sleep(1)  # Leave time for the first election.
@@ -138,7 +138,7 @@ class BaseProposer(Caller):
                     time.sleep(PATIENCE / 2)
 
     def print_result(self) -> None:
-        """Print how many commands have been accepted."""
+        """Print the number of accepted commands."""
         print(f"Proposer {self.index}: {self.done} submitted")
 
 
@@ -148,7 +148,7 @@ class BaseClient(Caller):
     title = "client"
 
     def work(self, operations: int) -> None:
-        """Perform `operations` random operations. Except in corner cases, the values all differ."""
+        """Perform `operations` random operations. Values are unique except in corner cases."""
         letter = ascii_lowercase[self.rank % len(ascii_lowercase)]
         for number in range(1, operations + 1):
             time.sleep(mix.pause(random.uniform(0, 0.3)))
@@ -158,11 +158,11 @@ class BaseClient(Caller):
             self.do(name, key, value)
 
     def ask_first(self, server: int) -> None:
-        """Choose the server that receives the next request first."""
+        """Choose which server to try first for the next request."""
         self.server = server
 
     def do(self, name: str, key: str, value: str | None = None) -> Any:
-        """Perform one operation, and return its result."""
+        """Perform one operation and return its result."""
         operation = Operation(self.index, self.done + 1, name, key, value)
         invoke(self, name, value, key)
         message = Request(self.index, self.server, operation)
@@ -175,5 +175,5 @@ class BaseClient(Caller):
         return response.result
 
     def print_result(self) -> None:
-        """Print how many operations have been answered."""
+        """Print the number of completed operations."""
         print(f"Client {self.index}: {self.done} answered")

@@ -1,4 +1,4 @@
-"""The log entries and messages of lecture 18.
+"""Log entries and messages for lecture 18.
 
 The constructor of each message takes the sender and the destination first. To add fields to a
 message, extend its class. For a message with a different meaning, extend `MessageStub` instead.
@@ -145,7 +145,7 @@ class Request(MessageStub):
 
 @dataclass
 class Reply(MessageStub):
-    """The reply to a proposer or a client. If `ok` is False, it has to ask another server.
+    """A reply to a proposer or client. If `ok` is False, the receiver must try another server.
 
     A proposer learns only that its command is in the leader's log, not that it is committed.
     """

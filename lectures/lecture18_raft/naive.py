@@ -23,7 +23,7 @@ class NaiveServer(BaseServer):
         self.timer = medium.timer(self.lead)
 
     def run(self) -> None:
-        """Accept commands, and follow the leader with the latest term."""
+        """Accept commands and follow the leader with the latest term."""
         timeout = 0.5 + 0.3 * self.index  # The timeouts differ, so one server takes over first.
         self.timer.start(timeout)
         while True:
@@ -37,7 +37,7 @@ class NaiveServer(BaseServer):
                 self.timer.start(timeout)
 
     def lead(self) -> None:
-        """Become or remain the leader, and send the whole log to the other servers."""
+        """Become or remain the leader and send the whole log to the other servers."""
         if self.role != "leader":
             self.role = "leader"
             self.term += 1

@@ -1,4 +1,4 @@
-"""The provided code of lecture 19: the messages, the bank accounts, and one-phase commit."""
+"""Provided code for lecture 19: messages, bank accounts and one-phase commit."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ COORDINATOR = 0
 COMMIT = "commit"
 ABORT = "abort"
 
-# An account writes one of these entries to the log `JOURNAL` whenever it is used. That is how the
-# lecture's properties observe the accounts, whatever attributes a solution has.
+# An account writes one of these entries to the `JOURNAL` log whenever it is used. This lets the
+# lecture's properties observe the accounts without relying on a solution's attributes.
 PREPARED = "prepared"
 REFUSED = "refused"
 COMMITTED = "committed"
@@ -63,7 +63,7 @@ class Ack(MessageStub):
 
 
 class Account:
-    """The account of a bank, which survives a crash.
+    """A bank account. Its state survives a crash.
 
     An account does not protect itself against misuse: committing twice moves the money twice.
     """
@@ -80,7 +80,7 @@ class Account:
         return True
 
     def commit(self) -> None:
-        """Record this bank's part of the transfer, and unlock the account."""
+        """Record this bank's part of the transfer and unlock the account."""
         payer, *payees = self._bank.participants
         if self._bank.index == payer:
             self._bank._balance -= AMOUNT * len(payees)
@@ -93,13 +93,13 @@ class Account:
         self._note(ABORTED)
 
     def _note(self, entry: str) -> None:
-        """Store what the account has just done, and write it to the journal."""
+        """Store the account's latest action and write it to the journal."""
         self._bank._entry = entry
         self._bank.medium.log(entry, JOURNAL)
 
 
 class Server(Device):
-    """The base class of the coordinator and the participants.
+    """The base class for the coordinator and the participants.
 
     Their timeouts are in seconds, and their `run` methods do not have to return.
     """
@@ -115,13 +115,13 @@ class Server(Device):
 
 
 class Bank(Server):
-    """The base class of participants: a server with an `account`."""
+    """The base class for participants: a server with an `account`."""
 
     is_closed = False
-    """Whether its account refuses to prepare."""
+    """Whether the account refuses to prepare."""
 
     def __init_subclass__(cls, **options: Any) -> None:
-        """Add the account's attributes to `stable`, so that a subclass need not list them."""
+        """Add the account's attributes to `stable` so that subclasses need not list them."""
         super().__init_subclass__(**options)
         if isinstance(cls.stable, (tuple, list)):  # The run reports any other type as an error.
             declared = [name for name in cls.stable if name not in ("account", *_OF_ACCOUNT)]
@@ -134,7 +134,7 @@ class Bank(Server):
 
     @property
     def account(self) -> Account:
-        """The account, with `prepare`, `commit` and `abort`."""
+        """The bank's account, which has the methods `prepare`, `commit` and `abort`."""
         return Account(self)
 
     def close_from_outside(self) -> None:
@@ -183,7 +183,7 @@ class OnePhaseBank(Bank):
     """A participant that commits as soon as it is told to, unless its account is closed."""
 
     def run(self) -> None:
-        """Wait for the decision, and try to commit."""
+        """Wait for the decision, then try to commit."""
         self.medium.wait_for_message()
         if self.account.prepare():
             self.account.commit()

@@ -96,7 +96,7 @@ class Atomicity(OfAccounts):
         elif entry != PREPARED and (others := self.having(*opposite)):
             other, its = others[0], self.entries[others[0]]
             self.violated(
-                f"device {bank} {_VERBS[entry]}, but device {other} has {its}",
+                f"device {bank} {_VERBS[entry]} after device {other} has {its}",
                 self._events[other],
                 event,
                 hint=self._hint(other if entry == COMMITTED else bank, REFUSED in (entry, its)),

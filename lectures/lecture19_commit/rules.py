@@ -34,10 +34,10 @@ _FINAL = "rule 3: it stores its decision before it sends it, and never changes i
 _STORED = (
     "rules 3 and 4: it stores its decision before it sends it, and sticks to it after a restart"
 )
-_SAME_VOTE = "rule 5: it stores its account's answer, and sends that vote whenever it is asked"
+_SAME_VOTE = "rule 5: it stores the result of prepare, and sends that vote for every Prepare"
 _WAITS = "rule 7: once it has voted yes, it never decides on its own"
 _FOLLOWS = "rule 8: it commits or aborts as the Decision says"
-_HELPS = "rule 10: it answers with its decision, and cannot help if it is uncertain"
+_HELPS = "rule 10: it replies to an Ask with its decision, and cannot help if it is uncertain"
 
 
 def _outcome_in(envelope: Envelope) -> str:

@@ -1,7 +1,7 @@
-"""The provided code of lecture 20: data types, replicas, and the base classes for Dynamo.
+"""Provided code for lecture 20: data types, replicas and the base classes for Dynamo.
 
-Each replica has a simulated user, who updates and reads its data. The user runs on timers, so it
-acts whenever the replica's `run` method is waiting.
+Each replica has a simulated user who updates and reads the replica's data. Users are driven by
+timers, so they act only while the replica's `run` method is waiting.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
 MOST_UPDATES = 5  # the maximum number of updates per user
 BUSY_FOR = 2.0  # the users make their updates within this many seconds
-LOOK_EVERY = 0.25  # how often a user checks whether the value has changed, in seconds
+LOOK_EVERY = 0.25  # the time between a user's checks for a new value, in seconds
 GROCERIES = ("tea", "jam")
-_SIMILAR = ("tea", "tea1", "tea:1", "Tea")  # elements that a careless implementation confuses
+_SIMILAR = ("tea", "tea1", "tea:1", "Tea")  # elements that a careless implementation might confuse
 _FIRST_UPDATE = 0.01  # the earliest time for an update, which lets `run` start first
 
 
 class DataType:
-    """The base class of replicated data types. Each replica has its own instance."""
+    """The base class for replicated data types. Each replica has its own instance."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         # The index of the owning replica. As in a device, `self.index()` works too.
@@ -47,7 +47,7 @@ class DataType:
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return the name and the argument of the method that the user calls next.
+        """Return the method name and argument for the user's next update.
 
         `serial` is a number that is unique across all updates in the run.
         """
@@ -55,7 +55,7 @@ class DataType:
 
 
 class BaseCounter(DataType):
-    """The base class of counters, whose users call `increment` and `decrement` with an amount."""
+    """The base class for counters. Users call `increment` and `decrement` with an amount."""
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
@@ -66,7 +66,7 @@ class BaseCounter(DataType):
 
 
 class BaseRegister(DataType):
-    """The base class of registers, whose users call `write` with a string."""
+    """The base class for registers. Users call `write` with a string."""
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
@@ -77,7 +77,7 @@ class BaseRegister(DataType):
 
 
 class BaseSet(DataType):
-    """The base class of sets, whose users call `add` and `remove` with a string."""
+    """The base class for sets. Users call `add` and `remove` with a string."""
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
@@ -109,12 +109,12 @@ class GrowingSet(DataType):
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return an add of a unique element."""
+        """Return an update that adds a unique element."""
         return "add", _letter(serial)
 
 
 class TwoPhaseSet(DataType):
-    """A set in which a removed element never comes back. Its updates return their deltas."""
+    """A set in which a removed element never comes back. Each update returns a delta."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         super().__init__(index, number_of_replicas)
@@ -122,7 +122,7 @@ class TwoPhaseSet(DataType):
         self.removed: set[str] = set()
 
     def add(self, element: str) -> TwoPhaseSet:
-        """Add a new element to the set, and return the delta."""
+        """Add a new element to the set and return the delta."""
         return self._change({element}, set())
 
     def remove(self, element: str) -> TwoPhaseSet:
@@ -147,7 +147,7 @@ class TwoPhaseSet(DataType):
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return an add of a unique element, or a remove of an earlier element."""
+        """Return an update that adds a unique element or removes an earlier one."""
         if serial and random.random() < 0.4:
             return "remove", _letter(random.randrange(serial))
         return "add", _letter(serial)
@@ -160,12 +160,12 @@ def _letter(serial: int) -> str:
 
 
 def in_words(value: Any) -> str:
-    """Format a value for the output, with quotes for the empty string so that it is visible."""
+    """Format a value for the output. The empty string is quoted to make it visible."""
     return str(value) or '""'
 
 
 class Elements(list[Any]):
-    """The elements of a set in sorted order, so that the set prints the same in every run."""
+    """A set's elements, sorted so that the set prints the same way in every run."""
 
     def __repr__(self) -> str:
         return "{" + ", ".join(in_words(element) for element in self) + "}"
@@ -193,14 +193,14 @@ class State(MessageStub):
 
 
 class Delta(State):
-    """A message with a delta: a small state that an update has returned."""
+    """A message with a delta: a small state returned by an update."""
 
     def __str__(self) -> str:
         return f"Delta {self.source} -> {self.destination}"
 
 
 class Watched(Device):
-    """The base class of servers with a user who reads their value whenever it has changed."""
+    """The base class for servers that have a user. The user reads the value whenever it changes."""
 
     time_unit = "seconds"
     serves = True
@@ -254,7 +254,7 @@ def _moment() -> float:
 
 
 class Replica(Watched):
-    """The base class of replicas. A user updates the replica's `data` while `run` is waiting."""
+    """The base class for replicas. A user updates the replica's `data` while `run` is waiting."""
 
     data_type: type[DataType] = GrowingSet
 
@@ -285,7 +285,7 @@ class Replica(Watched):
         return appearance
 
     def updated(self, result: Any) -> None:
-        """React to an update, whose return value is `result`. An override must not block."""
+        """React to an update that returned `result`. An override must not block."""
 
     def do_update(self, method: str, argument: Any) -> None:
         """Update the data on behalf of the user, as in ``do_update("add", "tea")``."""
@@ -298,7 +298,7 @@ class Replica(Watched):
         print(f"Device {self.index} shows {self._shown} after {method}({in_words(argument)})")
 
     def dismiss_user(self) -> None:
-        """Cancel the random updates, so that a test case can make its own."""
+        """Cancel the random updates so that a test case can make its own."""
         for timer in self._plans:
             timer.cancel()
 
@@ -311,14 +311,14 @@ class Replica(Watched):
 
 
 class SendOnce(Replica):
-    """A replica that sends its data to all the others after each update, and never resends it."""
+    """A replica that sends its data to all the others after each update but never resends it."""
 
     _sends_deltas = False
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         if mix.has("extra_states"):
-            # Like anti-entropy, also send a state without updates, and one that has been merged.
+            # Like anti-entropy, also send the initial state and a merged state.
             for delay in (_FIRST_UPDATE / 2, random.uniform(0, BUSY_FOR + 1)):
                 self._plans.append(self.medium.set_timer(delay, self._share))
 
@@ -334,7 +334,7 @@ class SendOnce(Replica):
         self._sends_deltas = True
 
     def updated(self, result: Any) -> None:
-        """Send the new state, or the delta, to all other replicas."""
+        """Send the new state or the delta to all other replicas."""
         is_delta = self._sends_deltas and type(result) is type(self.data)
         for neighbor in self.medium.neighbors:
             if is_delta:
@@ -343,7 +343,7 @@ class SendOnce(Replica):
                 self.medium.send(State(self.index, neighbor, self.data))
 
     def run(self) -> None:
-        """Merge each state that arrives, and show the user the new value."""
+        """Merge each state that arrives and show the user the new value."""
         self._glance.cancel()
         while True:
             message = self.medium.wait_for_message()
@@ -362,13 +362,13 @@ _MOST_PUTS = 24  # the total for all clients in the corner case `long_backlog`
 
 
 class StorageNode(Watched):
-    """The base class of nodes. A node's `value` is the set of values that it holds."""
+    """The base class for nodes. A node's `value` is the set of values that it holds."""
 
     lingers = 11
 
 
 class Shopper(Device):
-    """The base class of clients. Each client reads and then writes the cart a few times."""
+    """The base class for clients. Each client reads and then writes the cart a few times."""
 
     time_unit = "seconds"
     user_waits = False  # whether a get or a put is in progress
@@ -379,7 +379,7 @@ class Shopper(Device):
         raise NotImplementedError(f"{type(self).__name__} has no method get")
 
     def put(self, value: str) -> None:
-        """Write a value that replaces everything that this client has read or written."""
+        """Write a value that replaces everything this client has read or written."""
         raise NotImplementedError(f"{type(self).__name__} has no method put")
 
     def run(self) -> None:
@@ -400,7 +400,7 @@ class Shopper(Device):
             print(f"Device {self.index} has read {siblings} and put {value}")
 
     def user_gets(self) -> Any:
-        """Call `get` on behalf of the user, and return the result."""
+        """Call `get` on behalf of the user and return the result."""
         self.user_waits = True
         invoke(self, "get")
         siblings = snapshot(self.get())
@@ -417,7 +417,7 @@ class Shopper(Device):
         self.user_waits = False
 
     def dismiss_user(self) -> None:
-        """Make the next pause last forever, so that a test case can make its own calls."""
+        """Make the next pause last forever so that a test case can make its own calls."""
         self._is_dismissed = True
 
     def _pause(self) -> None:

@@ -1,16 +1,16 @@
 """Lecture 17, reference solution: remote procedure calls.
 
-    Retrying        The client numbers its requests, and resends each one until it has a reply.
+    Retrying        The client numbers its requests and resends each one until it gets a reply.
     ExactlyOnce     The server saves every result.
     Forgetful       The server keeps one number and at most one result for each client.
     PrimaryBackup   Two such servers hold the store, and a view server chooses which two.
 
-One number per client is enough because a client makes one call at a time, and its numbers increase.
+One number per client is enough because a client makes one call at a time and its numbers increase.
 A request with a lower number than the latest is therefore a duplicate that nobody is waiting for.
 
 No completed operation is lost. The primary replies only after its backup has executed the request,
-and only the backup of a confirmed view, which has the whole state, can become the primary. From
-then on, it ignores updates from the old primary, so the old primary cannot complete a new request.
+and only the backup of a confirmed view, which has the whole state, can become the primary. The new
+primary ignores updates from the old one, so the old one cannot complete any new requests.
 """
 
 from dataclasses import dataclass
@@ -36,8 +36,8 @@ from lectures.lecture17_rpc.given import (
 __all__ = ["AtLeastOnce", "ExactlyOnce", "Forgetful", "PrimaryBackup", "Retrying"]
 
 # All times are in seconds.
-TIMEOUT = 0.5  # how long a client waits for a reply (rule 3)
-PING_EVERY = 0.3  # the time between two pings (rule 8)
+TIMEOUT = 0.5  # the time to wait for a reply (rule 3)
+PING_EVERY = 0.3  # the time between pings (rule 8)
 DEAD_AFTER = 1.0  # a replica is silent after this long without a ping (rule 8)
 
 
@@ -56,7 +56,7 @@ class Client(Application):
         self.number += 1
         while True:
             self.medium.send(Request(self.index, self.server, self.number, operation))
-            # Wait until a fixed deadline, so that old replies cannot postpone the retry.
+            # Wait until a fixed deadline so that old replies cannot postpone the retry.
             deadline = self.medium.now + TIMEOUT
             while message := self.medium.wait_for_message(max(0, deadline - self.medium.now)):
                 if isinstance(message, Reply) and message.number == self.number:
@@ -79,7 +79,7 @@ class Retrying(System):
 
 
 class OnceServer(StoreServer):
-    """Saves the result of every request under its client and number (rules 5 and 6)."""
+    """Saves every result, keyed by client and request number (rules 5 and 6)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
@@ -101,11 +101,11 @@ class ExactlyOnce(System):
 
 
 class ForgetfulServer(StoreServer):
-    """Keeps each client's latest number, and the result until the client has it (rule 7)."""
+    """Keeps each client's latest request number. Forgets a result once it is delivered (rule 7)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        # For each client: the number of its latest request, and the result of that request.
+        # The number and result of each client's latest request
         self.latest: dict[int, int] = {}
         self.results: dict[int, str | None] = {}
 
@@ -153,7 +153,7 @@ class Forgetful(System):
 
 
 class ViewServer(Service):
-    """Chooses the view, and replaces replicas that are silent (rules 8 to 12)."""
+    """Chooses the view and replaces silent replicas (rules 8 to 12)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
@@ -169,7 +169,7 @@ class ViewServer(Service):
         self.medium.send(ViewIs(self.index, message.source, self.view))
 
     def next_view(self) -> View:
-        """Return the view that should follow the current one, or the current one if it can stay."""
+        """Return the next view, or the current view if no change is needed."""
         number, primary, backup = self.view
         now = self.medium.now
         alive = [replica for replica, ping in self.last_ping.items() if now - ping < DEAD_AFTER]
@@ -187,7 +187,7 @@ class ViewServer(Service):
 
 @dataclass
 class State:
-    """Everything that a replica needs in order to take over (rule 14)."""
+    """Everything a replica needs to take over (rule 14)."""
 
     store: dict[str, str]
     latest: dict[int, int]
@@ -223,18 +223,18 @@ class Replica(ForgetfulServer):
         self.view = FIRST_VIEW
         self.confirmed = 0
         self.step = 1  # the next step; the first view needs no state transfer, so it skips step 0
-        self.pending: State | Request | None = None  # the step that awaits its acknowledgment
-        self.waiting: dict[int, Request] = {}  # for each client, the request that is up next
+        self.pending: State | Request | None = None  # the step awaiting acknowledgment
+        self.waiting: dict[int, Request] = {}  # each client's next request
 
     def appearance(self) -> dict[str, Any]:
-        return {}  # The picture already shows the view and the store.
+        return {}  # The visualization already shows the view and the store.
 
     def run(self) -> None:
         self.tick()
         super().run()
 
     def tick(self) -> None:
-        """Ping the view server (rule 8), and resend the pending step (rule 16)."""
+        """Ping the view server (rule 8) and resend the pending step (rule 16)."""
         self.medium.send(Ping(self.index, SERVER, self.confirmed))
         self.send_update()
         self.medium.set_timer(PING_EVERY, self.tick)
@@ -257,7 +257,7 @@ class Replica(ForgetfulServer):
         if view.number > self.view.number:
             self.view = view
             self.step = 0
-            self.pending = None  # It is safe to abandon a request, because its client will retry.
+            self.pending = None  # It is safe to abandon a request because the client will retry.
             if view.primary == self.index:
                 self.start_step(State(self.store, self.latest, self.results))
             else:
@@ -287,7 +287,7 @@ class Replica(ForgetfulServer):
             self.waiting[request.source] = request
 
     def serve_waiting_requests(self) -> None:
-        """Serve requests in order of arrival, until one has to wait for the backup (rule 15)."""
+        """Serve requests in order of arrival until one has to wait for the backup (rule 15)."""
         while self.pending is None and self.waiting:
             first_client = next(iter(self.waiting))
             request = self.waiting.pop(first_client)

@@ -20,7 +20,7 @@ from lectures.lecture18_raft.messages import (
 )
 from lectures.lecture18_raft.naive import NaiveServer
 
-HEARTBEAT = 0.2  # the time between two heartbeats, in seconds
+HEARTBEAT = 0.2  # the time between heartbeats, in seconds
 ELECTION_TIMEOUT = (0.5, 1.0)  # the range of election timeouts, in seconds
 SNAPSHOT_EVERY = 4  # the number of committed entries that triggers a snapshot
 
@@ -85,7 +85,7 @@ class Server(BaseServer):
         return self.log[index - self.snapshot_index - 1].term
 
     def has_entry(self, index: int, term: int) -> bool:
-        """Return whether this server has the leader's entry with this index and term."""
+        """Return True if this server has the leader's entry with the given index and term."""
         if index < self.snapshot_index:
             return True  # The entry is committed, so it is the same as the leader's.
         return index <= self.last_index() and self.term_at(index) == term
@@ -96,7 +96,7 @@ class Server(BaseServer):
         self.election_timer.start(random.uniform(*ELECTION_TIMEOUT))
 
     def enter_term(self, term: int) -> None:
-        """Adopt a later term, and become a follower (rule 1)."""
+        """Adopt a later term and become a follower (rule 1)."""
         if self.role == "leader":
             self.heartbeat_timer.cancel()
             self.restart_election_timer()
@@ -105,7 +105,7 @@ class Server(BaseServer):
         self.voted_for = None
 
     def start_election(self) -> None:
-        """Become a candidate in the next term, and ask for votes (rule 5)."""
+        """Become a candidate in the next term and ask for votes (rule 5)."""
         self.role = "candidate"
         self.term += 1
         self.voted_for = self.index
@@ -136,7 +136,7 @@ class Server(BaseServer):
             self.become_leader()
 
     def become_leader(self) -> None:
-        """Take over, and tell the followers immediately (rules 8 and 9)."""
+        """Become the leader and notify the followers immediately (rules 8 and 9)."""
         self.role = "leader"
         self.election_timer.cancel()
         self.next_index = dict.fromkeys(self.others, self.last_index() + 1)
@@ -144,7 +144,7 @@ class Server(BaseServer):
         self.send_to_all()
 
     def accept_leader(self, request: AppendEntries | InstallSnapshot) -> bool:
-        """Follow the sender and return True, or refuse it if its term is over (rules 2, 4, 7)."""
+        """Follow the sender and return True, or refuse an outdated request (rules 2, 4 and 7)."""
         if request.term < self.term:
             self.medium.send(AppendReply(self.index, request.source, self.term, False))
             return False
@@ -234,7 +234,7 @@ class Server(BaseServer):
                 return
 
     def commit(self, index: int) -> None:
-        """Commit and apply all entries up to an index, in order (rule 17)."""
+        """Commit and apply all entries up to `index`, in order (rule 17)."""
         while self.commit_index < index:
             entry = self.entries_after(self.commit_index)[0]
             self.commit_index += 1
@@ -247,7 +247,7 @@ class StoreServer(Server):
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.store: dict[str, str] = {}
-        # For each client: the number and the result of its latest operation.
+        # The number and result of each client's latest operation
         self.latest: dict[int, tuple[int, str | None]] = {}
 
     def handle(self, message: Any) -> None:
@@ -257,7 +257,7 @@ class StoreServer(Server):
             super().handle(message)
 
     def on_request(self, operation: Operation) -> None:
-        # Even a get goes through the log, because this server may no longer be the leader.
+        # Even a get goes through the log because this server may no longer be the leader.
         if not self.submit(operation):
             self.refuse(operation)
 
@@ -310,14 +310,14 @@ class SnapshotServer(StoreServer):
             self.save_snapshot(self.commit_index, self.term_at(self.commit_index), state)
 
     def save_snapshot(self, index: int, term: int, state: Any) -> None:
-        """Replace the entries up to an index. Later ones stay only if the log matches there."""
+        """Replace the entries up to `index`. Keep later entries only if the log matches there."""
         self.log = self.entries_after(index) if self.has_entry(index, term) else []
         self.snapshot_index = index
         self.snapshot_term = term
         self.snapshot = state
 
     def load_snapshot(self) -> None:
-        """Continue from a copy of the snapshot, which itself must never change (rule 23)."""
+        """Restore the state from a copy of the snapshot, which must never change (rule 23)."""
         store, latest = self.snapshot
         self.store = dict(store)
         self.latest = dict(latest)
@@ -344,7 +344,7 @@ class SnapshotServer(StoreServer):
         self.medium.send(reply)
 
 
-# The devices that each task runs, as in the template
+# The setup for each task, as in the template
 
 
 class Voter(Server):
@@ -374,7 +374,7 @@ class Election(System):
 
 
 class Replication(System):
-    """Task 2: servers, and a proposer that submits commands."""
+    """Task 2: servers that replicate commands from a proposer."""
 
     roles = {Server: ..., Proposer: PROPOSERS}
 

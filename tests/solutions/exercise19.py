@@ -52,7 +52,7 @@ class Coordinator(Server):
     def run(self) -> None:
         """Decide, unless a decision is already stored, and then announce it (rules 3 and 4)."""
         if self.decision is None:
-            # A crash during the vote loses the votes. No bank has committed, so aborting is safe.
+            # The votes are lost in a crash. No bank has committed, so aborting is safe.
             self.decision = ABORT if self.has_begun else self.collect_votes()
         for participant in self.participants:
             self.medium.send(Decision(self.index, participant, self.decision))
@@ -62,11 +62,11 @@ class Coordinator(Server):
                 self.medium.send(Decision(self.index, message.source, self.decision))
 
     def collect_votes(self) -> str:
-        """Ask all participants to vote, and return the outcome (rules 1 and 2)."""
+        """Ask all participants to vote and return the outcome (rules 1 and 2)."""
         self.has_begun = True
         for participant in self.participants:
             self.medium.send(Prepare(self.index, participant))
-        # Wait until a fixed deadline, so that other messages cannot postpone the timeout.
+        # Wait until a fixed deadline so that other messages cannot postpone the timeout.
         deadline = self.medium.now + TIMEOUT
         while len(self.yes_votes) < len(self.participants):
             message = self.medium.wait_for_message(timeout=max(0, deadline - self.medium.now))
@@ -78,7 +78,7 @@ class Coordinator(Server):
 
 
 class Participant(Bank):
-    """Votes, and then asks for the decision until it arrives."""
+    """Votes and then asks for the decision until it arrives."""
 
     stable = ("has_voted_yes", "outcome")
 
@@ -96,7 +96,7 @@ class Participant(Bank):
             self.handle(self.medium.wait_for_message())
 
     def handle(self, message: MessageStub | None) -> None:
-        """Reply to a Prepare, or follow a Decision."""
+        """Reply to a Prepare or act on a Decision."""
         if isinstance(message, Prepare):
             self.vote()
         elif isinstance(message, Decision):
@@ -149,7 +149,7 @@ class CooperativeParticipant(Participant):
                 self.medium.send(Ask(self.index, other))
 
     def handle(self, message: MessageStub | None) -> None:
-        """Also reply to an Ask, unless this participant is uncertain itself."""
+        """Also reply to an Ask, unless this participant is itself uncertain."""
         super().handle(message)
         if isinstance(message, Ask):
             if not self.has_voted_yes:

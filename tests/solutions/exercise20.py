@@ -1,8 +1,8 @@
 """Lecture 20, reference solution: three replicated data types, anti-entropy, and sloppy quorums.
 
 Each `merge` computes the least upper bound of two states, and no update makes a state smaller.
-Replicas that have seen the same updates therefore have the same state, regardless of the order and
-the number of their merges (Shapiro et al., Conflict-free Replicated Data Types, 2011).
+Replicas that have seen the same updates therefore have the same state, no matter how often or in
+what order they merge (Shapiro et al., Conflict-free Replicated Data Types, 2011).
 """
 
 import random
@@ -26,8 +26,8 @@ from lectures.lecture20_eventual_consistency.given import (
     W,
 )
 
-GOSSIP_EVERY = 0.5  # the time between two rounds of anti-entropy, in seconds
-PATIENCE = 0.4  # how long a client waits before it retries, in seconds (rule 12)
+GOSSIP_EVERY = 0.5  # the time between anti-entropy rounds, in seconds
+PATIENCE = 0.4  # the time a client waits before retrying, in seconds (rule 12)
 
 
 def pointwise_max(first: Iterable[int], second: Iterable[int]) -> list[int]:
@@ -37,7 +37,7 @@ def pointwise_max(first: Iterable[int], second: Iterable[int]) -> list[int]:
 class Counter(BaseCounter):
     """A counter that keeps each replica's total increments and total decrements (rule 1).
 
-    Only that replica changes its totals, and they never decrease, so the larger copy is the newer.
+    Only that replica changes its totals, and they never decrease, so the larger copy is newer.
     """
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
@@ -64,7 +64,7 @@ class Register(BaseRegister):
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         super().__init__(index, number_of_replicas)
-        self.stamp = (0, 0)  # the logical time of the last write, and the replica that made it
+        self.stamp = (0, 0)  # the last write's logical time and replica index
         self.content: str | None = None
 
     def write(self, value: str) -> None:
@@ -81,11 +81,11 @@ class Register(BaseRegister):
 
 
 class ORSet(BaseSet):
-    """A set in which each add has a unique tag, and a remove leaves tombstones (rule 3)."""
+    """A set in which each add has a unique tag and a remove leaves tombstones (rule 3)."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         super().__init__(index, number_of_replicas)
-        self.adds = 0  # the number of adds that this replica has made
+        self.adds = 0  # the number of adds made by this replica
         # Both sets hold (element, tag) pairs. A tag is a replica's index and its count of adds.
         self.added: set[tuple[str, tuple[int, int]]] = set()
         self.removed: set[tuple[str, tuple[int, int]]] = set()
@@ -149,7 +149,7 @@ class SharedSet(AntiEntropy):
 
 
 class Version(NamedTuple):
-    """A value with its version vector, which counts the puts of each device (rule 8)."""
+    """A value and a version vector that counts each device's puts (rule 8)."""
 
     value: str
     vector: tuple[int, ...]
@@ -171,7 +171,7 @@ def siblings(versions: Iterable[Version]) -> list[Version]:
 
 @dataclass
 class Message(MessageStub):
-    """The base class of the messages between nodes and clients."""
+    """The base class for messages between nodes and clients."""
 
     source: int
     destination: int
@@ -250,7 +250,7 @@ class Node(StorageNode):
             if message.source in STAND_INS:
                 self.medium.send(Taken(self.index, message.source, message.versions))
         elif isinstance(message, Taken):
-            # Versions that have arrived since the offer are not acknowledged yet, so they stay.
+            # Keep any versions that arrived after the offer. They are not acknowledged yet.
             self.versions = [held for held in self.versions if held not in message.versions]
 
     def keep(self, versions: list[Version]) -> None:
@@ -285,7 +285,7 @@ class Client(Shopper):
         self.ask(W, store)
 
     def ask(self, quorum: int, make_request: Callable[[int, list[int]], Message]) -> list[Answer]:
-        """Ask the home nodes, and after a timeout the stand-ins too, until a quorum has replied.
+        """Ask the home nodes until a quorum has replied. After a timeout, also ask the stand-ins.
 
         `make_request(node, hint)` returns the message for one node.
         """

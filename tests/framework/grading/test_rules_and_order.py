@@ -64,6 +64,12 @@ def test_a_broken_rule_does_not_hide_a_broken_guarantee(tmp_path):
     assert verdict.details == ("A guarantee is broken too: the guarantee is not kept",)
 
 
+def test_a_guarantee_that_fails_for_the_same_reason_does_not_repeat_it(tmp_path):
+    (verdict,) = graded(tmp_path, checking(guarantee, rules=[guarantee]))
+    assert (verdict.points, verdict.happened) == (0, "the guarantee is not kept")
+    assert verdict.details == ("This also breaks a guarantee.",)
+
+
 def test_the_recording_of_a_broken_rule_is_not_replaced_by_that_of_the_guarantee(tmp_path):
     (verdict,) = graded(tmp_path, checking(guarantee, rules=[rule]), out=tmp_path)
     assert "the rule is not followed" in verdict.evidence.recording.read_text(encoding="utf-8")
