@@ -25,6 +25,7 @@ from emulators.inspection.attributes import LABEL_BY_CLASS, Label
 from emulators.inspection.device_classes import find_algorithms
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
+from emulators.MessageStub import MessageStub
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.constants import apply_known_settings, apply_settings, find_constant_owners
 from emulators.runs.load_errors import (
@@ -139,6 +140,8 @@ def _can_create_devices(candidate: object) -> bool:
         return callable(candidate)
     if issubclass(candidate, Device):
         return True
+    if issubclass(candidate, MessageStub):  # a dataclass message has a `__new__` of its own
+        return False
     return any("__new__" in vars(base) for base in candidate.__mro__ if base is not object)
 
 
