@@ -1,7 +1,7 @@
-"""Lecture 0: ping and pong, a first look at a device.
+"""Lecture 0: a first example with pings and pongs.
 
-Device 0 sends a ping to every other device, and each of them replies with a pong.
-This program is complete. Read it, starting at `PingPong.run`, and then change it.
+Device 0 sends a ping to every other device, and each one replies with a pong.
+This program is already complete. Read it, starting with `PingPong.run`, and then experiment.
 
 Run it:
     python3 exercise_runner.py --lecture 0 --algorithm PingPong --type async --devices 3
@@ -13,7 +13,8 @@ from dataclasses import dataclass
 
 from emulators.api.students import Device, Medium, MessageStub
 
-# Keep these names, because the checks and the window read them: PingMessage and its is_ping.
+# Keep these names unchanged. The checks and the visualization depend on them:
+# PingPong, PingMessage, PingMessage.is_ping
 
 
 @dataclass(eq=False)
@@ -37,7 +38,7 @@ class PingPong(Device):
         self._rec_pong = 0  # the number of pongs received so far
 
     def run(self) -> None:
-        """Every device runs this method once, and stops when the method returns."""
+        """Run the main loop. The device stops when this method returns."""
         if self._is_ping:
             self.send_pings()
         while not self.is_done():
@@ -65,7 +66,7 @@ class PingPong(Device):
         return self._rec_ping == 1
 
     def print_result(self) -> None:
-        """The framework calls this method on each device after the run."""
+        """Print a summary. The framework calls this method on each device after the run."""
         if self._is_ping:
             others = self.number_of_devices - 1
             print(f"Device {self.index}: got {self._rec_pong} of {others} pongs")

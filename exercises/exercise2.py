@@ -1,4 +1,4 @@
-"""Lecture 2: the routing information protocol (RIP).
+"""Lecture 2: the Routing Information Protocol (RIP).
 
 At first, a device knows only its neighbors. By exchanging routing tables with them, it learns the
 shortest route to every other device.
@@ -17,16 +17,18 @@ The messages are provided in lectures/lecture02_routing/given.py.
 from emulators.api.students import Device, Medium, MessageStub, todo
 from lectures.lecture02_routing.given import RipMessage, RoutableMessage, Table, in_words
 
-# Keep these names, because the grader reads them: RipMessage, RoutableMessage, RipCommunication,
-# neighbors, routing_table, merge_tables and routing_table_complete.
+# Keep these names unchanged. The grader depends on them:
+# RipMessage, RoutableMessage, RipCommunication, RipCommunication.neighbors,
+# RipCommunication.routing_table, RipCommunication.merge_tables,
+# RipCommunication.routing_table_complete
 
 
 class RipCommunication(Device):
-    """A router that learns a route to every other device, and forwards messages."""
+    """A router that learns a route to every other device and forwards messages."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        # TODO (task 1): These neighbors form a line, 0 - 1 - 2 - ... Turn it into a ring.
+        # TODO (task 1): The devices currently form a line (0 - 1 - 2 - ...). Make it a ring.
         self.neighbors = [i for i in (index - 1, index + 1) if 0 <= i < number_of_devices]
         todo("RipCommunication.__init__: connect the devices in a ring")
 
@@ -34,30 +36,30 @@ class RipCommunication(Device):
         self.routing_table: Table = {neighbor: (neighbor, 1) for neighbor in self.neighbors}
 
     def merge_tables(self, src: int, table: Table) -> Table | None:
-        """Merge the `table` of the neighbor `src` with this device's routing table.
+        """Merge `table`, received from neighbor `src`, with this device's routing table.
 
         Return the new routing table, or None if nothing changes.
         """
-        # TODO (task 2, rules 3 and 4): Build a new table. The caller stores it and sends it.
+        # TODO (task 2, rules 3 and 4): Build a new table. The caller stores and sends it.
         todo("merge_tables: accept every route that is new or shorter")
         return None
 
     def routing_table_complete(self) -> bool:
-        """Return whether this device can tell that its routing table is complete."""
-        # TODO (task 4): Try rules A and B, and count how often each of them returns True.
+        """Return True if the routing table is known to be complete."""
+        # TODO (task 4): Try rules A and B, and count how often each one returns True.
         todo("routing_table_complete: decide whether the table is complete")
         return False
 
     def use_network(self) -> None:
-        """Called each time `routing_table_complete` returns True."""
+        """Send a test message. Called whenever `routing_table_complete` returns True."""
         # TODO (task 5): Create a RoutableMessage and pass it to self.route.
         todo("use_network: send a RoutableMessage to a device that is not a neighbor")
 
     def may_stop(self) -> bool:
-        """Return whether this device may stop. A real router never does, but see task 6."""
+        """Return True if this device may stop. A real router never stops, but see task 6."""
         return False
 
-    # The remaining methods are complete.
+    # The methods below are already implemented.
 
     def run(self) -> None:
         self.table_changed()
@@ -78,7 +80,7 @@ class RipCommunication(Device):
             self.route(message)
 
     def table_changed(self) -> None:
-        """Send the new table to the neighbors (rule 2), and check whether it is complete."""
+        """Send the new table to the neighbors (rule 2) and check whether it is complete."""
         self.send_table()
         if self.routing_table_complete():
             self.use_network()
@@ -88,7 +90,7 @@ class RipCommunication(Device):
             self.medium.send(RipMessage(self.index, neighbor, self.routing_table))
 
     def route(self, message: RoutableMessage) -> None:
-        """Deliver a message that is for this device, or forward it to the next hop (rule 5)."""
+        """Deliver the message if it is for this device; otherwise, forward it (rule 5)."""
         if message.last_node == self.index:
             self.deliver(message)
         elif message.last_node in self.routing_table:
@@ -100,7 +102,7 @@ class RipCommunication(Device):
             self.medium.log(f"knows no way to {message.last_node}, drops: {message.content}")
 
     def deliver(self, message: RoutableMessage) -> None:
-        """Handle a message that has reached its last node."""
+        """Handle a message that has reached its final destination."""
         self.medium.log(f"got from {message.first_node}: {message.content}")
 
     def print_result(self) -> None:

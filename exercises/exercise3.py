@@ -1,7 +1,7 @@
 """Lecture 3: clocks.
 
-Devices have no common clock. Logical clocks order events without one, and clock synchronization
-keeps a device's physical clock close to the true time.
+Devices do not share a clock. Logical clocks let them order events anyway, and clock
+synchronization keeps each device's physical clock close to the true time.
 
 Complete `LamportClocks` (task 4), `VectorClocks` (tasks 5 and 6), `CristianClient` (task 7) and
 `NtpClient` (task 8). Search for TODO.
@@ -24,16 +24,20 @@ from lectures.lecture03_time.time_service import (
     TimeServer,
 )
 
-# Keep these names, because the grader reads them: the classes and methods below, and correction.
-# The base classes use the attributes stamps and earlier, so choose other names for your own.
+# Keep these names unchanged. The grader depends on them:
+# LamportClocks, LamportClocks.stamp_send, LamportClocks.stamp_receive, VectorClocks,
+# VectorClocks.stamp_send, VectorClocks.stamp_receive, VectorClocks.happened_before, Cristian,
+# CristianClient.keep_time, CristianClient.correction, Ntp, NtpClient.keep_time,
+# NtpClient.correction
+# Do not overwrite `self.stamps` or `self.earlier`, which belong to the base classes.
 
-INTERVAL = 5.0  # seconds for which a client pauses after correcting its clock
-SAMPLES = 4  # the number of samples that an NTP client takes for each correction
-TIMEOUT = 0.6  # seconds for which an NTP client waits for a reply
+INTERVAL = 5.0  # the pause after each clock correction, in seconds
+SAMPLES = 4  # the number of samples an NTP client takes per correction
+TIMEOUT = 0.6  # how long an NTP client waits for a reply, in seconds
 
 
 class WallClocks(Chatter):
-    """An example that does not work: it stamps each event with the device's physical clock."""
+    """A deliberately broken example that stamps each event with the device's local time."""
 
     def stamp_send(self) -> float:
         return round(self.medium.now, 3)
@@ -43,42 +47,42 @@ class WallClocks(Chatter):
 
 
 class LamportClocks(Chatter):
-    """Stamps each event with a number that is larger than the stamps of its causes."""
+    """Stamps each event with a number larger than the stamps of its causes."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.time = 0
 
     def stamp_send(self) -> int:
-        """Return the stamp of a send event. The message carries this stamp."""
+        """Return the stamp for a send event. The outgoing message carries this stamp."""
         todo("LamportClocks.stamp_send: advance the clock")  # TODO (task 4, rule 2)
         return self.time
 
     def stamp_receive(self, stamp: int) -> int:
-        """Return the stamp for the receipt of a message that carries `stamp`."""
+        """Return the stamp for a receive event, given the incoming message's `stamp`."""
         todo("LamportClocks.stamp_receive: update the clock")  # TODO (task 4, rules 1 and 2)
         return self.time
 
 
 class VectorClocks(ComparingChatter):
-    """Stamps each event with a vector that counts the known events of every device."""
+    """Stamps each event with a vector of event counts, one per device."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.vector = [0] * number_of_devices
 
     def stamp_send(self) -> list[int]:
-        """Return the stamp of a send event. The message carries a copy of this stamp."""
+        """Return the stamp for a send event. The outgoing message carries a copy of it."""
         todo("VectorClocks.stamp_send: count this event")  # TODO (task 5, rule 4)
         return self.vector
 
     def stamp_receive(self, stamp: list[int]) -> list[int]:
-        """Return the stamp for the receipt of a message that carries `stamp`."""
+        """Return the stamp for a receive event, given the incoming message's `stamp`."""
         todo("VectorClocks.stamp_receive: update the vector")  # TODO (task 5, rules 3 and 4)
         return self.vector
 
     def happened_before(self, first: list[int], second: list[int]) -> bool:
-        """Return whether the event stamped `first` happened before the event stamped `second`."""
+        """Return True if the event stamped `first` happened before the one stamped `second`."""
         todo("VectorClocks.happened_before: compare two stamps")  # TODO (task 6, rule 5)
         return False
 
@@ -88,7 +92,7 @@ class CristianClient(TimeClient):
 
     def keep_time(self) -> None:
         # TODO (task 7, rules 6 to 8): Write an infinite loop that sets self.correction.
-        todo("CristianClient.keep_time: ask the server, and correct the clock")
+        todo("CristianClient.keep_time: ask the server for the time and correct the clock")
 
 
 class Cristian(System):
@@ -102,10 +106,10 @@ class NtpClient(TimeClient):
 
     def keep_time(self) -> None:
         # TODO (task 8, rules 9 to 12): Write an infinite loop that sets self.correction.
-        todo("NtpClient.keep_time: take samples, and correct the clock using the best one")
+        todo("NtpClient.keep_time: take samples and use the best one to correct the clock")
 
 
 class Ntp(System):
-    """Runs NTP. Device 0 is a busy server, and messages may be late or lost."""
+    """Runs NTP. Device 0 is a busy server, and messages may be delayed or lost."""
 
     roles = {BusyTimeServer: 1, NtpClient: ...}

@@ -381,8 +381,8 @@ class Lecture(NamedTuple):
     reads: tuple[str, ...] = ()
     """The attributes, methods, constants and message classes that the suite and the properties
     read. List those that the template defines in one comment there, which begins "Keep these
-    names". If a submission lacks one, the outcome of the case is *not tested*, and the report
-    names what is missing. Any other missing attribute is a suite error.
+    names unchanged". If a submission lacks one, the outcome of the case is *not tested*, and the
+    report names what is missing. Any other missing attribute is a suite error.
     """
     picture: Picture = Picture()
     """How runs are drawn."""

@@ -1,11 +1,11 @@
-"""The provided code of lecture 2: the two messages, and the format of a routing table."""
+"""Provided code for lecture 2: the two message classes and the routing table type."""
 
 from typing import Any
 
 from emulators.api.students import MessageStub
 
 Table = dict[int, tuple[int, int]]
-"""A routing table, which maps each destination to a pair of the next hop and the distance."""
+"""A routing table, which maps each destination to a (next hop, distance) pair."""
 
 
 class RipMessage(MessageStub):
@@ -39,7 +39,7 @@ class RoutableMessage(MessageStub):
 
 
 def in_words(table: Table) -> str:
-    """Format a table as one line, in which `3 via 2 (4)` means "device 3 is 4 hops away, via 2"."""
+    """Format a table on one line. `3 via 2 (4)` means that device 3 is 4 hops away via device 2."""
     return ", ".join(
         f"{destination} via {next_hop} ({distance})"
         for destination, (next_hop, distance) in sorted(table.items())

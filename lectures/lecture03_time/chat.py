@@ -1,4 +1,4 @@
-"""Provided code of lecture 3: devices that exchange messages and stamp each event."""
+"""Provided code for lecture 3: devices that exchange messages and stamp each event."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from emulators.api.lectures import mix
 from emulators.api.students import Device, Medium, MessageStub
 
 MESSAGES = 3
-"""How many messages each device sends, and how many it receives."""
+"""The number of messages that each device sends and receives."""
 _BACKLOG = 6
 """Replaces `MESSAGES` in runs with a long backlog, so that the stamps reach two digits."""
 _PAUSES = (0.03, 0.25, 0.08, 0.15)
 
 Name = tuple[int, int]
-"""Identifies an event by its device and its position among that device's events, counted from 1."""
+"""Identifies an event as (device, event number). Each device numbers its events from 1."""
 
 
 def written(stamp: object) -> str:
@@ -27,7 +27,7 @@ def written(stamp: object) -> str:
 
 
 class Chat(MessageStub):
-    """Carries the stamp of its send event, and that event's position among the sender's events."""
+    """A message that carries the number and stamp of its send event."""
 
     def __init__(self, sender: int, destination: int, event: int, stamp: Any) -> None:
         super().__init__(sender, destination)
@@ -39,25 +39,25 @@ class Chat(MessageStub):
 
 
 class Chatter(Device):
-    """A device that sends a few messages, and stamps each send and each receipt."""
+    """A device that exchanges a few messages and stamps every send and receive event."""
 
     time_unit = "seconds"
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.stamps: list[Any] = []  # the stamps of this device's events, in order
-        self._heard: dict[Name, Any] = {}  # the stamps of the messages received, by send event
+        self._heard: dict[Name, Any] = {}  # received stamps, keyed by send event
 
     def stamp_send(self) -> Any:
-        """Return the stamp of a send event."""
+        """Return the stamp for a send event."""
         raise NotImplementedError(f"{type(self).__name__} has no method stamp_send")
 
     def stamp_receive(self, stamp: Any) -> Any:
-        """Return the stamp for the receipt of a message that carries `stamp`."""
+        """Return the stamp for a receive event, given the incoming message's `stamp`."""
         raise NotImplementedError(f"{type(self).__name__} has no method stamp_receive")
 
     def run(self) -> None:
-        """Send to the other devices in turn, and receive their messages along the way."""
+        """Send messages to the other devices in turn, handling incoming messages along the way."""
         message_count = mix.count(MESSAGES, _BACKLOG)
         for turn in range(message_count):
             pause = mix.pause(_PAUSES[(self.index + turn) % len(_PAUSES)])
@@ -78,7 +78,7 @@ class Chatter(Device):
         self.stamps.append(deepcopy(self.stamp_receive(chat.stamp)))
 
     def _compare(self) -> None:
-        """Compare the stamps that this device has seen, if its clock supports that."""
+        """Compare the stamps this device has seen. Does nothing unless overridden."""
 
     def print_result(self) -> None:
         """Print the stamps of this device's events."""
@@ -86,7 +86,7 @@ class Chatter(Device):
 
 
 class ComparingChatter(Chatter):
-    """A chatter that finishes by comparing every pair of stamps that it has seen."""
+    """A chatter that finishes by comparing every pair of stamps it has seen."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
@@ -94,11 +94,11 @@ class ComparingChatter(Chatter):
         self.earlier: dict[tuple[Name, Name], bool] = {}
 
     def happened_before(self, first: Any, second: Any) -> bool:
-        """Return whether the event stamped `first` happened before the event stamped `second`."""
+        """Return True if the event stamped `first` happened before the one stamped `second`."""
         raise NotImplementedError(f"{type(self).__name__} has no method happened_before")
 
     def run(self) -> None:
-        """Exchange the messages, and then compare the stamps."""
+        """Exchange messages, then compare the stamps."""
         super().run()
         self._compare()
 

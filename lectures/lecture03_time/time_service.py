@@ -1,4 +1,4 @@
-"""Provided code of lecture 3: the time servers, their messages, and the base class of a client."""
+"""Provided code for lecture 3: the time servers, their messages, and the client base class."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 SERVER = 0
 """The index of the time server."""
 DURATION = 60
-"""The server runs for this many seconds, and then the run ends."""
+"""The length of a run, in seconds."""
 _TOLERANCE = 0.001
-"""A wait ends when no more than this many seconds remain, which allows for rounding errors."""
+"""The allowance for rounding errors at the end of a wait, in seconds."""
 
 
 class Request(MessageStub):
@@ -27,7 +27,7 @@ class Request(MessageStub):
 
 
 class Answer(MessageStub):
-    """A reply, with the times at which the server `received` the request and `sent` the reply."""
+    """The server's reply, which records when the request was `received` and the reply `sent`."""
 
     def __init__(self, sender: int, destination: int, number: Any, received: float, sent: float):
         super().__init__(sender, destination)
@@ -59,7 +59,7 @@ class TimeServer(Device):
         self.answer(request.source, request.number, self.medium.now)
 
     def answer(self, client: int, number: Any, received: float) -> None:
-        """Send the reply to a request that arrived at the time `received`."""
+        """Send the reply to a request that arrived at time `received`."""
         self.medium.send(Answer(self.index, client, number, received, self.medium.now))
 
     def appearance(self) -> dict[str, Any]:
@@ -90,27 +90,27 @@ class TimeClient(Device):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self.correction = 0.0  # the seconds to add to the device's own clock
+        self.correction = 0.0  # added to the device's own clock, in seconds
 
     def keep_time(self) -> None:
-        """Ask the server repeatedly, and keep `correction` up to date."""
+        """Poll the server to keep `correction` up to date."""
         raise NotImplementedError(f"{type(self).__name__} has no method keep_time")
 
     def pause(self, seconds: float) -> None:
-        """Wait for some seconds, and discard any messages that arrive in the meantime."""
+        """Wait for the given number of seconds, discarding any messages that arrive."""
         end = self.medium.now + seconds
         while (remaining := end - self.medium.now) > _TOLERANCE:
             self.medium.wait_for_message(remaining)
 
     def corrected_time(self) -> float:
-        """Return the time that the corrected clock shows."""
+        """Return the current time according to the corrected clock."""
         return self.medium.now + self.correction
 
     def run(self) -> None:
-        """Start the user's regular readings, and keep the clock synchronized."""
+        """Start the periodic clock readings and keep the clock synchronized."""
         self.medium.set_timer(1, self._read_clock)
         self.keep_time()
-        # If `keep_time` returns, wait forever, so that the user can still read the clock.
+        # If `keep_time` returns, wait forever so that the user can still read the clock.
         self.medium.wait_for_message_from(())
 
     def _read_clock(self) -> None:

@@ -1,13 +1,13 @@
-"""The provided code of lecture 7: the message of the Bully algorithm."""
+"""Provided code for lecture 7: the message class for the Bully algorithm."""
 
 from emulators.api.students import MessageStub
 
 
 class Vote(MessageStub):
-    """An election message, an answer, or the announcement of a leader.
+    """An election message, an answer, or a leader announcement.
 
-    A vote that is `decided` is an announcement. Any other vote is an election message if it comes
-    from a smaller device, and an answer if it comes from a larger one.
+    If `decided` is True, the vote is an announcement. Otherwise, it is an election message if it
+    comes from a smaller device and an answer if it comes from a larger one.
     """
 
     def __init__(self, sender: int, destination: int, vote: int, decided: bool) -> None:
@@ -16,11 +16,11 @@ class Vote(MessageStub):
         self._decided = decided
 
     def vote(self) -> int:
-        """Return the index of the leader if this is an announcement, or else that of the sender."""
+        """Return the leader's index for an announcement and the sender's index otherwise."""
         return self._vote
 
     def decided(self) -> bool:
-        """Return whether this is an announcement."""
+        """Return True if this vote is an announcement."""
         return self._decided
 
     def __str__(self) -> str:

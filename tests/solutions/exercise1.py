@@ -1,17 +1,17 @@
 """Lecture 1, reference solution: gossip on a complete graph and on a ring.
 
-Each class needs this many messages for n devices:
+Message counts for n devices:
 
     Gossip              every device sends to every other device    n * (n - 1)
-    ImprovedGossip      device 0 collects, and then distributes     2n - 2
-    TelephoneGossip     calls, in which both sides speak            2n - 4 calls for n >= 4
+    ImprovedGossip      device 0 collects and distributes secrets   2n - 2
+    TelephoneGossip     two-way telephone calls                     2n - 4 calls for n >= 4
     RingGossip          new secrets go to both neighbors            grows with n * n
     ImprovedRingGossip  almost two laps around the ring             2n - 2
 
 No algorithm can use fewer than 2n - 2 messages. Consider the first time that some device knows
-every secret. By then, a message from each of the other n - 1 devices has been received, because
-otherwise that device's secret could not have spread. Each of those n - 1 devices must also receive
-a message afterward, because it does not know every secret yet. No message is counted twice.
+every secret. By then, each of the other n - 1 devices must have sent a message that has already
+arrived, or its secret could not have spread. None of those n - 1 devices knows every secret yet, so
+each must still receive at least one more message. No message is counted twice.
 
 The well-known bound of 2n - 4 counts telephone calls, in which each side learns what the other
 knows. A call takes one message in each direction, so 2n - 4 calls take 4n - 8 messages.
@@ -37,7 +37,7 @@ class Gossip(Template):
         self.medium.send(GossipMessage(self.index, other, self._secrets))
 
     def listen(self) -> int:
-        """Wait for a message, learn its secrets, and return its sender."""
+        """Wait for a message, record its secrets, and return the sender's index."""
         message = self.medium.receive()
         while message is None:
             self.medium.wait_for_next_round()
@@ -50,7 +50,7 @@ class Gossip(Template):
 
 
 class ImprovedGossip(Gossip):
-    """Tasks 2 and 3: device 0 collects all the secrets, and then sends them to the others."""
+    """Tasks 2 and 3: device 0 collects all the secrets and then sends them to the others."""
 
     def run(self) -> None:
         if self.index == 0:
@@ -67,12 +67,12 @@ class ImprovedGossip(Gossip):
 
 
 def telephone_calls(number_of_devices: int) -> list[tuple[int, int]]:
-    """Return the calls in order, as pairs of a caller and a callee.
+    """Return the calls in order, as (caller, callee) pairs.
 
     First, every device from 4 upward calls device 0. Devices 0 to 3 then need only four calls to
     learn everything: 0-1 and 2-3, followed by 0-2 and 1-3. Finally, device 0 calls the first group
-    back. That makes (n - 4) + 4 + (n - 4) calls. With fewer than four devices, there is no such
-    square, and 2n - 3 calls are needed.
+    back. The total is (n - 4) + 4 + (n - 4) calls. With fewer than four devices, this scheme does
+    not apply, and 2n - 3 calls are needed.
     """
     if number_of_devices < 4:
         collect = [(other, 0) for other in range(1, number_of_devices)]
@@ -88,13 +88,13 @@ def telephone_calls(number_of_devices: int) -> list[tuple[int, int]]:
 class TelephoneGossip(Gossip):
     """Gossip with telephone calls, each of which consists of a message and its reply.
 
-    Every device takes part in its calls in the order of `telephone_calls`. If a call arrives too
-    early, the callee remembers it, and replies when it is that call's turn.
+    Each device handles its calls in the order given by `telephone_calls`. If a call arrives early,
+    the callee remembers it and replies when its turn comes.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._early: list[int] = []  # the senders of messages that arrived before their turn
+        self._early: list[int] = []  # the senders of messages that arrived early
 
     def run(self) -> None:
         for caller, callee in telephone_calls(self.number_of_devices):

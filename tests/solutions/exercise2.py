@@ -4,11 +4,11 @@ The classes build on each other:
 
     TableRip               builds the ring, merges tables, and compares rules A and B (tasks 1 to 4)
     RipCommunication       also sends a message to the opposite side of the ring (task 5)
-    HastyRip               stops once its own message has arrived, which strands others (task 6)
+    HastyRip               stops once its own message has arrived, stranding others (task 6)
     TerminatingRip         stops when no other device needs it anymore (task 6)
     NegativeCostRip        has a link that costs -1, so the distances decrease forever (task 7)
-    NegativeCostNoEchoRip  has the same link, but ignores routes that lead back to it (task 7)
-    LinkFailureRip         recovers when the link between device 0 and the last one fails (task 8)
+    NegativeCostNoEchoRip  has the same link but ignores routes that double back (task 7)
+    LinkFailureRip         recovers when the link from device 0 to the last device fails (task 8)
 """
 
 from emulators.api.students import Device, Medium, MessageStub
@@ -27,9 +27,9 @@ def every_destination_known(table: Table, number_of_devices: int) -> bool:
 def no_detour(table: Table, number_of_devices: int) -> bool:
     """Rule B: rule A holds, and no route is longer than half the ring.
 
-    A ring has two routes to each destination, with d and n - d links. A route is therefore a
-    shortest one if and only if it has at most n / 2 links, which makes this rule exact. But the
-    rule relies on the shape of the network, so it would not work on the Internet.
+    A ring has two routes to each destination, of lengths d and n - d. A route is therefore optimal
+    if and only if it has at most n / 2 links, so this rule is exact. However, it relies on the
+    network topology and would not work on the Internet.
     """
     farthest = max(distance for _, distance in table.values())
     return every_destination_known(table, number_of_devices) and farthest <= number_of_devices / 2
@@ -106,14 +106,14 @@ class RipCommunication(TableRip):
 
 
 class HastyRip(RipCommunication):
-    """Stops as soon as its own message arrives, and so fails to forward later messages."""
+    """Stops as soon as its own message arrives, so it fails to forward later messages."""
 
     def may_stop(self) -> bool:
         return len(self.received) > 0
 
 
 class QuitMessage(MessageStub):
-    """Tells a device that all devices are done, so it can forward this message and stop."""
+    """Announces that all devices are done. The receiver forwards this message and stops."""
 
     def __str__(self) -> str:
         return f"QuitMessage {self.source} -> {self.destination}"
@@ -123,9 +123,9 @@ class TerminatingRip(RipCommunication):
     """Stops when no other device needs this one anymore.
 
     A device reports "done" to device 0 once its table is complete and its message has arrived.
-    When device 0 has n reports, all tables are complete and no RoutableMessage is in transit. It
-    then sends a QuitMessage to its neighbors and stops. Each device that receives a QuitMessage
-    forwards it and stops too.
+    When device 0 has n reports, all tables are complete and no RoutableMessage is in transit.
+    Device 0 then sends a QuitMessage to its neighbors and stops. Each device that receives a
+    QuitMessage forwards it and stops too.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
@@ -177,14 +177,14 @@ class LinkFailureRip(TableRip):
 
     Routes can now get worse, so this class needs the full protocol:
 
-    - When a link fails, the devices at its ends set the distance of every route over that link to
-      infinity, and send their tables.
+    - When a link fails, the devices at both ends set the distance of every route over that link to
+      infinity and send their tables.
     - An offer from a route's next hop is accepted even if it is worse than the current route.
     - Tables are also sent at regular intervals. Otherwise, an old table that arrives late could
       restore an outdated route, and nothing would ever correct it.
     - An offer that leads back through this device counts as infinite. Otherwise, two devices could
       pass a message back and forth, each believing that the other has a route.
-    - Infinity is n, because a route without a cycle has at most n - 1 links.
+    - Infinity is n because a route without a cycle has at most n - 1 links.
     """
 
     PERIOD = 5  # the number of rounds between regular updates
@@ -244,7 +244,7 @@ class NegativeCostRip(TableRip):
         return -1 if {self.index, neighbor} == {0, 1} else 1
 
     def use_network(self) -> None:
-        """Do nothing. Rule B is meaningless here, because distances no longer count links."""
+        """Do nothing. Rule B is meaningless here because distances no longer count links."""
 
 
 class NegativeCostNoEchoRip(NegativeCostRip):

@@ -30,7 +30,7 @@ class LamportClocks(given.LamportClocks):
 
 
 class VectorClocks(given.VectorClocks):
-    """Stamps each event with a count of the known events of every device (rules 3 to 5)."""
+    """Stamps each event with a vector of event counts, one per device (rules 3 to 5)."""
 
     def stamp_send(self) -> list[int]:
         return self.count_event()
@@ -40,7 +40,7 @@ class VectorClocks(given.VectorClocks):
         return self.count_event()
 
     def count_event(self) -> list[int]:
-        """Count an event of this device, and return its stamp."""
+        """Count a local event and return its stamp."""
         self.vector[self.index] += 1
         return list(self.vector)
 
@@ -91,7 +91,7 @@ class NtpClient(TimeClient):
             self.pause(INTERVAL)
 
     def take_sample(self) -> Sample | None:
-        """Ask the server once. Return None if the reply to this request does not arrive in time."""
+        """Take one sample. Return None if the matching reply does not arrive in time."""
         self.number += 1
         t1 = self.medium.now
         self.medium.send(Request(self.index, SERVER, self.number))
@@ -107,6 +107,6 @@ class NtpClient(TimeClient):
 
 
 class Ntp(System):
-    """Runs NTP. Device 0 is a busy server, and messages may be late or lost."""
+    """Runs NTP. Device 0 is a busy server, and messages may be delayed or lost."""
 
     roles = {BusyTimeServer: 1, NtpClient: ...}

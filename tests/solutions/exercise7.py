@@ -19,7 +19,7 @@ class Bully(given.Bully):
                 self.medium.send(Vote(self.index, other, self.index, decided=False))
 
     def announce(self) -> None:
-        """Become the leader, and announce that to all smaller devices."""
+        """Become the leader and notify all smaller devices."""
         self._leader = self.index
         for other in self.medium.ids:
             if other < self.index:
@@ -53,7 +53,7 @@ class Bully(given.Bully):
 
 
 class BullyWithLateFailure(Bully):
-    """The largest device answers for a few rounds, but fails before it announces itself."""
+    """The largest device answers for a few rounds but fails before announcing itself."""
 
     def announce(self) -> None:
         if not self.largest():
