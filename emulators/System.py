@@ -29,13 +29,6 @@ class System:
     """The number of devices of each class. Indices are assigned in the order in which the classes
     are listed. For one class, the number may be `...`, which stands for all remaining devices.
     """
-    _declared_roles: ClassVar[object] = None  # a copy of `roles` as the class statement set it
-
-    def __init_subclass__(cls, **options: Any) -> None:
-        """Remember the declared roles, so that later changes by the program can be recognized."""
-        super().__init_subclass__(**options)
-        roles: object = cls.roles  # It may be invalid, which `misfit` reports later.
-        cls._declared_roles = dict(roles) if isinstance(roles, Mapping) else roles
 
     def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
         """Create the device with this index, as an instance of the class that its role names."""

@@ -87,13 +87,11 @@ def _parse_role_tables(source: bytes) -> Mapping[str, ast.expr]:
     return tables
 
 
-def reevaluate_roles(modules: Iterable[ModuleType], keep_modified: bool = False) -> None:
-    """Recompute the `roles` of each `System` in the modules from the current values of names.
+def reevaluate_roles(modules: Iterable[ModuleType]) -> None:
+    """Recompute the `roles` of each `System` in the modules, after their constants have changed.
 
     A table such as ``roles = {Server: SERVERS}`` was evaluated when its class was defined, so it
-    misses a changed constant or a later definition of `Server`. Its expression is taken from the
-    source and evaluated again. With `keep_modified`, a table that the program has replaced or
-    edited since then is left as it is.
+    still has the old values. Its expression is taken from the source and evaluated again.
     """
     for module in modules:
         for name, value in vars(module).items():
@@ -101,8 +99,6 @@ def reevaluate_roles(modules: Iterable[ModuleType], keep_modified: bool = False)
                 continue
             is_imported = value.__module__ != module.__name__
             if is_imported or not module.__file__:
-                continue
-            if keep_modified and value.roles != value._declared_roles:
                 continue
             table = role_tables(module.__file__).get(name)
             if table is not None:

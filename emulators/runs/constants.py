@@ -20,9 +20,8 @@ def apply_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> No
     """
     for name, value in settings.items():
         _set_constant(modules, name, value)
-    # A role's count may depend on a constant. Even without settings, its class may have been
-    # redefined further down in the file.
-    reevaluate_roles(modules, keep_modified=not settings)
+    if settings:
+        reevaluate_roles(modules)  # the number of devices in a role may depend on a constant
 
 
 def apply_known_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> None:

@@ -82,23 +82,12 @@ def test_too_few_devices_for_the_roles_are_refused_in_one_line(tmp_path):
     assert told == "Shop needs at least 4 devices (1 × Server, 3 × Client); this run has 3"
 
 
-@pytest.mark.parametrize(
-    "addition",
-    [
-        "class Client(Client):\n    def run(self): print('replaced')",
-        (
-            "class Mine(Client):\n    def run(self): print('replaced')\n"
-            "Shop.roles = {Server: ..., Mine: 3}"
-        ),
-    ],
-    ids=["second definition", "new table"],
-)
-def test_a_role_can_be_replaced_further_down_in_the_file(addition, tmp_path):
+def test_the_roles_are_evaluated_once_in_a_run_without_settings(tmp_path):
     file = tmp_path / "shop.py"
     source = TEMPLATE.replace("from lectures.lecture42_shop.given import Client", GIVEN)
-    file.write_text(f"{source}\n{addition}\n")
+    file.write_text(f"{source}\ndel CLIENTS\n")
     output = command("--file", file, "--algorithm", "Shop", "--devices", 4).out
-    assert output.count("replaced") == 3
+    assert output.count("drew") == 3
 
 
 def test_the_roles_of_a_system_are_not_offered_as_algorithms():
