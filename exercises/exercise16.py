@@ -1,16 +1,16 @@
-"""Lecture 16: mutual exclusion with coteries, after Sanders.
+"""Lecture 16: Sanders' algorithm for quorum-based mutual exclusion.
 
-To enter the critical section, a device needs the votes of its quorum (its coterie) rather than of
-all devices. `Sanders` is complete, but a single lost message can block every device.
+To enter the critical section, a device needs votes only from its quorum, which the code calls a
+coterie. The `Sanders` class is complete, but a single lost message can block every device.
 
-Read `Sanders`, and then write `ReliableSanders.send` and `ReliableSanders.messages` (task 4).
+Read `Sanders` first, then write `ReliableSanders.send` and `ReliableSanders.messages` (task 4).
 Search for TODO.
 
 Run it:
     python3 exercise_runner.py --lecture 16 --algorithm Sanders --type sync --devices 9
 
 The rules and tasks are in docs/lectures/16.md.
-The messages are provided in lectures/lecture16_coteries/given.py.
+The message classes are in lectures/lecture16_coteries/given.py.
 """
 
 import random
@@ -20,7 +20,7 @@ from typing import Any
 from emulators.api.students import Medium, MessageStub, WorkerDevice, todo
 from lectures.lecture16_coteries.given import (
     LOG_QUEUES,
-    DisplayedWorker,
+    BaseSanders,
     Inquire,
     Received,
     Release,
@@ -29,29 +29,30 @@ from lectures.lecture16_coteries.given import (
     Yes,
 )
 
-# Keep these names, because the grader reads them: Sanders, Maekawa, ReliableSanders, and the
-# `number` that you give each message. Keep the imports too.
+# Keep these names unchanged. The grader depends on them:
+# Sanders, Maekawa, ReliableSanders, message.number
+# Keep the imports too.
 
 P = 0.2  # the probability that an idle device asks to enter in a given round
-TIME_INSIDE = 5  # the rounds that a device spends in the critical section
-DELAY = 3  # the rounds that a delayed message takes; any other message takes one
+TIME_INSIDE = 5  # the number of rounds a device spends in the critical section
+DELAY = 3  # the number of rounds a delayed message takes (other messages take one round)
 DELAY_PROBABILITY = 0.5  # the probability that a message is delayed
-BY_SENDER = True  # whether the messages of a round are handled in the order of their senders
-RESEND_AFTER = 8  # the rounds to wait for an acknowledgment before resending (task 4)
+BY_SENDER = True  # whether each round's messages are sorted by sender before they are handled
+RESEND_AFTER = 8  # the number of rounds to wait for an acknowledgment before resending (task 4)
 MEASURES = ("relinquishes", "entries", "messages")  # what `sweep` measures by default
 
 
 def coterie_of(index: int, number_of_devices: int) -> list[int]:
-    """Return the quorum of a device: all devices in its row or column of the grid, in order."""
+    """Return the quorum of device `index`: a sorted list of the devices in its row or column."""
     rows = isqrt(number_of_devices)
     column, row = divmod(index, rows)
     return [i for i in range(number_of_devices) if i % rows == row or i // rows == column]
 
 
-class Sanders(DisplayedWorker):
-    """A device enters when every member of its quorum has voted for it.
+class Sanders(BaseSanders):
+    """A device enters once every member of its quorum has voted for it.
 
-    Each device is both a requester and a voter, and it has one vote. If a voter receives a request
+    Each device is both a requester and a voter with a single vote. If a voter receives a request
     that is older than the one it voted for, it asks for its vote back. This prevents deadlock.
     """
 
@@ -61,15 +62,15 @@ class Sanders(DisplayedWorker):
         self.current = 0  # the current round
         self.to_myself: list[MessageStub] = []  # unhandled messages from this device to itself
 
-        # The state of the requester.
-        self.waiting = False  # whether it has asked to enter and is not inside yet
+        # Requester state.
+        self.waiting = False  # whether this device is waiting to enter
         self.inside = False
-        self.timestamp = 0  # the round of its latest request
+        self.timestamp = 0  # the round in which the latest request was made
         self.yes_votes = 0
-        self.leaves_at = 0  # the round in which it leaves the critical section
+        self.leaves_at = 0  # the round in which this device will leave the critical section
 
-        # The state of the voter. A request is a pair (timestamp, index), so older means smaller.
-        self.candidate: Any = None  # the request that has the vote, or None
+        # Voter state. Requests are (timestamp, index) pairs, so older requests sort first.
+        self.candidate: Any = None  # the request that currently holds the vote, or None
         self.inquired = False  # whether the candidate has been asked to return the vote
         self.queue: list[tuple[int, int]] = []  # the deferred requests
 
@@ -89,7 +90,7 @@ class Sanders(DisplayedWorker):
             self.medium.wait_for_next_round()
 
     def messages(self):
-        """Yield this round's messages. Those that this device sends to itself come first."""
+        """Yield this round's messages, starting with any that this device has sent to itself."""
         arrived = self.medium.receive_all()
         if BY_SENDER:
             arrived.sort(key=lambda message: message.source)
@@ -100,7 +101,7 @@ class Sanders(DisplayedWorker):
                 yield arrived.pop(0)
 
     def send(self, message: MessageStub):
-        """Send a message. If it is for this device itself, it bypasses the network."""
+        """Send a message. Messages from a device to itself bypass the network."""
         if message.destination == self.index:
             self.to_myself.append(message)
         else:
@@ -134,7 +135,7 @@ class Sanders(DisplayedWorker):
             self.enter()
 
     def handle_inquire(self, message: Inquire):
-        # A device that is inside keeps the vote, and an Inquire about an earlier request is stale.
+        # Ignore the Inquire if this device has already entered or if it refers to an old request.
         if self.waiting and message.timestamp == self.timestamp:
             self.yes_votes -= 1
             self.relinquishes += 1
@@ -143,7 +144,7 @@ class Sanders(DisplayedWorker):
     def enter(self):
         self.waiting = False
         self.inside = True
-        self.begin_work()  # The run fails if another device is inside.
+        self.begin_work()  # The run fails if another device is in the critical section.
         self.entries += 1
         self.leaves_at = self.current + TIME_INSIDE
 
@@ -156,7 +157,7 @@ class Sanders(DisplayedWorker):
     # -- the voter
 
     def vote(self, request: tuple[int, int] | None):
-        """Give the vote to a request, or keep it if the request is None."""
+        """Vote for `request`, or keep the vote if `request` is None."""
         self.log_queue()
         self.candidate = request
         self.inquired = False
@@ -165,7 +166,7 @@ class Sanders(DisplayedWorker):
             self.send(Yes(self.index, requester))
 
     def take_smallest(self) -> tuple[int, int] | None:
-        """Remove and return the oldest request in the queue, or return None if there is none."""
+        """Remove and return the oldest queued request. Return None if the queue is empty."""
         if not self.queue:
             return None
         smallest = min(self.queue)
@@ -197,7 +198,7 @@ class Sanders(DisplayedWorker):
 
 
 class Maekawa(Sanders):
-    """The basic version of Maekawa's algorithm, as in lecture 4: Sanders without Inquire."""
+    """The basic Maekawa algorithm from lecture 4. It is `Sanders` without Inquire messages."""
 
     def inquire(self):
         pass
@@ -206,18 +207,18 @@ class Maekawa(Sanders):
 class ReliableSanders(Sanders):
     """Sanders' algorithm on a network that loses messages.
 
-    The algorithm stays the same. It sends and receives only through the two methods below, so they
-    can hide losses and duplicates from it.
+    The algorithm itself does not change. All of its messages pass through the two methods below,
+    which are responsible for hiding losses and duplicates.
     """
 
     def send(self, message: MessageStub):
-        # TODO (task 4, rules 1 and 2): set `message.number`, and keep the message for resending.
-        # A message from this device to itself cannot be lost, so it needs no number.
-        todo("ReliableSanders.send: number the message, and keep it until it is acknowledged")
+        # TODO (task 4, rules 1 and 2): Set `message.number` and save the message for resending.
+        # Messages from a device to itself are never lost, so they do not need numbers.
+        todo("ReliableSanders.send: number the message and keep it until it is acknowledged")
         super().send(message)
 
     def messages(self):
-        # TODO (task 4, rules 2 to 4): `run` calls this once per round, and `self.current` counts
-        # the rounds. Resend what is overdue, and yield only what the algorithm should handle.
-        todo("ReliableSanders.messages: resend, acknowledge, and drop duplicates")
+        # TODO (task 4, rules 2 to 4): Resend overdue messages, and yield only the incoming messages
+        # that the algorithm should handle. `run` calls this method once per round.
+        todo("ReliableSanders.messages: resend and acknowledge messages, and drop duplicates")
         yield from super().messages()

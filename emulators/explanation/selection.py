@@ -99,12 +99,18 @@ def _score(graph: Graph, entry: Reached, central: Sequence[Cause]) -> float:
 
 def _is_routine(graph: Graph, execution: Execution) -> bool:
     statement = execution.statement
-    if statement.function.name == "__new__":  # it only chooses the class of a device
+    if _chooses_device_class(execution):
         return True
     match statement.nodes:
         case [ast.Expr(value=ast.Call(args=[], keywords=[]))] if execution.inner:
             return True  # the lines of the method that it calls say more
     return role_of(graph, execution) in _ROUTINE or _is_fixed(execution)
+
+
+def _chooses_device_class(execution: Execution) -> bool:
+    """Return whether a statement is in `__new__`, or in a helper that `__new__` calls directly."""
+    function, *callers = (caller.statement.function.name for caller in execution.with_callers())
+    return function == "__new__" or (function != "__init__" and callers == ["__new__"])
 
 
 def _is_initialization(execution: Execution) -> bool:

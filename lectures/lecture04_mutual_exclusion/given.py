@@ -1,15 +1,31 @@
-"""The warm-up of lecture 4: `Pinger` shows what rounds guarantee about the arrival of messages."""
+"""Provided code for lecture 4: the `Pinger` warm-up and the base class of `Centralised`."""
+
+from typing import Any
 
 from emulators.api.students import Device, Medium, MessageStub
 
-__per_run__ = True  # so that `--set` reaches the constant, and `Pinger` can be run by name
+__per_run__ = True  # so that `--set` can change the constant and `Pinger` can be run by name
 
 PINGS = 5
 """The number of pings that each device sends."""
 
 
+class BaseCentralised:
+    """Creates each device as an instance of the class that `device_class` returns."""
+
+    def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
+        """Create device `index`."""
+        device_class = cls.device_class(index)
+        return device_class(index, number_of_devices, medium)
+
+    @classmethod
+    def device_class(cls, index: int) -> type[Device]:
+        """Return the class of device `index`."""
+        raise NotImplementedError
+
+
 class Ping(MessageStub):
-    """Shows that its sender is alive."""
+    """Indicates that the sender is alive."""
 
     def __init__(self, sender: int, destination: int) -> None:
         super().__init__(sender, destination)
@@ -19,7 +35,7 @@ class Ping(MessageStub):
 
 
 class Pinger(Device):
-    """Sends a ping to the next device in one round, and checks for pings in the round after that.
+    """Pings the next device in one round and checks for incoming pings in the following round.
 
     In a synchronous network, each check finds exactly one ping, so silence would mean a crash. In
     an asynchronous network, a check may also find none or several. This is the starting point for
@@ -28,8 +44,8 @@ class Pinger(Device):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._output_ping = True  # whether to send in this round, rather than receive
-        self._heard: list[int] = []  # the number of pings that each check has found
+        self._output_ping = True  # true in sending rounds, false in receiving rounds
+        self._heard: list[int] = []  # the number of pings found by each check
 
     def run(self) -> None:
         """Alternate between sending and receiving."""
@@ -42,5 +58,5 @@ class Pinger(Device):
             self.medium.wait_for_next_round()
 
     def print_result(self) -> None:
-        """Print how many pings each check has found."""
+        """Print the number of pings found by each check."""
         print(f"Device {self.index}: pings received per check {self._heard}")

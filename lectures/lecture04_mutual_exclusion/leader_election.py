@@ -1,20 +1,20 @@
-"""The two election algorithms of lecture 4. Both elect the device with the largest index."""
+"""The two election algorithms for lecture 4. Both elect the device with the largest index."""
 
 from emulators.api.students import Device, Medium, MessageStub
 
-__per_run__ = True  # so that `--set` reaches the constants, and the algorithms can be run by name
+__per_run__ = True  # so that `--set` can change the constants and the algorithms can run by name
 
 STARTER = -1
-"""The device that starts the election. With -1, all devices start at once."""
+"""The device that starts the election, or -1 if all devices start at once."""
 RING_STEP = 1
 """The direction of the ring in `ChangRoberts`: 1 for increasing indices, -1 for decreasing ones."""
 ANSWER_ROUNDS = 30
-"""How many rounds `Bully` waits for an answer. A synchronous network needs only 2, but the rounds
-of an asynchronous one can be very short."""
+"""The number of rounds that `Bully` waits for an answer. Two are enough in a synchronous network,
+but rounds can be very short in an asynchronous one."""
 
 
 class Vote(MessageStub):
-    """Names a candidate, or announces the leader if the election is decided."""
+    """Nominates a candidate or, once the election is decided, announces the leader."""
 
     def __init__(self, sender: int, destination: int, vote: int, decided: bool) -> None:
         super().__init__(sender, destination)
@@ -35,12 +35,12 @@ class Vote(MessageStub):
 
 
 class ChangRoberts(Device):
-    """An election on a ring, in which only the largest index makes it all the way around.
+    """A ring election in which only the largest index makes it all the way around.
 
-    A device starts by sending its index to its neighbor, which makes it a participant. Every device
-    forwards an index that is larger than its own. A participant drops a smaller one, and any other
-    device replaces it with its own. The device that gets its own index back is the leader, and
-    sends an announcement around the ring.
+    A device starts an election by sending its index to its neighbor, and it becomes a participant
+    as soon as it sends or forwards an index. A device always forwards an index larger than its own.
+    A participant drops a smaller index, whereas a nonparticipant substitutes its own. The device
+    that gets its own index back becomes the leader and sends an announcement around the ring.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
@@ -60,7 +60,7 @@ class ChangRoberts(Device):
             self.medium.wait_for_next_round()
 
     def handle_vote(self, message: Vote) -> None:
-        """Forward, replace or drop a vote."""
+        """Forward, replace, or drop a vote."""
         if message.decided():
             self._leader = message.vote()
             self._done = True
@@ -78,17 +78,17 @@ class ChangRoberts(Device):
         self.medium.send(Vote(self.index, neighbor, vote, decided))
 
     def print_result(self) -> None:
-        """Print the leader that this device knows."""
+        """Print the leader according to this device."""
         print(f"Device {self.index}: the leader is {self._leader}")
 
 
 class Bully(Device):
-    """An election with timeouts, which the live device with the largest index wins.
+    """A timeout-based election in which the live device with the largest index wins.
 
-    A device starts an election by sending a vote to all larger devices. Each of them answers, and
-    starts its own election unless it already has. A device that gets no answer in time concludes
-    that all larger devices have failed, and announces itself as the leader. A device that gets an
-    answer waits for an announcement, and starts again if none arrives.
+    A device starts an election by sending a vote to all higher-numbered devices. Each of them
+    answers and starts its own election if it has not already done so. A device that gets no answer
+    in time concludes that they have all failed and declares itself the leader. A device that does
+    get an answer waits for an announcement and starts over if none arrives.
 
     This is the textbook version, which assumes a synchronous network and counts time in rounds. If
     messages take longer than the timeout, there can be two leaders.
@@ -98,7 +98,7 @@ class Bully(Device):
         super().__init__(index, number_of_devices, medium)
         self._leader: int | None = None
         self._election = False  # whether this device has started an election
-        self._shut_up = False  # whether a larger device has answered
+        self._shut_up = False  # whether a higher-numbered device has answered
         self._rounds_waited = 0
 
     def largest(self) -> bool:
@@ -117,7 +117,7 @@ class Bully(Device):
                 self.check_time()
 
     def start_election(self) -> None:
-        """Send a vote to all larger devices. The largest device wins immediately."""
+        """Send a vote to all higher-numbered devices, or win immediately if there are none."""
         self._election = True
         self._shut_up = False
         self._rounds_waited = 0
@@ -129,7 +129,7 @@ class Bully(Device):
                 self.medium.send(Vote(self.index, other, self.index, False))
 
     def handle_vote(self, message: Vote) -> None:
-        """Handle an announcement, an answer from a larger device, or a vote from a smaller one."""
+        """Handle an announcement, an answer, or a vote from a lower-numbered device."""
         if message.decided():
             self._leader = message.vote()
         elif message.vote() > self.index:
@@ -140,7 +140,7 @@ class Bully(Device):
                 self.start_election()
 
     def check_time(self) -> None:
-        """Count a round. Win if the answers are overdue, or start again if the announcement is."""
+        """Count a round. On a timeout, win if no device has answered, and otherwise start over."""
         self._rounds_waited += 1
         if not self._shut_up and self._rounds_waited >= ANSWER_ROUNDS:
             self._announce()
@@ -154,5 +154,5 @@ class Bully(Device):
                 self.medium.send(Vote(self.index, other, self.index, True))
 
     def print_result(self) -> None:
-        """Print the leader that this device knows."""
+        """Print the leader according to this device."""
         print(f"Device {self.index}: the leader is {self._leader}")

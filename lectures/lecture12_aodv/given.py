@@ -1,4 +1,4 @@
-"""Provided code for lecture 12: the random network, two messages, and the base class of a node.
+"""Provided code for lecture 12: the topology generator, two messages, and the node base class.
 
 The rules are in docs/lectures/12.md.
 """
@@ -19,7 +19,7 @@ Topology = dict[int, list[int]]
 
 @dataclass(eq=False)
 class DataMessage(MessageStub):
-    """Carries data to the device `last`, one hop at a time."""
+    """Carries data to device `last`, one hop at a time."""
 
     last: int
     data: str
@@ -36,7 +36,7 @@ class QuitMessage(MessageStub):
 
 
 class BaseAodvNode(Device):
-    """The base class of a node, which spreads the `QuitMessage` and prints the node's routes."""
+    """The base class for nodes. It propagates the `QuitMessage` and prints the node's routes."""
 
     neighbors: list[int]
     forward_path: dict[int, int]
@@ -48,7 +48,7 @@ class BaseAodvNode(Device):
             self.medium.send(QuitMessage(self.index, neighbor))
 
     def print_result(self) -> None:
-        """Print the node's neighbors, its routes, and the data that it has received."""
+        """Print the node's neighbors, its routes, and the data it has received."""
         routes = ", ".join(f"{last} via {hop}" for last, hop in sorted(self.forward_path.items()))
         print(
             f"Device {self.index}: neighbors {self.neighbors}, routes: {routes or 'none'}, "
@@ -65,7 +65,7 @@ class TopologyCreator:
     def get_topology(cls, number_of_devices: int, probability: float) -> Topology:
         """Return the network. The first call generates it, and later calls return the same one.
 
-        Raises `ValueError` if the `probability` of a link is too low to connect all devices.
+        Raises `ValueError` if the link `probability` is too low to produce a connected network.
         """
         attempts = 0
         while cls.__topology is None:

@@ -65,7 +65,6 @@ _ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
 LECTURE = Lecture(
     "Mutual exclusion with quorums (Sanders)",
     algorithms={
-        "DisplayedWorker": Algorithm(only_extended=True),
         "Sanders": Algorithm(published=_published),
         "Maekawa": Algorithm(breaks=("deadlock", "everyone_enters", "fairness", "oldest_first")),
         "ReliableSanders": Algorithm(  # a channel hides what its voter knows, and repeats votes

@@ -1,10 +1,10 @@
-"""The messages of lecture 16, and the code that displays the state of a device."""
+"""Provided code for lecture 16: the message classes and the code that displays a device's state."""
 
 from typing import Any
 
 from emulators.api.students import MessageStub, WorkerDevice
 
-__per_run__ = True  # so that `--set` reaches the constant
+__per_run__ = True  # so that `--set` can change the constant
 
 LOG_QUEUES = False
 """Whether each voter logs the requests that are waiting for its vote."""
@@ -26,7 +26,7 @@ class Yes(MessageStub):
 
 
 class Inquire(MessageStub):
-    """Asks the receiver to return a vote. `timestamp` identifies the request that received it."""
+    """Asks the receiver to return a vote. `timestamp` identifies the request holding the vote."""
 
     def __init__(self, sender: int, destination: int, timestamp: int) -> None:
         super().__init__(sender, destination)
@@ -45,7 +45,7 @@ class Release(MessageStub):
 
 
 class Received(MessageStub):
-    """Acknowledges the message that has this `number`."""
+    """Acknowledges the message identified by `number`."""
 
     def __init__(self, sender: int, destination: int, number: int) -> None:
         super().__init__(sender, destination)
@@ -55,8 +55,8 @@ class Received(MessageStub):
         return f"Received {self.source} -> {self.destination}: number {self.number}"
 
 
-class DisplayedWorker(WorkerDevice):
-    """The base class of `Sanders`, which shows its state in the log, the window and the result."""
+class BaseSanders(WorkerDevice):
+    """Displays a device's state in the log, the window, and the final output."""
 
     # `Sanders` maintains these attributes.
     coterie: list[int]
@@ -71,14 +71,14 @@ class DisplayedWorker(WorkerDevice):
     """The queue as it was last logged."""
 
     def log_queue(self) -> None:
-        """Log the requests that are waiting for this device's vote, if they have changed."""
+        """Log the requests waiting for this device's vote if the queue has changed."""
         queue = ", ".join(f"{index} (asked at {time})" for time, index in sorted(self.queue))
         if LOG_QUEUES and queue != self.logged:
             self.medium.log(f"deferred: {queue or 'nobody'}", "queues")
             self.logged = queue
 
     def appearance(self) -> dict[str, Any]:
-        """A red disc is inside, a yellow square is waiting, and a green square is idle."""
+        """Draw a red disc if inside, a yellow square if waiting, or a green square if idle."""
         values = {"gave back": self.relinquishes} if self.relinquishes else {}
         if self.inside:
             return {"values": values, "color": "red", "shape": "disc"}

@@ -9,8 +9,9 @@ from emulators.grading.mutants import Mutant, mutants
 from emulators.runs.config import RunConfig
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
+from tests.framework.command_line import command
 from tests.framework.grading.suites import judging, told
-from tests.running import run
+from tests.running import EXERCISES, run
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
@@ -46,6 +47,26 @@ def test_an_entry_by_way_of_the_coordinator_takes_three_messages(kind):
     assert left > 0
     assert sent["REQUEST"] >= sent["GRANT"] >= sent["RELEASE"] >= left - 1
     assert sent["REQUEST"] - sent["RELEASE"] <= 4
+
+
+def test_centralised_uses_the_chosen_coordinator_and_later_definitions_of_its_roles(tmp_path):
+    source = (EXERCISES / "exercise4.py").read_text(encoding="utf-8")
+    for role in ("Coordinator", "Requester"):
+        source += f"\nclass {role}({role}):\n    pasted = {role!r}\n"
+    (tmp_path / "exercise4.py").write_text(source, encoding="utf-8")
+    for settings, coordinator in (({}, 0), ({"COORDINATOR": 2}, 2)):
+        options = {"devices": 3, "seed": 1, "max_rounds": 5, "settings": settings}
+        result = run(4, "Centralised", "sync", exercises=tmp_path, **options)
+        expected = ["Requester"] * 3
+        expected[coordinator] = "Coordinator"
+        assert [device.pasted for device in result.devices] == expected
+
+
+def test_an_explanation_leaves_out_how_centralised_chose_the_class_of_a_device():
+    options = "--lecture 4 --algorithm Centralised --devices 2 --entries 1 --losses 1"
+    report = command("explore", *options.split()).out
+    assert "Step by step" in report
+    assert "index == COORDINATOR" not in report
 
 
 @pytest.mark.parametrize("kind", KINDS)

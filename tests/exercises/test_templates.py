@@ -21,7 +21,7 @@ FILES = {
 }
 LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 18: 5, 20: 6}  # devices; all others need 2
 # NoLock is wrong on purpose, and the others are only extended.
-LEFT_OUT = {"Application", "ConsensusDevice", "DisplayedWorker", "LayeredMulticast", "NoLock"}
+LEFT_OUT = {"Application", "ConsensusDevice", "LayeredMulticast", "NoLock"}
 RUNNABLE = [
     (number, name)
     for file, number in FILES.items()

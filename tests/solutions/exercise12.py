@@ -2,14 +2,14 @@
 
 The rule numbers refer to docs/lectures/12.md.
 
-A device forwards each request at most once, and its reverse path leads to the neighbor from which
-the request first came. The reverse paths of a request therefore form a tree rooted at `first`.
+A device forwards each request at most once, and its reverse path points to the neighbor that
+delivered the first copy. The reverse paths for a request therefore form a tree rooted at `first`.
 
 The *cost* of a route is the pair (-sequence number, hops), so a newer route is cheaper, and among
-equally new routes a shorter one is cheaper. A device changes its next hop only for a lower cost.
+equally new routes a shorter one is cheaper. A device switches only to a cheaper route.
 
 This prevents loops. A device that learns a route from a neighbor has a higher cost than that
-neighbor, because its route is one hop longer, and the neighbor's cost never increases. The cost
+neighbor because its route is one hop longer, and the neighbor's cost never increases. The cost
 therefore falls with every hop, so the next hops cannot form a loop. If a newer reply changes the
 route while data is in transit, the data may visit a device twice. The cost is lower on the second
 visit, so the data still arrives.
@@ -27,7 +27,7 @@ class AodvNode(template.AodvNode):
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.broadcast_id = 0  # the id of this device's latest request
-        self.sequence_number = 0  # the number of this device's latest reply
+        self.sequence_number = 0  # the sequence number of this device's latest reply
         self.bcast_ids: list[tuple[int, int]] = []  # (first, broadcast id)
         self.reverse_path: dict[tuple[int, int], int] = {}  # (first, broadcast id) -> neighbor
         self.cost: dict[int, tuple[int, int]] = {}  # last -> cost of the forward path
@@ -36,7 +36,7 @@ class AodvNode(template.AodvNode):
         return self.forward_path.get(last)
 
     def appearance(self):
-        """Show the length of the route that was added last."""
+        """Show the length of the most recently added route."""
         values = {}
         if self.cost:
             last = list(self.cost)[-1]
@@ -55,7 +55,7 @@ class AodvNode(template.AodvNode):
             self.medium.send(request)
 
     def handle_route_request(self, ingoing: "AodvRreqMessage") -> None:
-        """Drop a duplicate (rule 2), and answer or forward a new request (rule 3)."""
+        """Drop duplicates (rule 2). Answer or forward new requests (rule 3)."""
         request_id = (ingoing.first, ingoing.broadcast_id)
         if request_id in self.bcast_ids:
             return
@@ -65,7 +65,7 @@ class AodvNode(template.AodvNode):
             self.send_on(ingoing)
 
     def reply(self, request: "AodvRreqMessage") -> bool:
-        """Answer a request if this device is its destination, and return whether it is."""
+        """Answer a request if this device is `last`. Return True if a reply was sent."""
         if request.last != self.index:
             return False
         self.sequence_number += 1
@@ -108,7 +108,7 @@ class AodvNode(template.AodvNode):
             self.medium.send(ingoing)
 
     def learn_route(self, reply: "AodvRrepMessage") -> None:
-        """Adopt the route of a reply if it is better than the known one (rule 6)."""
+        """Adopt the route offered by a reply if it is better than the current one (rule 6)."""
         cost = (-reply.sequence_number, reply.hops)  # newer first, then shorter
         if reply.last not in self.cost or cost < self.cost[reply.last]:
             self.cost[reply.last] = cost
@@ -124,7 +124,7 @@ class AodvNode(template.AodvNode):
 
 
 class HeadStartAodvNode(AodvNode):
-    """Delays the data of all devices except device 0, so that its search is easy to watch."""
+    """Gives device 0 a head start so that its route discovery is easy to watch."""
 
     HEAD_START = 12  # virtual seconds, or rounds
 
@@ -149,7 +149,7 @@ class HeadStartAodvNode(AodvNode):
 
 
 class ImprovedAodvNode(AodvNode):
-    """Task 5: a device that knows a route to `last` replies on its behalf, and stops the flood.
+    """Task 5: a device that knows a route to `last` replies on its behalf and stops the flood.
 
     The reply carries the cost of that device's route, so the cost still falls with every hop.
     """
@@ -170,11 +170,11 @@ class RepairingAodvNode(AodvNode):
     offline device, and its reply has the highest sequence number, so it replaces the old routes.
     """
 
-    PATIENCE = 3.0  # the virtual seconds to wait for an acknowledgment
+    PATIENCE = 3.0  # the acknowledgment timeout, in virtual seconds
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.confirmed: set[int] = set()  # the devices that have acknowledged this one's data
+        self.confirmed: set[int] = set()  # the devices that have acknowledged this device's data
 
     def send_data(self, message: template.DataMessage) -> None:
         if not isinstance(message, TracedDataMessage):  # this device's own data, from `run`
@@ -201,11 +201,11 @@ class RepairingAodvNode(AodvNode):
         return super().handle_ingoing(ingoing)
 
 
-CONFIRMED = "it has arrived"  # the data of an acknowledgment
+CONFIRMED = "it has arrived"  # the payload of an acknowledgment
 
 
 class TracedDataMessage(template.DataMessage):
-    """A data message that names its original sender, so that it can be acknowledged."""
+    """A data message that names its original sender so that it can be acknowledged."""
 
     def __init__(self, first: int, last: int, data: str):
         super().__init__(first, first, last, data)
@@ -214,7 +214,7 @@ class TracedDataMessage(template.DataMessage):
 
 @dataclass
 class AodvRreqMessage(template.AodvRreqMessage):
-    """A route request, which is identified by the pair (first, broadcast_id)."""
+    """A route request, identified by the pair (first, broadcast_id)."""
 
     broadcast_id: int
 

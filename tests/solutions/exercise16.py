@@ -1,20 +1,20 @@
 """Lecture 16, reference solution: Sanders' algorithm on a network that loses messages.
 
 Task 1. Two devices in the same column have that column in common. If they are in different columns,
-at least one of those is full, because only the last can be short. The full column crosses the other
+at least one column is full because only the last can be short. The full column crosses the other
 device's row, and the device at the crossing belongs to both quorums.
 
 Task 2.
 
 - ME1: Two quorums have a voter in common, and it votes for one device at a time. It votes again
-  only after a Release or a Relinquish. A device that relinquishes is not inside, and is then at
-  least one vote short.
+  only after a Release or a Relinquish. A device that relinquishes a vote is not in the critical
+  section and is left at least one vote short.
 - ME2: The request with the smallest (timestamp, index) eventually gets every vote that it needs.
   Each of its voters has either voted for it or asked for the vote back. A waiting device returns
   the vote, and a device that is inside eventually leaves. Later requests have larger timestamps, so
   every request is eventually served or becomes the smallest.
-- Late messages do no harm. An Inquire about an earlier request has an old timestamp, and is
-  ignored. If an Inquire overtakes its Yes, the count of votes is one too low until the Yes arrives,
+- Late messages do no harm. An Inquire about an earlier request has an old timestamp and is
+  ignored. If an Inquire overtakes its Yes, the vote count is one too low until the Yes arrives,
   but it is never too high. A new Request that overtakes the previous Release waits in the queue.
 
 Task 4. One lost message can block every device. A voter whose Yes, Relinquish or Release is lost
@@ -46,7 +46,7 @@ class ReliableSanders(Sanders):
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.number = 0  # the number of the latest message
-        # Each unacknowledged message, by number, with the round in which it was last sent.
+        # Maps the number of each unacknowledged message to (round last sent, message).
         self.unanswered: dict[int, tuple[int, MessageStub]] = {}
         self.handled: set[tuple[int, int]] = set()  # (source, number)
 
@@ -73,7 +73,7 @@ class ReliableSanders(Sanders):
                 self.medium.send(message)
 
     def is_new(self, message: MessageStub) -> bool:
-        """Acknowledge a message (rule 3), and return whether it is the first copy (rule 4)."""
+        """Acknowledge a message (rule 3). Return True if it is the first copy (rule 4)."""
         self.medium.send(Received(self.index, message.source, message.number))
         key = (message.source, message.number)
         if key in self.handled:

@@ -1,15 +1,15 @@
-"""Lecture 4, reference solution: a token ring that survives failures, and work in a thread.
+"""Lecture 4, reference solution: a fault-tolerant token ring and threaded critical sections.
 
-Task 1. Each device has a vector rn, in which rn[j] is the highest request number that it has
-received from device j. The token has a vector ln, in which ln[j] is the number of j's latest
-request that has been served. Device j has an outstanding request if rn[j] = ln[j] + 1.
+Task 1. Each device has a vector rn, where rn[j] is the highest request number that it has
+received from device j. The token has a vector ln, where ln[j] is the number of j's most recently
+served request. Device j has an outstanding request if rn[j] = ln[j] + 1.
 
 Task 2.
 
 - A request can arrive after it has been granted. It is sent to n - 1 devices, and the holder may
   pass the token on before the slowest copy arrives. By the time the receiver of that copy gets the
-  token, ln[j] has caught up with its number, so the copy has no effect.
-- Only the holder can tell which requests are outstanding, because ln travels with the token.
+  token, ln[j] has caught up with the request number, so the copy has no effect.
+- Only the holder can tell which requests are outstanding because ln travels with the token.
 - The queue grows when the holder leaves and appends the devices with outstanding requests. A device
   is in the queue at most once. Whenever the token is sent, its receiver is no longer in the queue.
 
@@ -17,32 +17,32 @@ Task 3.
 
 - ME1 holds because there is only one token. ME2 holds because every request eventually reaches the
   current holder or a later one, and at most n - 1 devices are then ahead of it in the queue. ME3
-  does not hold, because the queue is filled in the order of the indices.
-- An entry costs no messages if the device has the token, and otherwise n: the n - 1 requests and
-  the token, which carries n numbers. In that case, entering takes two message delays if there is no
-  contention. Handing over from one device to the next takes one.
-- If a request is lost, its sender may wait forever unless it resends the request, which is harmless
-  because of its number. If the token is lost or its holder fails, no device can enter again. To
+  does not hold because the queue is filled in index order.
+- An entry is free if the device has the token. Otherwise, it costs n messages (n - 1 requests plus
+  the token, which carries n numbers) and takes two message delays if there is no contention. A
+  handoff from one device to the next takes one message delay.
+- If a request is lost, its sender may wait forever unless it resends the request. Request numbers
+  make resending safe. If the token is lost or its holder fails, no device can enter again. To
   recover, detect the loss, elect one device, collect the state of all live devices, and create
   exactly one new token.
 - Centralised needs 3 messages per entry, RicartAgrawala 2(n - 1), and Maekawa 3 for each member of
-  the voting set. TokenRing needs 1 if all devices want to enter, and arbitrarily many if few do.
+  the voting set. TokenRing needs 1 if all devices want to enter and arbitrarily many if few do.
 
 Task 4. With 3 devices, the grid has width 2, and the voting sets are {0, 1, 2}, {0, 1} and {0, 2}.
 Suppose that all devices ask at the same time, and that device 0 votes for 1, device 1 for 0, and
 device 2 for itself. Then device 0 waits for the votes of 0 and 2, device 1 for the vote of 1, and
 device 2 for the vote of 0.
 
-Task 5 is solved by `HeartbeatTokenRing`, and task 6 by the classes whose names start with `Async`.
+`HeartbeatTokenRing` solves task 5. The classes whose names start with `Async` solve task 6.
 """
 
 import threading
 import time
 from dataclasses import dataclass
 
-from emulators.api.students import Medium, MessageStub, System
+from emulators.api.students import Medium, MessageStub
 from exercises.exercise4 import (
-    Coordinator,
+    Centralised,
     Maekawa,
     Requester,
     RicartAgrawala,
@@ -52,17 +52,17 @@ from exercises.exercise4 import (
 )
 
 # All times are in virtual seconds. In a synchronous network, a round lasts 0.1 seconds.
-CRASHES = {1: 2.0}  # Device 1 fails as soon as it has the token after this time.
-CRASH_WITH_TOKEN = True  # If this is False, it fails at that time, wherever the token is.
-JOINS = {2: 4.0}  # Device 2 is absent at the start, and joins at this time.
+CRASHES = {1: 2.0}  # After 2 seconds, device 1 fails the next time it holds the token.
+CRASH_WITH_TOKEN = True  # If False, the device fails on schedule, with or without the token.
+JOINS = {2: 4.0}  # Device 2 is initially absent and joins after 4 seconds.
 HEARTBEAT_EVERY = 0.25
-SUSPECT_AFTER = 1.5  # A device that is silent for this long counts as failed.
-TOKEN_LOST_AFTER = 2.0  # A token that does not move for this long counts as lost.
+SUSPECT_AFTER = 1.5  # A device that is silent for this long is presumed to have failed.
+TOKEN_LOST_AFTER = 2.0  # A token that does not move for this long is presumed lost.
 
 
 @dataclass
 class Heartbeat(MessageStub):
-    """Shows that its sender is alive, and carries the newest token stamp that the sender knows."""
+    """Indicates that the sender is alive and carries the newest token stamp it has seen."""
 
     newest: tuple[int, int]
 
@@ -73,7 +73,7 @@ class Join(MessageStub):
 
 @dataclass
 class NumberedToken(MessageStub):
-    """The token. Its stamp consists of its generation and the number of times it was passed on."""
+    """The token. Its stamp is the pair (generation, number of times it has been passed on)."""
 
     stamp: tuple[int, int]
 
@@ -84,19 +84,19 @@ class NumberedToken(MessageStub):
 class HeartbeatTokenRing(TokenRing):
     """A token ring with failure detection. A device fails permanently by returning from `run`.
 
-    Step 1: Each device sends heartbeats to the other members of its ring, and removes any member
-    that is silent for SUSPECT_AFTER. The token goes to the member with the next larger index, and
-    from the largest to the smallest.
+    Step 1: Each device sends heartbeats to the other members of its ring and removes any member
+    that is silent for SUSPECT_AFTER. The token visits the members in index order and then wraps
+    around.
 
     Step 2: The token's stamp increases each time it is passed on, and heartbeats spread the newest
-    stamp. If the stamp does not increase for TOKEN_LOST_AFTER, the smallest member creates a token
-    of the next generation. An older token that turns up again is dropped.
+    stamp. If the stamp does not increase for TOKEN_LOST_AFTER, the lowest-numbered member creates a
+    token with the next generation number. If an older token reappears, it is dropped.
 
-    Step 3: A new device sends Join to all the others. Any message from an unknown device adds it
-    to the receiver's ring, so the new device learns about the others from their heartbeats.
+    Step 3: A new device sends Join to all the others. A device adds any unknown sender to its ring,
+    so the new device learns about the others from their heartbeats.
 
     Message delays and critical sections must be short compared with the two timeouts. Otherwise, a
-    slow device counts as failed, and there may be two tokens.
+    slow device is mistaken for a failed one, and there may be two tokens.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
@@ -105,7 +105,7 @@ class HeartbeatTokenRing(TokenRing):
         self._has_token = self.index == initial_members[0]
         self._now = time.monotonic()
         self._last_heard = {other: self._now for other in initial_members if other != self.index}
-        self._newest = (0, 0)  # the newest known stamp of the token
+        self._newest = (0, 0)  # the newest known token stamp
         self._moved_at = self._now  # when this device learned of that stamp
         self._beat_at = 0.0  # when it last sent heartbeats
         self._status = "alive"
@@ -144,7 +144,7 @@ class HeartbeatTokenRing(TokenRing):
         while time.monotonic() < JOINS[self.index]:
             self.medium.wait_for_next_round()
         self._status = "alive"
-        self.medium.receive_all()  # Discard the messages that arrived before the start.
+        self.medium.receive_all()  # Discard any messages that arrived before joining.
         self._last_heard = {}
         self._moved_at = time.monotonic()
         self.medium.log("joins")
@@ -214,7 +214,7 @@ class HeartbeatTokenRing(TokenRing):
 
 
 class AsyncWork:
-    """A mixin whose `do_work` starts a thread, which does the work and then calls `release`.
+    """A mixin whose `do_work` starts a thread that does the work and then calls `release`.
 
     The algorithms need two changes:
 
@@ -236,7 +236,7 @@ class AsyncWork:
             self.medium.wait_for_next_round()
 
     def step(self):
-        """Ask to enter or start working, if it is time to do so."""
+        """Request entry or start working, depending on the current state."""
         raise NotImplementedError
 
     def do_work(self):
@@ -261,17 +261,20 @@ class AsyncRequester(AsyncWork, Requester):
             self.do_work()
 
 
-class AsyncCentralised(System):
-    """Device 0 is the coordinator. It never works, so only the requesters have to change."""
+class AsyncCentralised(Centralised):
+    """The coordinator never enters the critical section, so only the requesters have to change."""
 
-    roles = {Coordinator: 1, AsyncRequester: ...}
+    @classmethod
+    def device_class(cls, index: int):
+        role = super().device_class(index)
+        return AsyncRequester if role is Requester else role
 
 
 class AsyncTokenRing(AsyncWork, TokenRing):
     """Keeps the token while it works."""
 
     def step(self):
-        wants_to_enter = self.has_work  # A device can find work while the token is elsewhere.
+        wants_to_enter = self.has_work  # The device can pick up work even without the token.
         if self._has_token and not self._busy:
             if wants_to_enter:
                 self.do_work()
@@ -280,7 +283,7 @@ class AsyncTokenRing(AsyncWork, TokenRing):
 
 
 class AsyncRicartAgrawala(AsyncWork, RicartAgrawala):
-    """Stays in the state HELD while it works, so it defers all requests until `release`."""
+    """Stays in the HELD state while it works, so it defers all requests until `release`."""
 
     def step(self):
         if self.has_work and self._state == State.RELEASED:
