@@ -132,10 +132,28 @@ def _with_script(path: Path, given: dict[str, Any]) -> dict[str, Any]:
         which = f"only lecture {scripted}" if scripted else "no lecture"
         raise UsageError(f"--script: {which} has scripts")
     text = read_text(path, "script")
-    if not any(line.partition("#")[0].strip() for line in text.splitlines()):
+    if not _commands_in(text):
         warn(f"the script {path} has no commands")
     settings = {**given.get("settings", {}), "SCRIPT": text or "\n"}
     return {"devices": lecture.script(text), **given, "settings": settings}
+
+
+def _commands_in(script: str) -> list[str]:
+    """Return the lines of a script, without comments and blank lines."""
+    lines = (line.partition("#")[0].strip() for line in script.splitlines())
+    return [line for line in lines if line]
+
+
+def _with_recorded_script(given: dict[str, Any], recorded: RunConfig) -> dict[str, Any]:
+    """Replace a script with the recorded one if the two differ only in their comments."""
+    settings = given.get("settings", {})
+    script = settings.get("SCRIPT")
+    recorded_script = recorded.settings.get("SCRIPT")
+    if not (isinstance(script, str) and isinstance(recorded_script, str)):
+        return given
+    if _commands_in(script) != _commands_in(recorded_script):
+        return given
+    return {**given, "settings": {**settings, "SCRIPT": recorded_script}}
 
 
 def _network(
@@ -166,7 +184,7 @@ def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
             f"{recorded.path} was recorded with a different network: leave out --network, "
             "--topology, --loss, --duplicate, --crash and --latency"
         )
-    for name, value in given.items():
+    for name, value in _with_recorded_script(given, config).items():
         if (then := getattr(config, name)) != value:
             flag = options_of(RunOptions)[name].flag
             how = f"with {flag.removeprefix('--')} {then}, not {value}"

@@ -41,3 +41,5 @@ class Bank(commands.RunRequest):
                 f"the finished bank is a solution, so this copy omits it; run yours: {own}"
             )
         super().__post_init__()
+        if self.replay and self.type == "process":
+            object.__setattr__(self, "type", None)  # the default gives way to the recorded type

@@ -30,6 +30,22 @@ def test_a_script_runs_with_as_many_devices_as_it_needs_and_is_not_needed_again(
     assert first.out.count("\n") == again.out.count("\n")
 
 
+def test_a_recording_replays_with_a_script_that_differs_only_in_its_comments(script, tmp_path):
+    record = tmp_path / "run.jsonl"
+    command(*BANK, "--script", script(f"# old\n{SCRIPT}"), "--record", record)
+    reworded = script(f"# new\n\n{SCRIPT}".replace(" 4", " 4  # a transfer"))
+    assert command(*BANK, "--script", reworded, "--replay", record).status == 0
+    longer = script(f"{SCRIPT}Send 1 2 1\n")
+    assert "was recorded with" in refusal(*BANK, "--script", longer, "--replay", record)
+
+
+def test_the_command_bank_replays_a_recording_of_another_type_than_its_default(tmp_path):
+    record = tmp_path / "run.jsonl"
+    command("bank", "--type", "async", "--devices", 4, "--record", record)
+    assert command("bank", "--replay", record).status == 0
+    assert "leave out --type" in refusal("bank", "--type", "sync", "--replay", record)
+
+
 def test_an_empty_script_is_a_script(script):
     answer = command(*BANK, "--script", script(""), "--quiet")
     assert (answer.status, "Node" in answer.out) == (0, False)
