@@ -1,8 +1,8 @@
-"""Lecture 13: snapshots of a bank, after Chandy and Lamport.
+"""Lecture 13: Chandy-Lamport snapshots of a bank.
 
-The nodes of a bank keep sending each other money. If you ask them for their balances one after
-another, you may count an amount twice, or miss it while it is in transit. A snapshot counts all the
-money correctly, without stopping the bank.
+The bank's nodes keep sending each other money. If you ask for their balances one at a time, you may
+count an amount twice or miss it while it is in transit. A snapshot counts all the money correctly
+without stopping the bank.
 
 Complete `begin_snapshot`, `receive_token` and `receive_money` in `BankNode` (task 2).
 Search for TODO.
@@ -19,32 +19,34 @@ from lectures.lecture13_bank.given import BaseBank, SnapshotToken, Transfer
 from lectures.lecture13_bank.nodes import Command, Node, Observer, Record, Reply
 from lectures.lecture13_bank.script_runner import Master
 
-# Keep these names, because the grader reads them: Bank, BankNode with its methods, its balance and
-# its records, Transfer, SnapshotToken, TRANSFERS, SNAPSHOTS, SCRIPT and FIFO.
+# Keep these names unchanged. The grader depends on them:
+# Bank, BankNode, BankNode.begin_snapshot, BankNode.receive_token, BankNode.receive_money,
+# BankNode.balance, BankNode.records, Transfer, SnapshotToken, TRANSFERS, SNAPSHOTS, SCRIPT, FIFO
+# Keep the imports too.
 
-BALANCE = 1000  # the opening balance of each node
-TRANSFERS = 10  # how many times each node sends money
-SNAPSHOTS = 3  # how many snapshots are taken
+BALANCE = 1000  # each node's opening balance
+TRANSFERS = 10  # the number of transfers per node
+SNAPSHOTS = 3  # the number of snapshots to take
 SCRIPT = ""  # commands that replace the random transfers and snapshots (task 3)
 FIFO = True  # whether each channel delivers its messages in order (task 4)
 
 
 class BankNode(Node):
-    """A node of the bank. It has a channel to and from each of the nodes in `self.others`."""
+    """A bank node with a channel to and from each node in `self.others`."""
 
     def begin_snapshot(self, snapshot: int):
-        """Start the snapshot with this number."""
+        """Start a snapshot. `snapshot` is the number that identifies it."""
         # TODO (task 2, rule 1): `self.record(snapshot)` creates `self.records[snapshot]`.
         todo("BankNode.begin_snapshot: record the balance and send the tokens")
 
     def receive_token(self, message: SnapshotToken):
-        # TODO (task 2, rules 2 and 4): a record's `open` is the set of nodes whose channels are
-        # still being recorded.
-        todo("BankNode.receive_token: record at the first token, and complete the token's channel")
+        # TODO (task 2, rules 2 and 4): `record.open` is the set of nodes whose channels are still
+        # being recorded.
+        todo("BankNode.receive_token: start a record if needed and complete the token's channel")
 
     def receive_money(self, message: Transfer):
         self.balance += message.amount
-        # TODO (task 2, rules 3 and 5): a record's `channels` has a list of amounts for each sender.
+        # TODO (task 2, rules 3 and 5): `record.channels` maps each sender to a list of amounts.
         todo("BankNode.receive_money: record the money that was in transit")
 
     # The rest of this file is provided.
@@ -62,7 +64,7 @@ class BankNode(Node):
 
 
 class Bank(BaseBank):
-    """The last two devices are the observer and the master. All the others are nodes."""
+    """The last two devices are the observer and the master. The rest are bank nodes."""
 
     node = BankNode
 

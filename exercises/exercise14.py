@@ -4,14 +4,14 @@ A monitor protects shared state with a lock, but these devices share no memory. 
 travels in a token, and only the device that has the token may use it. The devices request the token
 and pass it on as in the Suzuki-Kasami algorithm.
 
-In `MonitorDevice`, write `request` and `handle_request` (task 2), and then `handle_token` and
-`release` (task 3). Search for TODO.
+In `MonitorDevice`, write `request` and `handle_request` (task 2), then `handle_token` and `release`
+(task 3). Search for TODO. For the bonus tasks (5 and 6), add your own classes at the end.
 
 Run it:
     python3 exercise_runner.py --lecture 14 --algorithm MonitorDevice --type sync --devices 3
 
 The rules and tasks are in docs/lectures/14.md.
-The messages and the states are provided in lectures/lecture14_monitor/given.py.
+The message and state classes are provided in lectures/lecture14_monitor/given.py.
 """
 
 import random
@@ -29,14 +29,16 @@ from lectures.lecture14_monitor.given import (
     MonitorToken,
 )
 
-# Keep these names, because the grader reads them: MonitorDevice and its methods, BoundedBuffer and
-# its list `received`, MonitorRequest, MonitorToken, ENTRIES, ITEMS, THINKING and FINISH_ROUNDS.
+# Keep these names unchanged. The grader depends on them:
+# MonitorDevice (and its methods), BoundedBuffer, BoundedBuffer.received, MonitorRequest,
+# MonitorToken, ENTRIES, ITEMS, THINKING, FINISH_ROUNDS
+# Keep the imports too.
 
-ENTRIES = 3  # how many times each MonitorDevice increments the counter
-CAPACITY = 5  # how many items fit into the buffer of BoundedBuffer
-ITEMS = 20  # how many items device 0 puts into that buffer
+ENTRIES = 3  # the number of times each MonitorDevice increments the counter
+CAPACITY = 5  # the maximum number of items in the BoundedBuffer
+ITEMS = 20  # the number of items device 0 puts into the buffer
 THINKING = 5  # the longest pause between two tasks, in rounds
-FINISH_ROUNDS = 60  # how long a device that has finished waits for another to request the token
+FINISH_ROUNDS = 60  # how long a finished device holds the token in case another device requests it
 
 
 class MonitorDevice(BaseMonitorDevice):
@@ -47,7 +49,7 @@ class MonitorDevice(BaseMonitorDevice):
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.state = self.state_type()  # up to date only while this device has the token
-        self.rn = [0] * number_of_devices  # the highest known request number of each device
+        self.rn = [0] * number_of_devices  # the highest request number seen from each device
         self.wanted = False  # whether this device is waiting for the token or using it
         self.token: MonitorToken | Any = None  # None while the token is elsewhere
         if index == 0:
@@ -55,31 +57,31 @@ class MonitorDevice(BaseMonitorDevice):
             self.token = MonitorToken(0, 0, queue=[], ln=ln, state=self.state.serialize())
 
     def request(self):
-        """Ask for the token. `acquire` calls this, and then does the waiting."""
-        # TODO (task 2, rule 1): `self.medium.ids` has the indices of all devices.
+        """Ask for the token. `acquire` calls this method and then waits for the token."""
+        # TODO (task 2, rule 1): `self.medium.ids` lists the indices of all devices.
         todo("MonitorDevice.request: ask all other devices for the token")
 
     def handle_request(self, message: MonitorRequest):
         # TODO (task 2, rule 2): use `self.wanted`, `self.is_open` and `self.send_token`.
-        todo("MonitorDevice.handle_request: update rn, and pass on a token that is not needed")
+        todo("MonitorDevice.handle_request: update rn and pass the token on if it is idle")
 
     def handle_token(self, message: MonitorToken):
         # TODO (task 3, rule 3): `self.state.deserialize(data)` restores the state from bytes.
         todo("MonitorDevice.handle_token: keep the token and restore the state")
 
     def release(self):
-        """Leave the monitor. This device has the token, and no longer needs it."""
+        """Leave the monitor. This device has the token but no longer needs it."""
         # TODO (task 3, rule 4): update `self.token.ln` and `self.token.queue`.
         todo("MonitorDevice.release: update ln, queue the open requests, and pass the token on")
 
-    # The rest of this file is provided, starting with two helpers for your methods.
+    # The rest of this file is provided. Your methods can call the next two helpers.
 
     def is_open(self, other: int) -> bool:
-        """Return whether a device has an open request. Only the token's holder can call this."""
+        """Return True if `other` has an open request. Only the token holder may call this."""
         return self.rn[other] == self.token.ln[other] + 1
 
     def send_token(self, destination: int):
-        """Give up the token, and send it to another device together with the current state."""
+        """Send the token and the current state to `destination`, and clear `self.token`."""
         token, self.token = self.token, None
         state = self.state.serialize()
         self.medium.send(MonitorToken(self.index, destination, token.queue, token.ln, state))
@@ -87,7 +89,7 @@ class MonitorDevice(BaseMonitorDevice):
     # The monitor, which calls your methods
 
     def execute(self, predicate: Callable[[Any], bool], task: Callable[[Any], None]):
-        """Wait until this device has the token and `predicate(state)` is true, and run the task."""
+        """Run `task(state)` once this device has the token and `predicate(state)` is true."""
         while True:
             self.acquire()
             if predicate(self.state):
@@ -113,7 +115,7 @@ class MonitorDevice(BaseMonitorDevice):
             self.handle_messages()
 
     def finish_task(self):
-        self.handle_messages()  # so that `release` sees the requests that came during the task
+        self.handle_messages()  # lets `release` see requests that arrived during the task
         self.wanted = False
         self.release()
 
@@ -125,7 +127,7 @@ class MonitorDevice(BaseMonitorDevice):
                 self.handle_request(message)
 
     def die(self):
-        """After the program has ended, wait a while for another device to request the token."""
+        """Before terminating, wait a while in case another device requests the token."""
         for _ in range(FINISH_ROUNDS):
             if self.token is None:
                 return
@@ -143,7 +145,7 @@ class MonitorDevice(BaseMonitorDevice):
         counter.value += 1
 
     def think(self):
-        """Pause for a random number of rounds, but keep handling messages."""
+        """Pause for a random number of rounds while still handling messages."""
         for _ in range(random.randint(0, THINKING)):
             self.medium.wait_for_next_round()
             self.handle_messages()

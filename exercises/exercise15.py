@@ -1,14 +1,15 @@
-"""Lecture 15: the replication game. Nodes keep copies of one value; the network is against them.
+"""Lecture 15: the replication game.
 
-Clients read and write a single value. A gateway forwards each request to one of your nodes. The
-nodes must behave like a single copy, even when messages are late or lost and a node crashes.
+Clients read and write a single value, and each of your nodes keeps a copy of it. A gateway forwards
+each request to one node. Together, the nodes must behave like a single copy, even when messages are
+delayed or lost and nodes crash.
 
 Write `process_read_request` and `process_write_request` in `Node` (tasks 1 to 5). Search for TODO.
 
 Run it:
     python3 exercise_runner.py --lecture 15 --algorithm ReplicationNetwork --type async --devices 8
 
-The rules, the tasks and the methods that a node can call are in docs/lectures/15.md.
+The rules, the tasks and the node API are in docs/lectures/15.md.
 The messages, the clients and the gateway are provided in lectures/lecture15_game/given.py.
 """
 
@@ -50,14 +51,15 @@ from lectures.lecture15_game.server import (
     wait_any,
 )
 
-# Keep these names, because the grader reads them: Node, Gateway, ReplicationNetwork, level and
-# ROUTING. Keep the imports too.
+# Keep these names unchanged. The grader depends on them:
+# Node, Gateway, ReplicationNetwork, level, ROUTING
+# Keep the imports too, even the unused ones. Commands such as `game` look them up in this file.
 
 level = 1  # how hostile the network is, from 1 (no faults) to 6 (all faults at once)
 ROUTING = "round-robin"  # how the gateway chooses a node: "round-robin", or "leader" for task 6
 
 
-# From task 2 on, define the messages that your nodes exchange here. They extend ServerMessage.
+# Starting with task 2, define your own messages here as subclasses of ServerMessage.
 
 
 class Node(BaseNode):
@@ -70,16 +72,16 @@ class Node(BaseNode):
     @endpoint(ClientReadRequest)
     def process_read_request(self, request: ClientReadRequest) -> ClientReadResponse | None:
         """Return a response with the current value, or None if this node cannot determine it."""
-        # TODO (tasks 1 to 5): start with `self.value`. Later, ask other nodes with
-        # `self.send_message`, and wait for their replies with `wait_all` or `wait_any`.
+        # TODO (tasks 1 to 5): start with `self.value`. Later, query other nodes with
+        # `self.send_message` and wait for their replies with `wait_all` or `wait_any`.
         todo("Node.process_read_request: determine the value and return it")
         return None
 
     @endpoint(ClientWriteRequest)
     def process_write_request(self, request: ClientWriteRequest) -> ClientWriteResponse | None:
-        """Store `request.value` and return a response, or None if the write may have failed."""
-        # TODO (tasks 1 to 5): remember that a node handles several requests at the same time, and
-        # that messages can overtake each other.
+        """Store `request.value` and return a response. Return None if the write may have failed."""
+        # TODO (tasks 1 to 5): remember that a node handles several requests at once and that
+        # messages can arrive out of order.
         todo("Node.process_write_request: store the value and confirm the write")
         return None
 
@@ -88,14 +90,14 @@ class Node(BaseNode):
 
 
 class Gateway(BaseGateway):
-    """The gateway, with the two settings from the top of this file."""
+    """The gateway, configured by `level` and `ROUTING` above."""
 
     def settings(self):
         return level, ROUTING
 
 
 class ReplicationNetwork(BaseNetwork):
-    """Device 0 is the gateway, the next NUMBER_OF_CLIENTS are clients, and the rest are nodes."""
+    """Device 0 is the gateway. NUMBER_OF_CLIENTS clients come next, and the rest are nodes."""
 
     gateway = Gateway
     node = Node

@@ -1,6 +1,6 @@
-"""The `Server` class of lecture 15 and its helpers are in lectures/lecture15_game/server.py.
+"""Re-exports `Server` and its helpers from lectures/lecture15_game/server.py.
 
-This module lets you import them as `from exercises.server import …` too.
+Lecture 15 files that import them from `exercises.server` depend on this module.
 """
 
 import threading

@@ -1,4 +1,4 @@
-"""The provided code of lecture 13: the messages between nodes, and the base class of the bank."""
+"""Provided code for lecture 13: the messages between nodes and the bank's base class."""
 
 from typing import Any, ClassVar
 
@@ -6,7 +6,7 @@ from emulators.api.students import Medium, MessageStub
 from lectures.lecture13_bank.nodes import Node, Observer
 from lectures.lecture13_bank.script_runner import Master
 
-# A program may modify these classes, and that must not affect the next run.
+# Reload this module for each run so that changes to its classes do not carry over.
 __per_run__ = True
 
 
@@ -22,7 +22,7 @@ class Transfer(MessageStub):
 
 
 class SnapshotToken(MessageStub):
-    """The marker that separates the messages sent before a node's record from those sent after."""
+    """A marker. Messages ahead of it were sent before the sender recorded its balance."""
 
     def __init__(self, sender: int, destination: int, snapshot: int) -> None:
         super().__init__(sender, destination)
@@ -33,10 +33,10 @@ class SnapshotToken(MessageStub):
 
 
 class BaseBank:
-    """Creates the devices of a bank: first the nodes, then the observer, and finally the master."""
+    """Creates the bank's devices: first the nodes, then the observer, and finally the master."""
 
     node: ClassVar[type[Node]]
-    """The class of the nodes."""
+    """The node class."""
 
     @staticmethod
     def master_settings() -> dict[str, Any]:
@@ -44,7 +44,7 @@ class BaseBank:
         return {}
 
     def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Create the device with this index."""
+        """Create the device with the given index."""
         master = number_of_devices - 1
         observer = number_of_devices - 2
         if index == master:

@@ -1,7 +1,7 @@
-"""The base class of the bank's nodes in lecture 13, and the observer that collects their records.
+"""The base class for the bank nodes in lecture 13, and the observer that collects their records.
 
-The master and the observer control the nodes with `Command` messages, to which the nodes respond
-with a `Reply`. For the exercise, you need only `Record` and the first few methods of `Node`.
+The master and the observer control the nodes with `Command` messages, and a node answers each
+command with a `Reply`. For the exercise, you need only `Record` and the first few `Node` methods.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from emulators.api.students import Device, MessageStub
 
 
 class Command(MessageStub):
-    """Tells the receiver to call one of its methods. The `name` "Send" stands for `_send`."""
+    """Tells the receiver to call one of its methods. For example, "Send" calls `_send`."""
 
     def __init__(self, sender: int, destination: int, name: str, arguments: list[Any]) -> None:
         super().__init__(sender, destination)
@@ -31,7 +31,7 @@ class Command(MessageStub):
 class Reply(MessageStub):
     """The result of a command.
 
-    `sent` lists the destination of each transfer or token that the command made the node send.
+    `sent` lists the destination of each transfer or token sent while executing the command.
     """
 
     def __init__(
@@ -48,11 +48,11 @@ class Reply(MessageStub):
 
 
 class CommandingDevice(Device):
-    """The base class of devices that send commands and wait for the replies."""
+    """The base class for devices that send commands and wait for the replies."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Any) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._kept: list[Any] = []  # other messages that arrived during the wait for a reply
+        self._kept: list[Any] = []  # messages that arrived while waiting for a reply
 
     def ask(self, device: int, name: str, *arguments: Any) -> Any:
         """Send a command, wait for the reply, and return it."""
@@ -69,15 +69,15 @@ class CommandingDevice(Device):
 
 
 _MAX_AMOUNT = 100
-_BURST = 4  # how many transfers a node makes at once when a test asks for a long backlog
+_BURST = 4  # the number of transfers a node makes at once when a test needs a long backlog
 
 
 class Record:
     """What one node has recorded for one snapshot.
 
-    `balance` is the node's balance at the time. `channels[source]` lists the amounts that were in
-    transit from the node `source`. `open` is the set of nodes whose channels are still being
-    recorded, and the record is complete when that set is empty.
+    `balance` is the recorded balance. `channels[source]` lists the amounts that were in transit
+    from node `source`. `open` is the set of nodes whose channels are still being recorded. The
+    record is complete when that set is empty.
     """
 
     def __init__(self, balance: int, sources: list[int]) -> None:
@@ -87,9 +87,9 @@ class Record:
 
 
 class Node(Device):
-    """The base class of `BankNode`, which adds the handling of money and snapshot tokens.
+    """The base class of `BankNode`. The subclass handles money and snapshot tokens.
 
-    With a script, each message stays in its channel until the master sends the command Receive.
+    With a script, each message stays in its channel until the master sends a Receive command.
     Without one, a node makes random transfers and handles each message as soon as it arrives. In a
     live run, the user asks for transfers and snapshots, and a node sends each complete record to
     the observer.
@@ -103,11 +103,11 @@ class Node(Device):
         self.number = index  # the node's number in the script
         self.balance = 0
         self.others: list[int] = []  # the other nodes, each with a channel in both directions
-        self.records: dict[int, Record] = {}  # by the number of the snapshot
+        self.records: dict[int, Record] = {}  # keyed by snapshot number
         self._commanders: list[int] = []  # the master and the observer, if there is a script
         self._is_created = False
         self._sent: list[int] = []  # the destination of each message sent since the last reply
-        self._seen: set[int] = set()  # snapshots that started here, or whose token has arrived
+        self._seen: set[int] = set()  # snapshots that started here or whose token has arrived
         self._cuts: set[int] = set()  # snapshots whose cut has been added to the trace
         self._transfers_left = 0
         self._master = index
@@ -116,7 +116,7 @@ class Node(Device):
     # -- methods that the exercise calls or overrides
 
     def record(self, snapshot: int) -> None:
-        """Record the balance for a snapshot, and start recording all incoming channels."""
+        """Record the balance for a snapshot and start recording all incoming channels."""
         self.records[snapshot] = Record(self.balance, self.others)
         self._note_cuts()
 
@@ -125,7 +125,7 @@ class Node(Device):
         raise NotImplementedError
 
     def handle(self, message: MessageStub) -> None:
-        """Handle a transfer of money or a snapshot token. The exercise overrides this."""
+        """Handle a transfer or a snapshot token. The exercise overrides this."""
         raise NotImplementedError
 
     def begin_snapshot(self, snapshot: int) -> None:
@@ -150,9 +150,9 @@ class Node(Device):
                 self._report_records()
 
     def _count_what_is_sent(self) -> None:
-        """Keep track of the messages on each channel, so that the master knows which are empty.
+        """Count outgoing messages so that the master knows which channels are empty.
 
-        The exercise calls `medium.send` directly, so that is the method that has to be wrapped.
+        The exercise calls `medium.send` directly, so that method has to be wrapped.
         """
         send = self.medium.send
 
@@ -175,10 +175,10 @@ class Node(Device):
         return self.medium.wait_for_message()
 
     def _take(self, message: Any) -> list[Any]:
-        """Handle a message from another node, and return a description of it for the master.
+        """Handle a message from another node and return a description for the master.
 
-        The description consists of the name of its class, its amount or snapshot number, and
-        whether it is this node's first token of a snapshot.
+        The description consists of the message's class name, its amount or snapshot number, and
+        whether it is the first token this node has received for that snapshot.
         """
         amount = getattr(message, "amount", None)
         snapshot = getattr(message, "snapshot", -1)
@@ -190,7 +190,7 @@ class Node(Device):
         return [type(message).__name__, snapshot if amount is None else amount, is_first]
 
     def _note_cuts(self) -> None:
-        """Add a cut to the trace for each record that is new."""
+        """Add a cut to the trace for each new record."""
         for snapshot in self.records.keys() - self._cuts:
             self._cuts.add(snapshot)
             self.medium.cut(snapshot)
@@ -199,7 +199,7 @@ class Node(Device):
         sent, self._sent = self._sent, []
         self.medium.send(Reply(self.index, command.source, command.name, list(values), sent))
 
-    # -- commands, whose replies have the same name as the command
+    # -- commands (a reply has the same name as its command)
 
     def _create(
         self, command: Command, number: int, balance: int, others: list[int], by: list[int]
@@ -217,7 +217,7 @@ class Node(Device):
         self._reply(command)
 
     def _send(self, command: Command, destination: int, amount: int) -> None:
-        """Send money if there is enough. Reply with whether there was, and with the balance."""
+        """Send money if the balance allows it. Reply with a success flag and the balance."""
         if amount > self.balance:
             self._reply(command, False, self.balance)
             return
@@ -225,7 +225,7 @@ class Node(Device):
         self._reply(command, True, self.balance)
 
     def _receive(self, command: Command, source: int) -> None:
-        """Wait for a message from a channel, and handle it."""
+        """Wait for a message from `source` and handle it."""
         message = self.medium.wait_for_message_from([source])
         self._reply(command, *self._take(message))
 
@@ -246,8 +246,8 @@ class Node(Device):
     def _record_of(self, snapshot: int) -> list[Any]:
         """Return a record as the values of a reply.
 
-        These are the number of the snapshot, whether the record exists, its balance, its channels,
-        and the channels that are still open.
+        The values are the snapshot number, whether the record exists, the balance, the channel
+        states, and the channels that are still open.
         """
         record = self.records.get(snapshot)
         if record is None:
@@ -269,7 +269,7 @@ class Node(Device):
     # -- without a script
 
     def _transfer_now_and_then(self) -> None:
-        """Send money to a random node, on average in every other round."""
+        """Send money to a random node, every other round on average."""
         if self._is_by_hand:
             self._transfers_left = 0
             self._say_done()
@@ -297,7 +297,7 @@ class Node(Device):
 
     @property
     def is_in_business(self) -> bool:
-        """Whether the master has set up all nodes, and has told this one to start."""
+        """Whether the master has set up all nodes and told this one to start."""
         return self._master != self.index
 
     def take_snapshot(self) -> None:
@@ -345,11 +345,11 @@ class Observer(CommandingDevice):
             self.medium.send(Reply(self.index, command.source, command.name, values, sent))
 
     def appearance(self) -> dict[str, str]:
-        """Return the label of the observer in the window."""
+        """Return the observer's label and shape for the window."""
         return {"text": "observer", "shape": "diamond", "name": "observer"}
 
     def _add_up(self, record: Reply) -> None:
-        """Store the record of a node. If it completes a snapshot, log the total."""
+        """Store a node's record. If it completes a snapshot, log the total."""
         self._records += (record,)
         snapshot = record.values[0]
         records = {
@@ -373,18 +373,18 @@ class Observer(CommandingDevice):
             )
 
     def _begin(self, snapshot: int, node: int) -> tuple[list[Any], list[int]]:
-        """Tell a node to start a snapshot, and pass on the destinations of its tokens."""
+        """Tell a node to start a snapshot, and report where the node sent its tokens."""
         return [], self.ask(node, "Begin", snapshot).sent
 
     def _start(self, snapshot: int, node: int) -> tuple[list[Any], list[int]]:
-        """Tell a node to start a snapshot, but do not wait, so that snapshots can overlap."""
+        """Tell a node to start a snapshot. Do not wait for a reply, so snapshots can overlap."""
         self.medium.send(Command(self.index, node, "Begin", [snapshot]))
         return [], []
 
     def _collect(
         self, snapshot: int, nodes: list[int], rounds_left: int
     ) -> tuple[list[Any], list[int]]:
-        """Collect the records of all nodes. Ask again for incomplete ones while rounds are left.
+        """Collect every node's record, retrying incomplete ones for up to `rounds_left` rounds.
 
         The result has a list for each node: its index, whether it has a record, the balance, the
         channels, and the channels that are still open.

@@ -1,4 +1,4 @@
-"""The master of the bank in lecture 13, and the parser for the scripts that it executes.
+"""The bank's master in lecture 13, and the parser for the scripts it executes.
 
 A script has one command per line. ``#`` starts a comment, and blank lines are skipped.
 """
@@ -35,9 +35,9 @@ COMMANDS = {
 
 @dataclass(frozen=True)
 class Line:
-    """One command of a script, with its line number and its text.
+    """A script command, together with its line number and source text.
 
-    `problem` describes a syntax error, and is empty if there is none.
+    `problem` describes the syntax error, if there is one.
     """
 
     number: int
@@ -48,7 +48,7 @@ class Line:
 
 
 def parsed(script: str) -> list[Line]:
-    """Parse a script, and return its commands in order."""
+    """Parse a script and return its commands in order."""
     lines = []
     for number, text in enumerate(script.splitlines(), start=1):
         command = text.lstrip("\ufeff").partition("#")[0].strip()
@@ -93,7 +93,7 @@ def _is_number(word: str) -> bool:
 
 
 def usage(name: str) -> str:
-    """Return how to write a command, such as ``Receive to [from]``."""
+    """Return a command's usage string, such as ``Receive to [from]``."""
     least, arguments = COMMANDS[name]
     needed = arguments[:least]
     optional = [f"[{meaning}]" for meaning in arguments[least:]]
@@ -101,7 +101,7 @@ def usage(name: str) -> str:
 
 
 PATIENCE = 500
-"""How many rounds the observer waits for the records of a snapshot if there is no script."""
+"""The number of rounds the observer waits for a snapshot's records if there is no script."""
 
 Lack = tuple[int, bool, list[int]]
 """An incomplete record: its node, whether it exists at all, and the channels that are open."""
@@ -131,7 +131,7 @@ class Snapshot:
     tokens: int = 0
 
     def collect(self, replies: list[Any]) -> list[Lack]:
-        """Store the records of all nodes, and return those that are incomplete."""
+        """Store every node's record and return the incomplete ones."""
         incomplete = []
         for node, exists, balance, channels, still_open in replies:
             if not exists or still_open:
@@ -184,7 +184,7 @@ class Master(CommandingDevice):
         self._free = (balance, transfers, snapshots)
         self._nodes: dict[int, int] = {}  # each node's device index, by its number in the script
         self._numbers: dict[int, int] = {}  # the reverse mapping
-        self._waiting: dict[tuple[int, int], int] = {}  # how many messages each channel holds
+        self._waiting: dict[tuple[int, int], int] = {}  # the number of messages in each channel
         self._snapshots: list[Snapshot] = []
         self._money = 0
         self._is_started = False
@@ -211,7 +211,7 @@ class Master(CommandingDevice):
             )
 
     def go_by_hand(self) -> None:
-        """Start no more snapshots, keep the bank open, and drop a script that has not started."""
+        """Stop taking snapshots, keep the bank open, and discard the script unless it has begun."""
         self._is_by_hand = True
         if not self._is_started:
             self._script = ""
@@ -276,7 +276,7 @@ class Master(CommandingDevice):
                 raise CommandError(f"snapshot {number} is not complete, so no node can join yet")
 
     def _node(self, number: int) -> int:
-        """Return the device index of a node. Raises `CommandError` if there is no such node."""
+        """Return a node's device index. Raise `CommandError` if there is no such node."""
         if number not in self._nodes:
             known = ", ".join(map(str, sorted(self._nodes))) or "none"
             raise CommandError(f"there is no node {number}; existing nodes: {known}")
@@ -350,7 +350,7 @@ class Master(CommandingDevice):
         print(f"Started by Node {number}{_suffix_of(len(self._snapshots))}")
 
     def _snapshot(self, number: int | None) -> tuple[int, Snapshot]:
-        """Return the number and the snapshot that a command refers to, by default the latest."""
+        """Return the requested snapshot (by default, the latest) together with its number."""
         if not self._snapshots:
             raise CommandError("no snapshot has been started: use BeginSnapshot first")
         number = len(self._snapshots) if number is None else number
@@ -368,7 +368,7 @@ class Master(CommandingDevice):
             raise CommandError(f"snapshot {number} is not complete: {lack}; use ReceiveAll first")
 
     def _lacking(self, number: int, snapshot: Snapshot, rounds: int = 0) -> list[Lack]:
-        """Collect a snapshot, waiting for at most `rounds`, and return the incomplete records."""
+        """Collect a snapshot, waiting up to `rounds` rounds. Return the incomplete records."""
         reply = self.ask(self._observer, "Collect", number, snapshot.nodes, rounds)
         return snapshot.collect(reply.values)
 
@@ -425,11 +425,11 @@ class Master(CommandingDevice):
                 done += 1
 
     def appearance(self) -> dict[str, str]:
-        """Return the label of the master in the window."""
+        """Return the master's label and shape for the window."""
         return {"text": "master", "shape": "square", "name": "master"}
 
     def print_result(self) -> None:
-        """Print how much money each snapshot has found in nodes and in channels."""
+        """Print how much money each snapshot found in the nodes and in the channels."""
         for number, snapshot in enumerate(self._snapshots, start=1):
             print(f"Snapshot {number}, begun by node {self._numbers[snapshot.starter]}: ", end="")
             if not snapshot.is_collected:

@@ -1,22 +1,22 @@
-"""The provided code of lecture 14: the shared states, the messages, and the devices' bases."""
+"""Provided code for lecture 14: the state classes, messages, and device base classes."""
 
 import struct
 from typing import Any
 
 from emulators.api.students import Medium, MessageStub, WorkerDevice
 
-# A program may modify these classes, and that must not affect the next run.
+# Reload this module for each run so that changes to its classes do not carry over.
 __per_run__ = True
 
 
 class Counter:
-    """A shared number, which is the state of `MonitorDevice`."""
+    """The shared state of `MonitorDevice`: a single number."""
 
     def __init__(self) -> None:
         self.value = 0
 
     def serialize(self) -> bytes:
-        """Return the state as bytes, which can travel in the token."""
+        """Return the state as bytes so that it can travel in the token."""
         return struct.pack(">i", self.value)
 
     def deserialize(self, data: bytes) -> None:
@@ -28,13 +28,13 @@ class Counter:
 
 
 class IntList:
-    """A shared list of numbers, which is the state of `BoundedBuffer`."""
+    """The shared state of `BoundedBuffer`: a list of numbers."""
 
     def __init__(self) -> None:
         self.values: list[int] = []
 
     def serialize(self) -> bytes:
-        """Return the state as bytes, which can travel in the token."""
+        """Return the state as bytes so that it can travel in the token."""
         return struct.pack(f">{len(self.values)}i", *self.values)
 
     def deserialize(self, data: bytes) -> None:
@@ -60,8 +60,8 @@ class MonitorRequest(MessageStub):
 class MonitorToken(MessageStub):
     """The token, which gives its holder the right to use the state.
 
-    `queue` lists the devices that are waiting for it, `ln[j]` is the number of the last request of
-    device j that was served, and `state` is the serialized state.
+    `queue` lists the waiting devices, `ln[j]` is the number of device j's most recently served
+    request, and `state` is the serialized state.
     """
 
     def __init__(
@@ -88,11 +88,11 @@ class BaseMonitorDevice(WorkerDevice):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self.entries = 0  # how many tasks this device has executed
-        self.false_predicates = 0  # how many times it had the token, but its predicate was false
+        self.entries = 0  # the number of tasks this device has executed
+        self.false_predicates = 0  # the number of times its predicate was false
 
     def run(self) -> None:
-        """Run the program, and then shut down."""
+        """Run the program and then shut down."""
         self.program()
         self.die()
 
@@ -105,7 +105,7 @@ class BaseMonitorDevice(WorkerDevice):
         raise NotImplementedError
 
     def print_result(self) -> None:
-        """Print the number of entries and `rn`. The token's holder adds `ln` and the state."""
+        """Print the entry count and `rn`. The token holder also prints `ln` and the state."""
         result = f"Device {self.index}: entries {self.entries}, rn {self.rn}"
         if self.token is not None:
             result += f", has the token, ln {self.token.ln}, {self.state}"
@@ -113,14 +113,15 @@ class BaseMonitorDevice(WorkerDevice):
 
 
 class BaseBuffer(BaseMonitorDevice):
-    """The bookkeeping of `BoundedBuffer`, in which every device except device 0 is a consumer."""
+    """Bookkeeping for `BoundedBuffer`. Every device except device 0 is a consumer."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self.received: list[int] = []  # the items that this device has taken from the buffer
+        self.received: list[int] = []  # the items this device has taken from the buffer
 
     def print_result(self) -> None:
-        """Print the usual result. A consumer adds its items and their sum."""
+        """Also print the number of false predicates and, for a consumer, the items it took."""
         super().print_result()
+        print(f"    false predicates: {self.false_predicates}")
         if self.index > 0:
             print(f"    received {self.received}, sum {sum(self.received)}")

@@ -103,9 +103,10 @@ class Game(commands.LectureCommand):
                 for seed in range(self.seed, self.seed + self.seeds):
                     self._play(level, seed)
                     progress.update()
+        runs = "1 run" if self.seeds == 1 else f"{self.seeds} runs"
         listener.announce(
             f"The replication game: {self.algorithm}, {self.devices} devices, "
-            f"{self.type} network, {self.seeds} runs of each level, seeds from {self.seed}"
+            f"{self.type} network, {runs} of each level, seeds from {self.seed}"
         )
         return commands.CommandResult(
             _verdict(levels),

@@ -1,4 +1,4 @@
-"""The provided code of lecture 15: the clients, the gateway, and the messages that they use.
+"""Provided code for lecture 15: the clients, the gateway, and their messages.
 
 A client sends each read or write to the gateway, which forwards it to one node and passes the
 node's response back. When all clients have finished, the gateway tells the nodes to stop.
@@ -11,7 +11,7 @@ from emulators.api.students import Medium, invoke, respond
 from lectures.lecture15_game.score import Score
 from lectures.lecture15_game.server import Server, ServerMessage, endpoint, wait_all
 
-# Each run gets its own copy of this module, so that --set can change the constants.
+# Each run gets its own copy of this module so that --set can change the constants.
 __per_run__ = True
 
 LEVELS = {
@@ -23,15 +23,15 @@ LEVELS = {
     6: "everything at once",
 }
 
-GATEWAY = 0  # the index of the gateway
+GATEWAY = 0  # the gateway's index
 NUMBER_OF_CLIENTS = 3
 OPERATIONS_PER_CLIENT = 30
 SHARE_OF_READS = 0.7  # the probability that an operation is a read
 LONGEST_BREAK = 2  # the longest pause before a client's next operation, in rounds
-CLIENT_TIMEOUT = 80  # how many rounds a client waits for the gateway
-GATEWAY_TIMEOUT = 70  # how many rounds the gateway waits for a node
-FAREWELLS = 12  # how many times a QuitMessage is sent to a device that does not acknowledge it
-FAREWELL_TIMEOUT = 5  # how many rounds pass between those attempts
+CLIENT_TIMEOUT = 80  # how long a client waits for the gateway, in rounds
+GATEWAY_TIMEOUT = 70  # how long the gateway waits for a node, in rounds
+FAREWELLS = 12  # the maximum number of attempts to deliver a QuitMessage
+FAREWELL_TIMEOUT = 5  # the time between those attempts, in rounds
 
 
 class ClientReadRequest(ServerMessage):
@@ -39,7 +39,7 @@ class ClientReadRequest(ServerMessage):
 
 
 class ClientReadResponse(ServerMessage):
-    """The response to a read, with the value that was read."""
+    """The response to a read. It carries the value that was read."""
 
     def __init__(self, value: Any) -> None:
         super().__init__()
@@ -55,11 +55,11 @@ class ClientWriteRequest(ServerMessage):
 
 
 class ClientWriteResponse(ServerMessage):
-    """The confirmation that a write has taken effect."""
+    """Confirms that a write has taken effect."""
 
 
 class LeaderMessage(ServerMessage):
-    """Asks the gateway to forward all requests to the sender. It needs `ROUTING = "leader"`."""
+    """Asks the gateway to forward all requests to the sender. Requires `ROUTING = "leader"`."""
 
 
 class QuitMessage(ServerMessage):
@@ -67,7 +67,7 @@ class QuitMessage(ServerMessage):
 
 
 class QuitAnswer(ServerMessage):
-    """The acknowledgment of a `QuitMessage`."""
+    """Acknowledges a `QuitMessage`."""
 
 
 def _node_indices(number_of_devices: int) -> list[int]:
@@ -75,7 +75,7 @@ def _node_indices(number_of_devices: int) -> list[int]:
 
 
 class BaseNode(Server):
-    """The base class of `Node`. It knows the other nodes, and stops when the game is over."""
+    """The base class of `Node`. It knows the other nodes and stops when the game is over."""
 
     value: Any
     """This node's copy of the value."""
@@ -86,7 +86,7 @@ class BaseNode(Server):
 
     @endpoint(QuitMessage)
     def process_quit(self, message: QuitMessage) -> QuitAnswer:
-        """Stop, because the game is over."""
+        """Stop this node when the game is over."""
         self.stop()
         return QuitAnswer()
 
@@ -114,11 +114,11 @@ class BaseGateway(Server):
         self.score = Score.of(self, ignored=(QuitMessage, QuitAnswer))
 
     def settings(self) -> tuple[int, str]:
-        """Return `level` and `ROUTING`. The exercise file defines both, and overrides this."""
+        """Return `level` and `ROUTING`. The exercise file overrides this method."""
         raise NotImplementedError
 
     def next_node(self) -> int:
-        """Choose the node for a request: the leader if one is in use, or else the next in turn."""
+        """Return the leader if there is one to route to, or else the next node in turn."""
         _, routing = self.settings()
         if routing == "leader" and self.leader is not None:
             return self.leader
@@ -127,14 +127,14 @@ class BaseGateway(Server):
 
     @endpoint(ClientReadRequest)
     def process_read_request(self, request: ClientReadRequest) -> ClientReadResponse | None:
-        """Forward a read to a node, and return that node's response."""
+        """Forward a read to a node and return the response."""
         forwarded = self.send_message(self.next_node(), ClientReadRequest(), GATEWAY_TIMEOUT)
         response = forwarded.wait()
         return None if response is None else ClientReadResponse(response.value)
 
     @endpoint(ClientWriteRequest)
     def process_write_request(self, request: ClientWriteRequest) -> ClientWriteResponse | None:
-        """Forward a write to a node, and return that node's response."""
+        """Forward a write to a node and return the response."""
         message = ClientWriteRequest(request.value)
         forwarded = self.send_message(self.next_node(), message, GATEWAY_TIMEOUT)
         response = forwarded.wait()
@@ -147,14 +147,14 @@ class BaseGateway(Server):
 
     @endpoint(QuitMessage)
     def process_quit(self, message: QuitMessage) -> QuitAnswer:
-        """Note that a client has finished, and end the game if it was the last one."""
+        """Record that a client has finished. End the game if it was the last one."""
         self.clients_done.add(message.source)
         if len(self.clients_done) == NUMBER_OF_CLIENTS:
             self.start(self.say_goodbye)
         return QuitAnswer()
 
     def say_goodbye(self) -> None:
-        """Tell the nodes that the game is over, several times if necessary, and then stop."""
+        """Tell the nodes that the game is over, retrying if necessary, and then stop."""
         remaining = self.nodes
         for _ in range(FAREWELLS):
             requests = {
@@ -186,11 +186,11 @@ class Client(Server):
         super().__init__(index, number_of_devices, medium)
         self.writes = 0
         self.answered = 0
-        # Describes the latest operation, and ends with "…" while that is waiting for a response.
+        # A description of the latest operation. It ends with "…" while a response is pending.
         self.last = "nothing yet"
 
     def work(self) -> None:
-        """Perform all operations, and then quit."""
+        """Perform all operations and then quit."""
         for _ in range(OPERATIONS_PER_CLIENT):
             self.pause(random.randint(0, LONGEST_BREAK))
             if random.random() < SHARE_OF_READS:
@@ -200,7 +200,7 @@ class Client(Server):
         self.say_goodbye()
 
     def read(self) -> None:
-        """Read the value, or give up after `CLIENT_TIMEOUT` rounds."""
+        """Read the value, giving up after `CLIENT_TIMEOUT` rounds."""
         self.last = "reads …"
         invoke(self, "read")
         response = self.send_message(GATEWAY, ClientReadRequest(), CLIENT_TIMEOUT).wait()
@@ -212,7 +212,7 @@ class Client(Server):
             self.last = f"read {response.value}"
 
     def write(self) -> None:
-        """Write a new value, or give up after `CLIENT_TIMEOUT` rounds."""
+        """Write a new value, giving up after `CLIENT_TIMEOUT` rounds."""
         self.writes += 1
         value = 100 * self.index + self.writes  # client 3 writes 301, 302 and so on
         self.last = f"writes {value} …"
@@ -233,25 +233,25 @@ class Client(Server):
         self.stop()
 
     def print_result(self) -> None:
-        """Print how many operations received a response, and the outcome of the last one."""
+        """Print the number of answered operations and the outcome of the last one."""
         answered = f"{self.answered} of {OPERATIONS_PER_CLIENT} operations answered"
         print(f"Client {self.index}: {answered} (most recent: {self.last})")
 
     def appearance(self) -> dict[str, str]:
-        """Show the client as a square, with its latest operation."""
+        """Show the client as a square labeled with its latest operation."""
         return {"text": self.last, "shape": "square"}
 
 
 class BaseNetwork:
-    """Creates the devices of a game: first the gateway, then the clients, and finally the nodes."""
+    """Creates the game's devices: first the gateway, then the clients, and finally the nodes."""
 
     gateway: ClassVar[type[Server]]
-    """The class of the gateway."""
+    """The gateway class."""
     node: ClassVar[type[Server]]
-    """The class of the nodes."""
+    """The node class."""
 
     def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Create the device with this index."""
+        """Create the device with the given index."""
         if index == GATEWAY:
             return cls.gateway(index, number_of_devices, medium)
         if index <= NUMBER_OF_CLIENTS:

@@ -264,9 +264,7 @@ class WriteBack(Answers):
     sentence = "A node answers a read only with a value that no later read can miss."
     vacuous = ("judged", "no node has consulted another and then answered a read")
     events_only = True
-    storing = (
-        "rule 4 (task 4): a later read may ask only these nodes, and must not return an older value"
-    )
+    storing = "rule 4 (task 4): a later read might ask only these nodes and return an older value"
 
     def judge(self, answer: Answer) -> None:
         """Report a read of a value that a majority may not have."""

@@ -1,11 +1,11 @@
-"""The servers of lecture 15: devices that send requests and reply to them.
+"""Servers for lecture 15: devices that send requests and reply to them.
 
-A server passes each request to its *endpoint*, the method that is marked with `@endpoint` for that
-class of message. The endpoint runs in its own thread, so it can wait for other servers while its
-own server keeps handling requests. What it returns is sent back as the reply.
+A server passes each request to an *endpoint*, the method marked with `@endpoint` for that message
+class. The endpoint runs in its own thread, so it can wait for other servers without blocking other
+requests. Its return value is sent back as the reply.
 
-Only one thread runs at a time, and it runs until it waits. A server's attributes therefore cannot
-change between two waits, and you need no locks. All durations are in rounds.
+Only one thread runs at a time, and it runs until it waits. Other threads can therefore change a
+server's attributes only during a wait, so you need no locks. All durations are in rounds.
 """
 
 import threading
@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from emulators.api.lectures import peek
 from emulators.api.students import Device, Medium, MessageStub
 
-# A program may modify these classes or ROUND, and that must not affect the next run.
+# Reload this module for each run so that changes to its classes or to ROUND do not carry over.
 __per_run__ = True
 
 ROUND = 0.1
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
     @dataclass(eq=False)
     class _Unaddressed(MessageStub):
-        """Tells type checkers that a dataclass's constructor takes no addresses here."""
+        """Tells type checkers that dataclass messages take no address arguments."""
 
         source: Any = field(init=False)
         destination: Any = field(init=False)
@@ -36,16 +36,16 @@ else:
 
 
 class ServerMessage(_Unaddressed):
-    """The base class of all messages between servers. A subclass may be a dataclass.
+    """The base class for all messages between servers. A subclass may be a dataclass.
 
-    The server that sends a message sets its `source`, `destination`, `number` and `answers`, so do
-    not use these names for your own fields.
+    The sending server sets `source`, `destination`, `number` and `answers`, so do not use these
+    names for your own fields.
     """
 
     def __init__(self) -> None:
         MessageStub.__init__(self, None, None)
-        self.number = 0  # identifies a request among those of its sender
-        self.answers = 0  # in a reply, the number of the request
+        self.number = 0  # the request number, unique per sender
+        self.answers = 0  # in a reply, the number of the request being answered
 
     def __str__(self) -> str:
         hidden = ("_source", "_destination", "number", "answers")
@@ -55,7 +55,7 @@ class ServerMessage(_Unaddressed):
 
 
 def endpoint(message_type: type) -> Callable[[Any], Any]:
-    """Mark a method of a server as the handler for messages of this class and its subclasses.
+    """Mark a server method as the handler for `message_type` and its subclasses.
 
     The method returns the reply, or None to send no reply. Subclasses of the server inherit its
     endpoints, and a method that overrides one does not have to be marked again.
@@ -69,7 +69,7 @@ def endpoint(message_type: type) -> Callable[[Any], Any]:
 
 
 def every(rounds: float) -> Callable[[Any], Any]:
-    """Mark a method of a server to be called repeatedly, each time after a pause of `rounds`."""
+    """Mark a server method to be called repeatedly, pausing `rounds` rounds before each call."""
 
     def mark(method: Any) -> Any:
         method.interval = rounds
@@ -95,7 +95,7 @@ class Request:
 def wait_any(requests: Iterable[Request], count: int = 1) -> list[Any]:
     """Wait until `count` of the requests have a reply, and return all replies that have arrived.
 
-    The wait ends after the longest of the requests' timeouts, so there may be fewer than `count`.
+    The wait ends when the longest timeout expires, so there may be fewer than `count` replies.
     """
     requests = list(requests)
 
@@ -110,7 +110,7 @@ def wait_any(requests: Iterable[Request], count: int = 1) -> list[Any]:
 
 
 def wait_all(requests: Iterable[Request]) -> list[Any]:
-    """Like `wait_any`, but wait for the replies to all of the requests."""
+    """Like `wait_any`, but wait for a reply to every request."""
     requests = list(requests)
     return wait_any(requests, len(requests))
 
@@ -118,8 +118,8 @@ def wait_all(requests: Iterable[Request]) -> list[Any]:
 class Server(Device):
     """A device with endpoints and timers."""
 
-    _endpoints: ClassVar[dict[type, str]] = {}  # the name of the method for each class of message
-    _timers: ClassVar[dict[str, float]] = {}  # the interval for each name of a method
+    _endpoints: ClassVar[dict[type, str]] = {}  # maps message classes to method names
+    _timers: ClassVar[dict[str, float]] = {}  # maps method names to intervals
 
     def __init_subclass__(cls, **options: Any) -> None:
         """Collect the methods marked with `endpoint` or `every`, including inherited ones."""
@@ -137,11 +137,11 @@ class Server(Device):
         super().__init__(index, number_of_devices, medium)
         self.stopped = False
         self._changed = threading.Condition()  # notified when a reply arrives or the server stops
-        self._requests: dict[int, Request] = {}  # the requests that were sent, by number
-        self._handled: set[tuple[int, int]] = set()  # the sender and number of each one received
+        self._requests: dict[int, Request] = {}  # sent requests, keyed by number
+        self._handled: set[tuple[int, int]] = set()  # (sender, number) of each received request
 
     def run(self) -> None:
-        """Start the timers and `work`, and then receive messages until the server is stopped."""
+        """Start the timers and `work`, then receive messages until the server is stopped."""
         for name, rounds in self._timers.items():
             self.start(self._repeat, name, rounds)
         self.start(self.work)
@@ -151,7 +151,7 @@ class Server(Device):
             self.medium.wait_for_next_round()
 
     def work(self) -> None:
-        """Override this with what the server does on its own. It runs once, in its own thread."""
+        """Override this to give the server work of its own. It runs once, in a separate thread."""
 
     def stop(self) -> None:
         """Make `run` return."""
@@ -168,7 +168,7 @@ class Server(Device):
         self.wait_until(lambda: self.stopped, rounds)
 
     def wait_until(self, condition: Callable[[], bool], timeout: float) -> bool:
-        """Wait until `condition()` is true, for at most `timeout` rounds. Return whether it is.
+        """Wait up to `timeout` rounds for `condition()` to be true. Return False on timeout.
 
         The condition is checked again whenever a reply arrives.
         """
@@ -176,9 +176,9 @@ class Server(Device):
             return self._changed.wait_for(condition, timeout * ROUND)
 
     def send_message(self, receiver: int, message: ServerMessage, timeout: float = 50) -> Request:
-        """Send a request, and return at once. Waiting for the reply ends after `timeout` rounds.
+        """Send a request and return immediately. `timeout` limits a later wait for the reply.
 
-        The default allows for a request and a reply that are both delayed by 20 rounds.
+        The default is long enough even if the request and the reply each take 20 rounds.
         """
         request = Request(self, timeout)
         message.number = len(self._requests) + 1
@@ -193,7 +193,7 @@ class Server(Device):
         self.medium.send(message)
 
     def _receive(self, message: ServerMessage) -> None:
-        """Store a reply, or start a thread for a request. Ignore a duplicate of a request."""
+        """Store a reply, or start a thread to handle a request. Ignore duplicate requests."""
         if message.answers:
             with self._changed:
                 self._requests[message.answers].answer = message
@@ -203,7 +203,7 @@ class Server(Device):
             self.start(self._handle, message)
 
     def _handle(self, message: ServerMessage) -> None:
-        """Pass a request to its endpoint, and send the reply."""
+        """Pass a request to its endpoint and send the reply."""
         handled_types = [base for base in type(message).__mro__ if base in self._endpoints]
         if not handled_types:
             raise TypeError(
@@ -214,7 +214,7 @@ class Server(Device):
         reply = getattr(self, name)(message)
         if reply is None:
             return
-        # The check goes by name, because a program may bring its own copy of this module.
+        # Compare class names because a program may have its own copy of this module.
         if not peek.is_a(reply, "ServerMessage"):
             raise TypeError(f"{name} returned {reply!r}, which is neither a ServerMessage nor None")
         self._send(message.source, reply, message.number)

@@ -4,13 +4,16 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.time_units import Limits
+from emulators.explanation.queries import explain
 from emulators.grading.mutants import Mutant
+from emulators.properties import subjects
+from emulators.properties.violation import Violation
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.grading.suites import Outcome, judging, told
 from tests.framework.walking import picture
-from tests.running import SOLUTIONS, run
+from tests.running import EXERCISES, SOLUTIONS, run
 from tests.solutions.exercise14 import MonitorDevice
 
 pytestmark = pytest.mark.content
@@ -46,6 +49,21 @@ def test_a_run_of_the_lecture_can_be_stepped_through_and_back():
     walked.go_to(40)
     walked.go_to(20)
     assert picture(walked) == there
+
+
+def test_the_buffer_prints_how_often_a_predicate_was_false():
+    result = solved("BoundedBuffer", "sync", settings={"CAPACITY": 1})
+    for device in result.devices:
+        assert f"false predicates: {device.false_predicates}\n" in result.output
+
+
+def test_an_explanation_does_not_blame_the_provided_code_for_keeping_the_first_token(tmp_path):
+    template = (EXERCISES / "exercise14.py").read_text(encoding="utf-8")
+    gives_up = "\n\nclass MonitorDevice(MonitorDevice):\n    def program(self):\n        pass\n"
+    (tmp_path / "exercise14.py").write_text(template + gives_up, encoding="utf-8")
+    no_token = Violation("p", "", "", at_end=True, about=(subjects.missing(0, "MonitorToken"),))
+    why = explain(RunConfig(14, "MonitorDevice", "sync", 2, 1, tmp_path), no_token)
+    assert not any("never sends it" in step.text for step in why.steps)
 
 
 # -- the bonus: on the protocol of the library

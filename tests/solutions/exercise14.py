@@ -1,14 +1,14 @@
 """Lecture 14, reference solution: a distributed monitor whose state travels in the token.
 
-The rule numbers are those of docs/lectures/14.md. The solution is correct for these reasons:
+Rule numbers refer to docs/lectures/14.md. Here is why the solution is correct:
 
-- There is one token, and only its holder enters the monitor. That ensures mutual exclusion.
+- There is one token, and only its holder enters the monitor. This ensures mutual exclusion.
 - The state is sent with the token and restored on arrival, so each task sees the effects of all
   earlier tasks. No update is lost.
-- A request that has been served is recorded in ln. If a copy of it arrives late, it is not open,
-  and it changes nothing.
-- No device starves. Once its request has reached the token's holder, it is queued no later than
-  the next release. The queue is served in order, so at most n - 1 other devices go first.
+- Served requests are recorded in ln. A late copy of a served request is therefore not open and has
+  no effect.
+- No device starves. Once a request reaches the token holder, it is queued by the next release at
+  the latest. The queue is served in order, so at most n - 1 other devices go first.
 - A false predicate uses up a request, just as a task does. The next request has a new number.
 """
 
@@ -35,14 +35,14 @@ class MonitorDevice(template.MonitorDevice):
                 self.medium.send(template.MonitorRequest(self.index, other, number))
 
     def handle_request(self, message: template.MonitorRequest):
-        """Rule 2: note the request, and pass the token on if this device does not need it."""
+        """Rule 2: record the request and pass the token on if this device does not need it."""
         other = message.source
         self.rn[other] = max(self.rn[other], message.number)
         if self.token is not None and not self.wanted and self.is_open(other):
             self.send_token(other)
 
     def handle_token(self, message: template.MonitorToken):
-        """Rule 3: keep the token, and restore the state from it."""
+        """Rule 3: keep the token and restore the state from it."""
         self.token = message
         self.state.deserialize(message.state)
 
@@ -59,14 +59,14 @@ class MonitorDevice(template.MonitorDevice):
 
 
 class BoundedBuffer(MonitorDevice, template.BoundedBuffer):
-    """The template's producer and consumers, with the monitor defined above."""
+    """The template's producer and consumers, using the monitor defined above."""
 
 
 # Task 5 (bonus): readers and writers
 
 
 class Shelf:
-    """A shared number, together with a count of the devices that are currently reading it."""
+    """A shared number and a count of the devices that are currently reading it."""
 
     def __init__(self):
         self.readers = 0
@@ -86,7 +86,7 @@ class ReadersWriters(MonitorDevice):
     """Devices with an odd index read, and the others write.
 
     A reader holds the token only to update the number of readers, so several devices can read at
-    the same time. A writer waits until there are no readers, and holds the token while it writes.
+    the same time. A writer waits until there are no readers and holds the token while it writes.
     A steady stream of readers can starve the writers. To prevent that, the state could also count
     the waiting writers, and new readers could wait for them.
     """
@@ -122,12 +122,12 @@ class ReadersWriters(MonitorDevice):
 
 # Task 6 (bonus): lost messages and crashes
 
-SILENCE = 6.0  # a device that is silent for this many seconds is presumed to have crashed or left
+SILENCE = 6.0  # seconds of silence after which a device is presumed to have crashed or left
 
 
 @dataclass
 class MonitorFrame(MessageStub):
-    """An encoded message of the library's protocol."""
+    """An encoded message from the library's protocol."""
 
     frame: bytes
 
@@ -137,12 +137,12 @@ class MonitorFrame(MessageStub):
 
 
 class SafeMonitorDevice(template.MonitorDevice):
-    """Runs the same programs on the fault-tolerant protocol of the library in emulators/monitor.
+    """Runs the same programs on the fault-tolerant protocol from emulators/monitor.
 
-    The protocol has no clock and sends nothing itself, so this class supplies the time and performs
-    its actions. It repeats requests and detects a lost token. The first surviving device then asks
-    all the others for the newest state, and creates a new token. `undone` counts the tasks that
-    were lost with an old token and had to be executed again.
+    The protocol has no clock and does no I/O, so this class supplies the time and sends the
+    messages. The protocol resends requests and detects a lost token. In that case, the first
+    surviving device asks all the others for the newest state and creates a new token. `undone`
+    counts the tasks that were lost with an old token and had to be executed again.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
@@ -164,7 +164,7 @@ class SafeMonitorDevice(template.MonitorDevice):
             self.undone += 1
 
     def try_to_execute(self, predicate, task) -> bool:
-        """Execute the task once, and return False if its effect was lost with the token."""
+        """Execute the task once. Return False if its effect was lost with the token."""
         ticket = self.protocol.want(time.monotonic())
         while True:
             entered = self.next_turn(ticket)
@@ -182,7 +182,7 @@ class SafeMonitorDevice(template.MonitorDevice):
         return True
 
     def next_turn(self, ticket):
-        """Wait for the protocol's next notification about a ticket, and return it."""
+        """Wait for the protocol's next notification about `ticket` and return it."""
         self.perform_actions()
         while ticket not in self.turns:
             self.medium.wait_for_next_round()
@@ -190,7 +190,7 @@ class SafeMonitorDevice(template.MonitorDevice):
         return self.turns.pop(ticket)
 
     def handle_messages(self):
-        # Device 0 starts with a token, even if it crashes before it can announce that.
+        # Device 0 starts with a token, even if it crashes before announcing it.
         if time.monotonic() > SILENCE:
             self.protocol.recovery.heard_of_token(time.monotonic())
         for message in self.medium.receive_all():

@@ -1,23 +1,23 @@
 """Lecture 15, reference solution: a majority register, a leader, and three incorrect registers.
 
-This is the algorithm of Attiya, Bar-Noy and Dolev (1995), extended to several writers as in Lynch
-and Shvartsman (1997). The rule numbers are those of docs/lectures/15.md.
+This is the algorithm by Attiya, Bar-Noy and Dolev (1995), extended to multiple writers as in Lynch
+and Shvartsman (1997). Rule numbers refer to docs/lectures/15.md.
 
-Each node stores a value and its stamp, which consists of a counter and the index of the node that
-chose it. Stamps are compared by counter first. Every operation has two phases:
+Each node stores a value and a stamp. A stamp consists of a counter and the index of the node that
+chose it, and stamps are compared by counter first. Every operation has two phases:
 
-- The query phase asks all nodes for their values and stamps, and waits for a majority (rule 2). Any
-  two majorities share a node, so it finds every write that completed before the operation started.
-- The store phase sends a value to all nodes, and waits until a majority has confirmed it. A write
-  stores its new value with a greater stamp (rule 3). A read writes back the newest value that it
-  found, so that no later read can return an older one (rule 4).
+- The query phase asks all nodes for their values and stamps and waits for a majority (rule 2). Any
+  two majorities overlap, so the query finds the latest completed write or a newer one.
+- The store phase sends a value to all nodes and waits until a majority has confirmed it. A write
+  stores its new value with a higher stamp (rule 3). A read writes back the newest value it found so
+  that no later read can return an older one (rule 4).
 
 Both kinds of request are safe to repeat, so a node that does not reply is asked again.
 
-In `LeaderNetwork`, the leader is the node with the lowest index that still sends heartbeats. One
-node then serves all requests, so the replies usually agree, and a read can skip the store phase.
-Two leaders do no harm, because every operation still needs a majority. A leader that served reads
-from its own copy would have to be sure that there is no other leader.
+In `LeaderNetwork`, the leader is the lowest-numbered node that still sends heartbeats. Because one
+node serves all requests, the replies usually agree and a read can skip the store phase. Two leaders
+do no harm because every operation still needs a majority. A leader that served reads from its own
+copy would have to be sure that there is no other leader.
 """
 
 from dataclasses import dataclass
@@ -33,10 +33,10 @@ from exercises.exercise15 import (
 )
 from lectures.lecture15_game.server import Request, ServerMessage, endpoint, every
 
-ATTEMPTS = 4  # how many times a phase asks a node that does not reply
-PATIENCE = 12  # how many rounds each attempt waits for replies
-ALIVE_INTERVAL = 5  # how many rounds pass between two heartbeats
-SILENCE = 6  # how many heartbeats a node may miss before it is presumed to have crashed
+ATTEMPTS = 4  # the maximum number of times a phase asks each node
+PATIENCE = 12  # how long each attempt waits for replies, in rounds
+ALIVE_INTERVAL = 5  # the time between heartbeats, in rounds
+SILENCE = 6  # the number of heartbeats a node may miss before it is presumed to have crashed
 
 Stamp = tuple[int, int]
 
@@ -47,7 +47,7 @@ class QueryRequest(ServerMessage):
 
 @dataclass
 class QueryResponse(ServerMessage):
-    """The value that a node stores, and its stamp."""
+    """A node's current value and stamp."""
 
     stamp: Stamp
     value: object
@@ -55,7 +55,7 @@ class QueryResponse(ServerMessage):
 
 @dataclass
 class StoreRequest(ServerMessage):
-    """Asks a node to store a value, unless it already has a newer one."""
+    """Asks a node to store a value unless the node already has a newer one."""
 
     stamp: Stamp
     value: object
@@ -71,7 +71,7 @@ class Node(given.Node):
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.stamp: Stamp = (0, 0)
-        self.counter = 0  # the highest counter that this node has put into a stamp
+        self.counter = 0  # the highest counter this node has used in a stamp
 
     def quorum(self) -> int:
         """Return the size of a majority."""
@@ -96,12 +96,12 @@ class Node(given.Node):
         return ClientWriteResponse()
 
     def next_stamp(self, greatest: Stamp) -> Stamp:
-        """Return a stamp above `greatest` that no other write gets, even at this node (rule 1)."""
+        """Return a stamp above `greatest` that is unique, even among local writes (rule 1)."""
         self.counter = max(self.counter, greatest[0]) + 1
         return (self.counter, self.index)
 
     def ask(self, message: ServerMessage, count: int) -> list | None:
-        """Send a request to all nodes. Return at least `count` answers, or None if too few come."""
+        """Send a request to all nodes. Return at least `count` answers, or None on timeout."""
         requests: list[Request] = []
 
         def answers() -> dict[int, ServerMessage]:
@@ -128,7 +128,7 @@ class Node(given.Node):
 
 
 class ReplicationNetwork(given.ReplicationNetwork):
-    """The template's gateway and clients, with the nodes defined above."""
+    """The template's gateway and clients, using the node class defined above."""
 
     node = Node
 
@@ -141,11 +141,11 @@ class AliveMessage(ServerMessage):
 
 
 class LeaderNode(Node):
-    """A node that sends heartbeats, and announces itself to the gateway while it is the leader."""
+    """A node that sends heartbeats and announces itself to the gateway while it is the leader."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.beats = 0  # how many heartbeats this node has sent, which serves as its clock
+        self.beats = 0  # the number of heartbeats sent, which serves as this node's clock
         self.last_seen = dict.fromkeys(self.nodes, 0)  # when each node's last heartbeat arrived
 
     def leader(self) -> int:
@@ -188,7 +188,7 @@ class LeaderNetwork(given.ReplicationNetwork):
 
 
 class WriteAllNode(Node):
-    """Writes to all nodes, but reads only its own copy."""
+    """Writes to all nodes but reads only its own copy."""
 
     def process_read_request(self, request: ClientReadRequest) -> ClientReadResponse:
         return ClientReadResponse(self.value)
@@ -201,7 +201,7 @@ class WriteAllNode(Node):
 
 
 class WriteAllNetwork(given.ReplicationNetwork):
-    """A read can return a new value, and a later read at another node the old one."""
+    """After one read returns a new value, a read at another node can still return the old one."""
 
     node = WriteAllNode
 
@@ -220,7 +220,7 @@ class WrongMajorityNetwork(given.ReplicationNetwork):
 
 
 class NoWriteBackNode(Node):
-    """Reads from a majority, but does not write back the value that it found."""
+    """Reads from a majority but does not write back the value it found."""
 
     def process_read_request(self, request: ClientReadRequest) -> ClientReadResponse | None:
         answers = self.ask(QueryRequest(), self.quorum())

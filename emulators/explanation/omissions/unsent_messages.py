@@ -35,6 +35,8 @@ def find_unsent_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None
             continue
         name = str(lead.subject.path[0])
         for execution, link, _ in lead.starts:
+            if graph.is_given(execution.statement):  # provided code may keep a message on purpose
+                continue
             cause = execution.cause
             if link is Link.LEAVES and _constructs(execution, name) and cause.device is not None:
                 when = when_of(history, cause.time, cause.number)

@@ -1,6 +1,6 @@
-"""A complete bank that follows Chandy and Lamport's marker rules. The command ``bank`` runs it.
+"""A complete bank that follows Chandy and Lamport's marker rules. The ``bank`` command runs it.
 
-This file is run like an exercise file, but it does not depend on the template of lecture 13.
+This file is run like an exercise file, but it does not depend on the lecture 13 template.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ class Transfer(MessageStub):
 
 
 class SnapshotToken(MessageStub):
-    """The marker that separates the messages sent before a node's record from those sent after."""
+    """A marker. Messages ahead of it were sent before the sender recorded its balance."""
 
     def __init__(self, sender: int, destination: int, snapshot: int) -> None:
         super().__init__(sender, destination)
@@ -54,7 +54,7 @@ class BankNode(Node):
             self.records[message.snapshot].open.discard(message.source)
 
     def begin_snapshot(self, snapshot: int) -> None:
-        """Record the balance, and immediately send a token on each outgoing channel."""
+        """Record the balance and immediately send a token on each outgoing channel."""
         self.record(snapshot)
         for other in self.others:
             self.medium.send(SnapshotToken(self.index, other, snapshot))
@@ -64,7 +64,7 @@ class Bank:
     """Creates the devices: first the nodes, then the observer, and finally the master."""
 
     def __new__(cls, index: int, number_of_devices: int, medium: Any) -> Any:
-        """Create the device with this index."""
+        """Create the device with the given index."""
         observer = number_of_devices - 2
         if index > observer:
             return Master(
