@@ -25,18 +25,22 @@ _CURRENT_CLASS = ("cls", "type(self)", "self.__class__")
 class TemplateVariables:
     """The globals and class variables that the functions of a template may change."""
 
-    def __init__(self, source: bytes) -> None:
-        tree = syntax_tree_or_empty(source)
+    def __init__(self, *sources: bytes) -> None:
+        """`sources` are a template and its per-run modules, which count as a single file."""
+        statements = [node for source in sources for node in syntax_tree_or_empty(source).body]
+        tree = ast.Module(body=statements, type_ignores=[])
         functions = find_nodes(ast.FunctionDef, tree)
         used_names = {node.id for node in find_nodes(ast.Name, *functions)}
         used_names |= {node.attr for node in find_nodes(ast.Attribute, *functions)}
 
         # Functions may mutate a global object that they use, assign to a name that they declare
-        # `global`, or change something that was imported.
-        self._globals = used_names & _non_constant_names(tree.body)
+        # `global`, or change something that was imported, unless that is a module's constant.
+        non_constants = _non_constant_names(tree.body)
+        constants = _assignments(tree.body).keys() - non_constants
+        imported = {alias.asname or alias.name for alias in find_nodes(ast.alias, tree)}
+        self._globals = (used_names & non_constants) | (imported - constants)
         for statement in find_nodes(ast.Global, tree):
             self._globals.update(statement.names)
-        self._globals |= {alias.asname or alias.name for alias in find_nodes(ast.alias, tree)}
 
         # Likewise, they may mutate a class variable that they use, or assign to it.
         self._shared_by_class: dict[str, set[str]] = {}
@@ -115,8 +119,8 @@ class TemplateVariables:
 def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
     """Return the variables of the templates that a file may be based on.
 
-    These are the template with the same file name, the template of the lecture, and the per-run
-    modules that they import. Such a module is its own template, because students do not edit it.
+    These are the template with the same file name, and the template of the lecture. A per-run
+    module is its own template, because students do not edit it.
     """
     if is_per_run_file(file):
         return [_parse_template(read_source(file))]
@@ -124,19 +128,20 @@ def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
     templates = {os.path.basename(file)}
     if lecture in course:
         templates.add(f"{course[lecture].file}.py")
-    sources = []
-    for template in templates:
-        source = provided_template_text(template, file, course.roots)
-        if source:
-            sources.append(source)
-            with suppress(SyntaxError):  # A broken template is reported when it is loaded.
-                sources += per_run_sources(source)
-    return [_parse_template(source) for source in sources]
+    sources = (provided_template_text(template, file, course.roots) for template in templates)
+    return [_parse_template(source, *_modules_of(source)) for source in sources if source]
+
+
+def _modules_of(template: bytes) -> list[bytes]:
+    try:
+        return per_run_sources(template)
+    except SyntaxError:  # A broken template is reported when it is loaded.
+        return []
 
 
 @lru_cache(maxsize=16)
-def _parse_template(source: bytes) -> TemplateVariables:
-    return TemplateVariables(source)
+def _parse_template(*sources: bytes) -> TemplateVariables:
+    return TemplateVariables(*sources)
 
 
 def _assigned_attributes(functions: list[ast.FunctionDef]) -> Iterator[tuple[str, str]]:

@@ -265,6 +265,7 @@ def test_the_note_on_a_zero_names_the_variable_once(tmp_path):
     [
         (5, "BasicMulticast", "BasicMulticast.random"),  # the template imports `random`
         (6, "King", "King._consensus"),  # `SimpleRequester._consensus` is provided
+        (6, "King", "TRAITOR"),  # a constant that the template imports
         (7, "Bully", "FAILED"),
     ],
 )
@@ -275,7 +276,7 @@ def test_a_name_that_the_template_uses_for_something_else_is_no_excuse(
     source = (pytestconfig.rootpath / "exercises" / file).read_text(encoding="utf-8")
     source += f"""
 def run(self):
-    global FAILED
+    global FAILED, TRAITOR
     {variable} = 99
 {algorithm}.run = run
 """
