@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import contextlib
 from pathlib import Path
 
@@ -15,9 +16,9 @@ from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.course.roles import roles_in
+from emulators.course.roles import algorithms_and_parts
 from emulators.events.error_text import format_error
-from emulators.inspection.device_classes import find_algorithms
+from emulators.inspection.device_classes import find_algorithms, per_run_files
 from emulators.runs.config import RunConfig, exercise_file
 
 
@@ -116,18 +117,21 @@ def _import_hint(error: BaseException) -> str:
 def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> UnknownAlgorithm:
     """Return the error for an algorithm that is not among the `algorithms` of the exercise file.
 
-    It names the lecture that has the algorithm, or else suggests the most similar name.
+    It names the import that the file has lost, or the lecture that has the algorithm, or else
+    suggests the most similar name.
     """
     name = config.algorithm
     searched = config.exercises.name if config.exercises.is_file() else f"lecture {config.lecture}"
+    message = f"{searched} has no algorithm {name!r}"
+    if module := _find_module_that_template_imports(name, config.lecture):
+        return UnknownAlgorithm(f"{message}: restore the import `from {module} import {name}`")
     other_lecture = _find_lecture_with_class(name, config) if name else None
 
     # A role, such as a server, cannot run alone. Offer roles only if there is nothing else.
-    roles = roles_in(current_course().get(config.lecture, Lecture()), exercise_file(config))
-    runnable = [algorithm for algorithm in algorithms if algorithm not in roles]
+    lecture = current_course().get(config.lecture, Lecture())
+    runnable, _ = algorithms_and_parts(lecture, exercise_file(config))
     choices = runnable or algorithms
 
-    message = f"{searched} has no algorithm {name!r}"
     if other_lecture is not None:
         message += f": it belongs to lecture {other_lecture.number} ({other_lecture.file}.py)"
     elif suggestion := closest_match(name, choices):
@@ -137,6 +141,31 @@ def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> Unknown
     else:
         message += ", nor any other device class: is the file saved?"
     return UnknownAlgorithm(message)
+
+
+def _find_module_that_template_imports(name: str, lecture: int) -> str | None:
+    """Return the per-run module from which a lecture's template imports a name, or None.
+
+    Editors offer to remove such an import, because nothing in the file uses it.
+    """
+    # Imported here, so that an ordinary run starts faster.
+    from emulators.course.provided_templates import template_editions
+    from emulators.inspection.imported_files import import_statements
+
+    course = current_course()
+    if lecture not in course:
+        return None
+    try:
+        statements = import_statements(template_editions(course, lecture)[0])
+    except (OSError, SyntaxError):
+        return None
+    for statement in statements:
+        if not isinstance(statement, ast.ImportFrom):
+            continue
+        imports_name = any(alias.name == name for alias in statement.names)
+        if imports_name and any(per_run_files(statement.module or "")):
+            return statement.module
+    return None
 
 
 def _find_lecture_with_class(name: str, config: RunConfig) -> Lecture | None:

@@ -9,6 +9,7 @@ from emulators.inspection.lineage import lineage_names
 from emulators.properties.property import Violation
 from emulators.properties.subjects import value
 from emulators.runs.config import RunConfig
+from tests.framework.command_line import refusal
 from tests.framework.export.told_runs import in_window
 from tests.running import run
 
@@ -87,6 +88,13 @@ def test_it_does_not_import_a_students_file(template):
 
 def test_its_device_classes_are_listed_before_those_of_the_file(template):
     assert find_algorithms(template) == ["Greeter", "Mine"]
+
+
+def test_the_error_for_an_algorithm_whose_import_was_removed_names_the_import(tmp_path):
+    (tmp_path / "exercise4.py").write_text("from exercises.exercise4 import TokenRing\n")
+    assert refusal("--lecture", 4, "--algorithm", "Bully", "--exercises", tmp_path).endswith(
+        "restore the import `from lectures.lecture04_mutual_exclusion.leader_election import Bully`"
+    )
 
 
 def test_a_class_with_a_name_like_base_client_is_not_listed(template):
