@@ -13,12 +13,18 @@ from emulators.bootstrap.course_folders import LECTURES_FOLDER
 _COPIES = "provided"
 COPIES_FOLDER = f"docs/lectures/{_COPIES}"
 _LINK_TO_MODULE = re.compile(rf"\]\(\.\./\.\./{LECTURES_FOLDER}/(\w+/\w+\.py)\)".encode())
+_IMPORT_FROM_MODULE = re.compile(rf"^from {LECTURES_FOLDER}\.(\w+)\.(\w+) ".encode(), re.MULTILINE)
 _LINK_TO_COPY = re.compile(rf"\]\({_COPIES}/(\w+/\w+\.py)\)".encode())
 
 
-def linked_modules(text: bytes) -> list[str]:
-    """Return the modules that a lecture's text links to, by their paths within ``lectures``."""
-    return [path.decode() for path in _LINK_TO_MODULE.findall(text)]
+def modules_to_copy(text: bytes, template: bytes) -> list[str]:
+    """Return the modules that a lecture's text links to, or that its template imports from.
+
+    The paths are relative to ``lectures``.
+    """
+    linked = _LINK_TO_MODULE.findall(text)
+    imported = [b"%s/%s.py" % names for names in _IMPORT_FROM_MODULE.findall(template)]
+    return [path.decode() for path in linked + imported]
 
 
 def with_links_to_copies(text: bytes) -> bytes:

@@ -14,13 +14,14 @@ from emulators.commands.example_commands import first_runs
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.editor_settings import RUFF_FILE, editor_settings_files
 from emulators.course.manifest import MANIFEST_NAME, Manifest, content_digest, encode_manifest
+from emulators.course.module_copies import COPIES_FOLDER
 from emulators.course.update.plan import UpdatePlan
 from emulators.course.update.sources import UpdateSource, read_installed_package
 from emulators.course.update.student_folder import StudentFolder
 from emulators.options.values import natural_number, path
 
 _PURPOSES = {
-    "docs": "the lecture texts, with tasks and hints",
+    "docs": f"the lecture texts, and copies of the provided code (in {COPIES_FOLDER})",
     "exercises": "the exercise files that you work in",
     "networks": "example network scenarios, for --network",
 }

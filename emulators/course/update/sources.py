@@ -68,12 +68,13 @@ def read_installed_package() -> UpdateSource:
 
 
 def _add_module_copies(root: Path, contents: dict[str, bytes]) -> None:
-    """Add a copy of each provided module that a lecture's text links to, and link to the copy."""
-    for number in BUILTIN_COURSE:
+    """Copy the modules that the templates import or the texts link to, and link to the copies."""
+    for number, lecture in BUILTIN_COURSE.items():
         name = f"docs/lectures/{number:02}.md"
         if name not in contents:
             continue
-        for module in module_copies.linked_modules(contents[name]):
+        template = contents.get(f"exercises/{lecture.file}.py", b"")
+        for module in module_copies.modules_to_copy(contents[name], template):
             source = (root / LECTURES_FOLDER / module).read_bytes()
             contents[f"{module_copies.COPIES_FOLDER}/{module}"] = source
         contents[name] = module_copies.with_links_to_copies(contents[name])

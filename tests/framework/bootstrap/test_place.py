@@ -1,6 +1,7 @@
 """Which exercises are run, how the program is called, and what a student's folder gets."""
 
 import os
+import re
 import subprocess
 import sys
 
@@ -71,6 +72,16 @@ def test_a_text_links_to_a_copy_of_provided_code_but_in_a_handout_to_the_module(
     typed("handout", "../handout", "--lectures", "18")
     text = (home.parent / "handout/docs/lectures/18.md").read_text("utf-8")
     assert f"](../../lectures/{module})" in text
+
+
+def test_new_copies_every_module_that_a_template_names_and_says_where(installed):
+    home, typed = installed
+    assert "docs/lectures/provided" in typed("new")
+    for template in home.glob("exercises/exercise*.py"):
+        for path in re.findall(
+            r"\blectures/(lecture\w+(?:/\w+\.py)?)", template.read_text("utf-8")
+        ):
+            assert (home / "docs/lectures/provided" / path).exists(), template.name
 
 
 def test_new_adds_settings_for_ruff_unless_the_student_has_some(installed):
