@@ -4,8 +4,10 @@ A module asks for this with ``__per_run__ = True``. It then behaves as if its co
 exercise file: ``--set`` reaches its constants, its class variables start anew in every run, and
 its device classes can be run by name. Reports and the window treat it like the unchanged code of a
 template. In return, each run has classes of its own, so properties and suites must recognize them
-by name, and not with `isinstance`. A class with a name like `BaseClient`
-is only there to be extended, so it is not listed as an algorithm.
+by name, and not with `isinstance`.
+
+By convention, a class with a name like `BaseClient` is only there to be extended, so it is not
+listed as an algorithm (see `inspection.device_classes`).
 """
 
 from __future__ import annotations
