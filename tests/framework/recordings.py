@@ -65,6 +65,9 @@ def cases() -> Iterator[Case]:
         for lecture in lectures:
             file = path / f"{lecture.file}.py"
             for algorithm in find_algorithms(file) if file.is_file() else ():
+                declared = lecture.algorithms.get(algorithm)
+                if declared and declared.only_extended:
+                    continue
                 for network in ("sync", "async"):
                     yield Case(folder, lecture.number, algorithm, network)
 

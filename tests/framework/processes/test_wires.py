@@ -132,8 +132,10 @@ def test_a_slow_device_gets_everything_and_one_that_never_reads_holds_nobody_up(
     assert found == [(0, large)] * 100
     if isinstance(one, sockets.SocketTransport):
         monkeypatch.setattr(sockets, "SEND_TIMEOUT", 0.1)
-        sent = [one.send(1, large) for _ in range(100)]
-        assert one.dropped == {"messages to a device that does not read": sent.count(False)}
+        # The system's own buffers fill up first, and their size varies.
+        assert not all(one.send(1, large) for _ in range(2000))
+        sent = [one.send(1, large) for _ in range(10)]
+        assert one.dropped == {"messages to a device that does not read": 1 + sent.count(False)}
 
 
 def test_a_channel_that_breaks_is_made_again_and_a_device_that_is_gone_is_no_error(unix):
