@@ -113,7 +113,7 @@ def main() -> None:
                 *asked(6, "OneShot", 6, folder, checks=agreement, symmetric=(2, 3, 4, 5)),
             ),
             row(
-                "Total order by a sequencer, 3, a content each",
+                "Total order by a sequencer, 3, a payload each",
                 *asked(5, "TalkingTOSEQ", 3, talkers(folder), checks=("total_order", "fifo")),
             ),
             row(

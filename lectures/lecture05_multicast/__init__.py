@@ -68,7 +68,7 @@ def _messages_per_content(run: MeasuredRun) -> float | None:
 
 
 def _costs(messages: str) -> dict[str, str]:
-    """Return the law for a content. Those still on their way at the end have cost less."""
+    """Return the law for a payload. Those still on their way at the end have cost less."""
     return {"messages_per_content": f"about {messages}"}
 
 
@@ -94,7 +94,7 @@ LECTURE = Lecture(
             assumes=_FEW_CONTENTS._replace(most_crashes=lambda devices: devices - 1),
             laws=_costs("n²"),
         ),
-        "ReliableIPMulticast": Algorithm(  # only a later content shows that one is lost
+        "ReliableIPMulticast": Algorithm(  # only a later payload shows that one is lost
             (*_ONCE, "fifo"),
             assumes=_FEW_CONTENTS._replace(constants={"PAUSE": (0.2,)}, corners={}),
             workload=_workload_over_ip,
@@ -120,5 +120,9 @@ LECTURE = Lecture(
     reads=("send", "deliver", "CONTENTS"),
     workload=_workload,
     picture=PICTURE,
-    measures={"messages_per_content": Measure(_messages_per_content, checks="integrity")},
+    measures={
+        "messages_per_content": Measure(
+            _messages_per_content, "messages per payload", checks="integrity"
+        )
+    },
 )

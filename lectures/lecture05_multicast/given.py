@@ -1,33 +1,40 @@
-"""The application of lecture 5, and the basic multicast on which the other multicasts are built.
+"""The lecture 5 application and the basic multicast that the other algorithms build on.
 
-The classes form layers. A content travels down through `send` and up through `deliver`. If a layer
+The classes form layers. A payload travels down through `send` and up through `deliver`. If a layer
 does not recognize the type of a message, it passes the message up through `forward`. The diagram in
 docs/lectures/05.md shows the layers of one device.
 """
-
-# The published signatures of `send` and `deliver` use both `content` and `message` as the name.
-# pyright: reportIncompatibleMethodOverride=false
 
 from __future__ import annotations
 
 import random
 import threading
 import time
+from collections.abc import Callable
 from typing import Any
 
 from emulators.api.students import Device, Medium, MessageStub
 from lectures.lecture05_multicast.messages import MulticastMessage
 
-__per_run__ = True  # so that BasicMulticast can be run by name, and --set reaches Multicaster
+__per_run__ = True  # lets --algorithm find BasicMulticast and --set change Multicaster
 
 _MAX_CONTENTS_SHOWN = 12
 
 
-class MulticastListener:
-    """The layer above a multicast: an application, or another multicast."""
+def _any_parameter_name(method: Callable[..., None]) -> Callable[..., None]:
+    """Tell type checkers that an override may name its parameter `content` or `message`.
 
+    Both names appear in published signatures, so neither can be changed.
+    """
+    return method
+
+
+class MulticastListener:
+    """The layer above a multicast algorithm: either the application or another algorithm."""
+
+    @_any_parameter_name
     def deliver(self, content: Any) -> None:
-        """Accept a content from the layer below, exactly as its sender passed it to `send`."""
+        """Accept a payload from the layer below, exactly as its sender passed it to `send`."""
         raise NotImplementedError
 
     def forward(self, message: MessageStub) -> None:
@@ -40,34 +47,34 @@ class MulticastListener:
 
 
 class MulticastService:
-    """The layer below an application: a multicast."""
+    """The interface that a multicast algorithm offers to the application."""
 
     def send(self, content: Any) -> None:
-        """Multicast a content to every device in the group, including this one."""
+        """Multicast a payload to every device in the group, including this one."""
         raise NotImplementedError
 
 
 class Multicaster(MulticastListener):
-    """The application, whose thread multicasts a content at random intervals.
+    """The application. It runs a thread that multicasts payloads at random intervals.
 
-    A content names its sender and its number, so "2#1" is the first content from device 2.
+    A payload consists of the sender's index and a counter. "2#1" is device 2's first payload.
     """
 
     CONTENTS = 0
-    """How many contents each device sends. With 0, it never stops."""
+    """The number of payloads each device sends, or 0 for no limit."""
     PAUSE = 0.5
-    """The average pause before each content, in simulated seconds."""
+    """The average pause before each payload, in simulated seconds."""
 
     def __init__(self, index: int, multicast: BasicMulticast | LayeredMulticast) -> None:
         self._index = index
         self._multicast = multicast
-        self._mid = 0  # the number of the last content that was sent
-        self.history: list[tuple[str, str]] = []  # ("send", content) or ("deliver", content)
+        self._mid = 0  # the number of payloads sent so far
+        self.history: list[tuple[str, str]] = []  # ("send", payload) or ("deliver", payload)
         self._thread = threading.Thread(target=self.run, daemon=True)
         self._thread.start()
 
     def run(self) -> None:
-        """Send the contents, with a pause before each one."""
+        """Send the payloads, pausing before each one."""
         while self.CONTENTS == 0 or self._mid < self.CONTENTS:
             time.sleep(random.uniform(0, 2 * self.PAUSE))
             self._mid += 1
@@ -76,23 +83,23 @@ class Multicaster(MulticastListener):
             self._multicast.send(content)
 
     def deliver(self, content: str) -> None:
-        """Record the delivery of a content."""
+        """Record the delivery of a payload."""
         self.note("deliver", content)
 
     def note(self, event: str, content: str) -> None:
-        """Add an event to the history and to the log of the run."""
+        """Add an event to the history and the run's log."""
         self.history.append((event, content))
         self._multicast.medium.log(f"{event} {content}")
 
     def forward(self, message: MessageStub) -> None:
-        """Ignore the message, because the application has no message types of its own."""
+        """Ignore the message. The application has no message types of its own."""
 
     def delivered(self) -> list[str]:
-        """Return the contents that were delivered, in order."""
+        """Return the delivered payloads in order."""
         return [content for event, content in self.history if event == "deliver"]
 
     def overtaken(self) -> int:
-        """Count the contents that were delivered after a later content from the same sender."""
+        """Count the payloads that were delivered after a later payload from the same sender."""
         highest_numbers: dict[int, int] = {}  # by sender
         count = 0
         for content in self.delivered():
@@ -104,7 +111,7 @@ class Multicaster(MulticastListener):
         return count
 
     def summary(self) -> str:
-        """Return the counts, followed by the first contents that were delivered."""
+        """Return the counts, followed by the first few delivered payloads."""
         delivered = self.delivered()
         shown = " ".join(delivered[:_MAX_CONTENTS_SHOWN])
         if len(delivered) > _MAX_CONTENTS_SHOWN:
@@ -114,10 +121,10 @@ class Multicaster(MulticastListener):
 
 
 class BasicMulticast(Device, MulticastService):
-    """B-multicast: sends a message to each device, and delivers contents as they arrive.
+    """B-multicast: sends a message to each device and delivers payloads as they arrive.
 
-    Every device delivers each content exactly once, provided that no message is lost and that the
-    sender does not crash halfway through a multicast ([CDK] 15.4.1). There is no ordering.
+    Every device delivers each payload exactly once, as long as no message is lost and the sender
+    does not crash partway through a multicast ([CDK] 15.4.1). No order is guaranteed.
     """
 
     def __init__(
@@ -132,7 +139,7 @@ class BasicMulticast(Device, MulticastService):
         self._application = Multicaster(index, self) if application is None else application
 
     def run(self) -> None:
-        """In each round, handle the messages that have arrived, and then empty the outbox."""
+        """In each round, handle incoming messages and then empty the outbox."""
         while True:
             for ingoing in self.medium.receive_all():
                 self.handle_ingoing(ingoing)
@@ -141,19 +148,20 @@ class BasicMulticast(Device, MulticastService):
             self.medium.wait_for_next_round()
 
     def handle_ingoing(self, ingoing: MessageStub) -> None:
-        """Pass a message, or the content that it carries, to the layer above."""
+        """Pass an incoming message or its payload to the layer above."""
         if isinstance(ingoing, MulticastMessage):
             self._application.deliver(ingoing.content())
         else:
             self._application.forward(ingoing)
 
     def send_to_all(self, content: Any) -> None:
-        """Send a content to every device immediately, bypassing the outbox."""
+        """Send a payload to every device immediately, bypassing the outbox."""
         for device in self.medium.ids:
             self.medium.send(MulticastMessage(self.index, device, content))
 
+    @_any_parameter_name
     def send(self, message: Any) -> None:
-        """Put a content in the outbox for `run` to send. Any thread may call this at any time."""
+        """Put a payload in the outbox for `run` to send. Any thread may call this at any time."""
         self._outbox.append(message)
 
     def print_result(self) -> None:
@@ -162,7 +170,7 @@ class BasicMulticast(Device, MulticastService):
 
 
 class LayeredMulticast(MulticastListener, MulticastService, Device):
-    """The base class of a multicast that sits between an application and a `BasicMulticast`.
+    """Base class for algorithms that sit between the application and a `BasicMulticast`.
 
     A subclass implements `send` and `deliver`. The `BasicMulticast` is an inner device with the
     same index and medium, and it treats this layer as its application.
@@ -182,10 +190,6 @@ class LayeredMulticast(MulticastListener, MulticastService, Device):
     def run(self) -> None:
         """Run the layer below, which calls `deliver` and `forward` as messages arrive."""
         self._b_multicast.run()
-
-    def deliver(self, message: Any) -> None:
-        """Handle what a device has passed to `self._b_multicast.send`."""
-        raise NotImplementedError
 
     def forward(self, message: MessageStub) -> None:
         """Pass a message on to the application."""

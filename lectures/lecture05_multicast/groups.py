@@ -1,4 +1,4 @@
-"""Which devices have to deliver a content in a multicast with groups."""
+"""Which devices have to deliver a payload in a multicast with groups."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ def provided_groups(number_of_devices: int) -> list[set[int]]:
 
 
 class InGroups(multicast.Multicast):
-    """Base class for properties of a multicast in which a content is meant for one group.
+    """Base class for properties of a multicast in which a payload is meant for one group.
 
-    A content that exactly one of the provided groups has delivered is complete, no matter which
-    messages carried it. Any other content must reach the devices to which it was visibly sent,
+    A payload that exactly one of the provided groups has delivered is complete, no matter which
+    messages carried it. Any other payload must reach the devices to which it was visibly sent,
     because a program may have groups of its own.
     """
 
     def members(self, run: RunView, content: Hashable) -> Collection[int]:
-        """Return the devices that have to deliver a content."""
+        """Return the devices that have to deliver a payload."""
         delivered_by = set(self.given.get(content, ()))
         if delivered_by in provided_groups(self.number_of_devices):
             return delivered_by
@@ -34,7 +34,7 @@ class InGroups(multicast.Multicast):
 
 
 class AgreementInGroups(InGroups, multicast.Agreement):
-    """Property that if one correct device delivers a message, its whole group delivers it."""
+    """Property that if one correct device delivers a payload, its whole group delivers it."""
 
     name = multicast.Agreement.name
     sentence = multicast.Agreement.sentence

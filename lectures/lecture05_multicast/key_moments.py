@@ -1,4 +1,4 @@
-"""Key moments of lecture 5: why a content is held back, and why it is delivered when it is.
+"""Key moments of lecture 5: why a payload is held back, and why it is delivered when it is.
 
 What causes what is taken from the histories of the applications, and not from the stamps that an
 algorithm sends, so the same sentences serve every kind of multicast.
@@ -28,7 +28,7 @@ def history_of(device: object) -> list[Any] | None:
 
 
 def contents_in(queue: list[Any] | dict[Any, Any]) -> list[str] | None:
-    """Return the contents in a hold-back queue, or None if it holds something else."""
+    """Return the payloads in a hold-back queue, or None if it holds something else."""
     messages = queue.values() if isinstance(queue, dict) else queue
     contents = [
         message[-1] if type(message) is tuple and message else message for message in messages
@@ -45,12 +45,12 @@ def hold_back_queue(device: object) -> list[Any] | dict[Any, Any] | None:
 
 
 class MulticastMoments(KeyMoments):
-    """Compares the order in which contents arrive, are delivered, and have caused each other."""
+    """Compares the order in which payloads arrive, are delivered, and have caused each other."""
 
     def __init__(self) -> None:
         self._senders: dict[str, int] = {}
         self._causes: dict[str, list[str]] = {}
-        """For each content: its sender's previous one, and what the sender has delivered since."""
+        """For each payload: its sender's previous one, and what the sender has delivered since."""
         self._next_causes: defaultdict[int, list[str]] = defaultdict(list)
         self._delivered: defaultdict[int, set[str]] = defaultdict(set)
 
@@ -60,7 +60,7 @@ class MulticastMoments(KeyMoments):
         return _Progress(len(history_of(device) or ()), tuple(held_back))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report the most remarkable delivery of a turn, or else a content that has to wait."""
+        """Report the most remarkable delivery of a turn, or else a payload that has to wait."""
         sentences = []
         for entry in (history_of(turn.device) or [])[turn.before.history_length :]:
             match entry:
@@ -83,7 +83,7 @@ class MulticastMoments(KeyMoments):
         self._next_causes[device] = [content]
 
     def _missing_cause(self, device: int, content: str) -> str:
-        """Return a direct cause of a content that a device has not delivered, if there is one."""
+        """Return a direct cause of a payload that a device has not delivered, if there is one."""
         delivered = self._delivered[device]
         causes = self._causes.get(content, ())
         return next((cause for cause in causes if cause not in delivered), "")
@@ -109,7 +109,7 @@ class MulticastMoments(KeyMoments):
         return self._explain_detour(turn, content)
 
     def _overtaken(self, turn: Turn, content: str) -> str:
-        """Return a content that has arrived before this one, and is still held back."""
+        """Return a payload that has arrived before this one, and is still held back."""
         for earlier in turn.before.held_back:
             if earlier == content:
                 break
@@ -118,7 +118,7 @@ class MulticastMoments(KeyMoments):
         return ""
 
     def _explain_detour(self, turn: Turn, content: str) -> str:
-        """Say so if a content that is delivered at once has not come straight from its sender."""
+        """Say so if a payload that is delivered at once has not come straight from its sender."""
         receipts = turn.received()
         if len(receipts) != 1 or hold_back_queue(turn.device) is not None:
             return ""
@@ -134,7 +134,7 @@ class MulticastMoments(KeyMoments):
         return ""
 
     def _explain_waiting(self, turn: Turn) -> str:
-        """Say which cause a new content in the queue of a causal multicast waits for."""
+        """Say which cause a new payload in the queue of a causal multicast waits for."""
         if not peek.has(turn.device, "n_vect"):
             return ""
         for content in turn.after.held_back:

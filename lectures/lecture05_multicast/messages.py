@@ -1,22 +1,22 @@
-"""The messages of lecture 5, and `Order`, which is multicast inside a message."""
+"""The message types for lecture 5, plus `Order`, which travels inside a message."""
 
 from typing import Any
 
 from emulators.api.students import MessageStub
 
 MessageId = tuple[int, int]
-"""The index of a message's sender, and the message's number at that sender, counted from 1."""
+"""A (sender, number) pair. Each sender numbers its messages starting from 1."""
 
 
 class MulticastMessage(MessageStub):
-    """Carries a content to one device. The multicast never inspects the content."""
+    """Carries a payload to one device. The multicast layer never inspects the payload."""
 
     def __init__(self, sender: int, destination: int, content: Any) -> None:
         super().__init__(sender, destination)
         self._content = content
 
     def content(self) -> Any:
-        """Return what the layer above has multicast."""
+        """Return the payload."""
         return self._content
 
     def __str__(self) -> str:
@@ -46,7 +46,7 @@ class Resend(MessageStub):
         self._message = message
 
     def message(self) -> Any:
-        """Return the message that was missing."""
+        """Return the retransmitted message."""
         return self._message
 
     def __str__(self) -> str:
@@ -56,7 +56,7 @@ class Resend(MessageStub):
 class Order:
     """Announces the position of a message in the total order.
 
-    An `Order` is not a message itself. It is multicast as the content of a `MulticastMessage`.
+    An `Order` is not a message itself. It is multicast as the payload of a `MulticastMessage`.
     """
 
     def __init__(self, message_id: MessageId, order: Any) -> None:
@@ -68,7 +68,7 @@ class Order:
         return self._order
 
     def message_id(self) -> MessageId:
-        """Return the ID of the message that has this position."""
+        """Return the ID of the message at this position."""
         return self._message_id
 
     def __repr__(self) -> str:
@@ -86,11 +86,11 @@ class Vote(MessageStub):
         self._message_id = message_id
 
     def order(self) -> tuple[int, int]:
-        """Return the proposed number and the index of the device that proposes it."""
+        """Return the proposed number and the proposer's index."""
         return self._order
 
     def message_id(self) -> MessageId:
-        """Return the ID of the message for which the number is proposed."""
+        """Return the ID of the message being voted on."""
         return self._message_id
 
     def __str__(self) -> str:

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    """Return the integrity of a course whose multicasts hand up more than the content."""
+    """Return the integrity of a course whose multicasts hand up more than the payload."""
     from emulators.api.lectures import multicast
 
     return (multicast.Integrity,)

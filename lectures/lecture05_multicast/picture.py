@@ -37,7 +37,7 @@ def _waits(key: object, counts: list[Any], index: int | None) -> bool:
 
 
 def _held_back(device: object) -> list[str] | None:
-    """Return the contents that have come and must wait; None if the device has no such queue."""
+    """Return the payloads that have come and must wait; None if the device has no such queue."""
     queue = hold_back_queue(device)
     if queue is not None:
         return contents_in(queue)
@@ -85,7 +85,7 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 
 
 def _format_id(message_id: Any) -> str:
-    """Return the id ``(2, 1)`` as ``2#1``, which is how the application names its contents."""
+    """Return the id ``(2, 1)`` as ``2#1``, which is how the application names its payloads."""
     sender, number = message_id
     if type(sender) is not int or type(number) is not int:
         raise TypeError("not the id of a message")
@@ -97,7 +97,7 @@ def _format_vector(vector: Any) -> str:
 
 
 def _format_content(content: Any) -> str:
-    """Return a content with what the provided multicasts wrap around it: an id, vector or group."""
+    """Return a payload with what the provided multicasts wrap around it: an id, vector or group."""
     if isinstance(content, str):  # its letters must not be taken for the parts of a tuple
         return content
     with suppress(LookupError, TypeError):

@@ -13,30 +13,30 @@ def _is_pair(value: object) -> TypeGuard[tuple[Any, Any]]:
 
 
 class RisingProposals(Property):
-    """Property that no content can come in before one that a device has delivered.
+    """Property that no payload can come in before one that a device has delivered.
 
     The agreed number is at least the largest proposal, no matter how ties are broken. Only messages
-    in the template's format are checked: the content paired with its id, and a `Vote` whose order
+    in the template's format are checked: the payload paired with its id, and a `Vote` whose order
     is (number, proposer).
     """
 
     name = "rising_proposals"
-    sentence = "A device never proposes a number below that of a content it has delivered."
+    sentence = "A device never proposes a number below that of a payload it has delivered."
     vacuous = ("_votes", "no Vote is in the template's format")
     calls = multicast.CONTENTS.calls
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.ids: dict[Hashable, Hashable] = {}  # by content; None if it has several
+        self.ids: dict[Hashable, Hashable] = {}  # by payload; None if it has several
         self.largest: dict[Hashable, int] = {}  # proposal, by id
         self.voters: set[tuple[int, Hashable]] = set()
-        self.delivered: dict[int, tuple[int, Hashable]] = {}  # the largest number, and its content
+        self.delivered: dict[int, tuple[int, Hashable]] = {}  # the largest number, and its payload
         self._deliveries: dict[int, Event] = {}
         self._votes = 0
 
     def on_send(self, event: Event) -> None:
-        """Note the id of a content, or judge a proposal."""
+        """Note the id of a payload, or judge a proposal."""
         fields, device = event.envelope.fields, event.device
         if _is_pair(carried := fields.get("_content")):
             name: Hashable = frozen(carried[0])
@@ -60,13 +60,13 @@ class RisingProposals(Property):
                 "was proposed (rule 5: P = max(A, P) + 1)",
                 self._deliveries[event.device],
                 event,
-                hint="does an agreed number raise A (rule 7)? Or was that content delivered too "
+                hint="does an agreed number raise A (rule 7)? Or was that payload delivered too "
                 "early (rule 8)?",
                 about=about.message(event, "order"),
             )
 
     def on_call(self, event: Event) -> None:
-        """Note the number of a content that is delivered."""
+        """Note the number of a payload that is delivered."""
         seen = multicast.seen_among(multicast.CONTENTS, event, self.ids)
         if seen and seen[0] != "send" and (name := self.ids.get(seen[2])) in self.largest:
             _, device, content = seen

@@ -1,4 +1,4 @@
-"""Workload of lecture 5: the contents that an application multicasts."""
+"""Workload of lecture 5: the payloads that an application multicasts."""
 
 from typing import Any
 
@@ -10,7 +10,7 @@ def _has_application(device: object) -> bool:
 
 
 def _multicast(device: Any) -> None:
-    """Send a content as the given application does, whose summary reads the numbers in it."""
+    """Send a payload as the given application does, whose summary reads the numbers in it."""
     application = attribute(device, "application")
     application._mid = getattr(application, "_mid", 0) + 1
     content = f"{index_of(device)}#{application._mid}"
@@ -27,5 +27,5 @@ OF_MULTICAST = Workload(
     {"multicast": ClientRequest(_multicast, to=_has_application, words="multicast a content")},
     stop=_stop,
 )
-# Only a later content shows that one is lost, and a person need not send another.
+# Only a later payload shows that one is lost, and a person need not send another.
 OVER_IP = OF_MULTICAST._replace(waives=("validity", "agreement"))

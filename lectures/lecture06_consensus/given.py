@@ -1,4 +1,4 @@
-"""The application of lecture 6, helpers for voting, and two algorithms that work in rounds."""
+"""The lecture 6 application, voting helpers, and two round-based consensus algorithms."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from typing import Any
 from emulators.api.students import Device, Medium, MessageStub, is_byzantine
 from lectures.lecture06_consensus.messages import Propose
 
-# The algorithms can be run by name, --set reaches the constants, and each run starts undecided.
+# Lets --algorithm find these classes and --set change the constants. Each run starts undecided.
 __per_run__ = True
 
 NUMBER_OF_VALUES = 10
 """Each device proposes a random value from 0 to NUMBER_OF_VALUES - 1."""
 DEFAULT_VALUE = 0
-"""The value that a device uses if a message is missing or if there is no majority."""
+"""The fallback value when a message is missing or there is no majority."""
 TOLERATED_CRASHES = 2
 """The number of crashes, f, that `FResilientConsensus` tolerates."""
 TRAITOR = -1
@@ -27,14 +27,14 @@ TRAITOR = -1
 
 
 class ConsensusRequester:
-    """The application that uses a consensus algorithm: it proposes a value and gets the result."""
+    """The application on top of a consensus algorithm. It proposes a value and gets the result."""
 
     def initial_value(self) -> Any:
         """Return the value to propose. In `SimpleRequester`, this is a property."""
         raise NotImplementedError
 
     def consensus_reached(self, element: Any) -> None:
-        """Accept the decision. Each device calls this once."""
+        """Receive the decision. Each device calls this once."""
         raise NotImplementedError
 
 
@@ -43,9 +43,9 @@ class NoAgreement(Exception):
 
 
 class SimpleRequester(ConsensusRequester):
-    """An application that proposes a random value and checks that all devices decide the same."""
+    """An application that proposes a random value and checks that all devices agree."""
 
-    # All devices share these two variables, which serve only to detect a disagreement.
+    # All devices share these two variables, which are used only to detect disagreement.
     _some = False  # whether any device has decided
     _consensus: Any = None  # the first decision
 
@@ -60,7 +60,7 @@ class SimpleRequester(ConsensusRequester):
         return self._proposal
 
     def consensus_reached(self, element: Any) -> None:
-        """Record the decision. Raises `NoAgreement` if another device has decided differently."""
+        """Record the decision. Raise `NoAgreement` if another device has decided differently."""
         self._decision = element
         self._has_decided = True
         if is_byzantine():
@@ -80,7 +80,7 @@ class SimpleRequester(ConsensusRequester):
 
 
 class ConsensusDevice(Device):
-    """The base class of the consensus algorithms. It creates the application."""
+    """Base class for the consensus algorithms. It creates the application."""
 
     def __init__(
         self,
@@ -98,7 +98,7 @@ class ConsensusDevice(Device):
         print(f"Device {self.index}: {self._application}")
 
 
-# -- helpers for voting
+# -- voting helpers
 
 
 def value_in(message: Any) -> Any:
@@ -115,7 +115,7 @@ def send_to_all(device: Device, message: MessageStub) -> None:
 
 
 def lie_to_all(device: Device, message: Any) -> None:
-    """Send a vote to every device, with the value 0 for even indices and 1 for odd ones."""
+    """Send a vote to every device, but lie: send 0 to even-numbered devices and 1 to the rest."""
     message.source = device.index
     for destination in device.medium.ids:
         message.destination = destination
@@ -147,9 +147,9 @@ def find_majority(raw: list[tuple[int, Any]]) -> Any:
 class FResilientConsensus(ConsensusDevice):
     """Consensus in f + 1 rounds, even if up to f devices crash ([CDK] 15.5.2).
 
-    Each device keeps the set of values that it knows, starting with its own. In each round, it
-    sends its newly learned values to all devices, and adds the values that it receives. After the
-    last round, it decides the smallest value in its set.
+    Each device keeps the set of values it knows, starting with its own. In each round, it
+    sends any newly learned values to all devices and adds the values it receives. After the
+    last round, it decides on the smallest value in its set.
 
     If a device crashes while it is sending, only some devices learn its values. But at least one
     of the f + 1 rounds has no crash, and after that round all devices know the same values.
@@ -165,10 +165,10 @@ class FResilientConsensus(ConsensusDevice):
         super().__init__(index, number_of_devices, medium, application)
         self._f = min(TOLERATED_CRASHES, number_of_devices - 1)
         self._v: set[Any] = {self._application.initial_value}  # the known values
-        self._missing = 0  # how many messages did not arrive in their round
+        self._missing = 0  # the number of messages that did not arrive in time
 
     def run(self) -> None:
-        """Exchange values for f + 1 rounds, and then decide."""
+        """Exchange values for f + 1 rounds, then decide."""
         new_values = set(self._v)
         for _ in range(self._f + 1):
             self.b_multicast(Propose(sorted(new_values)))
@@ -185,7 +185,7 @@ class FResilientConsensus(ConsensusDevice):
         send_to_all(self, message)
 
     def print_result(self) -> None:
-        """Print the proposal, the decision, and how many messages were missing."""
+        """Print the proposal, the decision, and the number of missing messages."""
         expected = (self._f + 1) * self.number_of_devices
         print(
             f"Device {self.index}: {self._application}; "
@@ -194,12 +194,12 @@ class FResilientConsensus(ConsensusDevice):
 
 
 class SingleByzantine(ConsensusDevice):
-    """The Byzantine generals with one traitor, for at least 4 devices ([CDK] 15.5.3).
+    """The Byzantine generals problem with one traitor and at least 4 devices ([CDK] 15.5.3).
 
-    Device 0 is the commander, and sends its value to the other devices, the lieutenants. Each
-    lieutenant relays that order to all devices. It then decides the majority of the order that it
-    received itself and the orders that the other lieutenants relayed. It uses `DEFAULT_VALUE` if
-    the commander's order is missing, or if there is no majority.
+    Device 0, the commander, sends its value as an order to the other devices, the lieutenants. Each
+    lieutenant relays that order to all devices. It then takes a majority vote over the order it
+    received directly and the orders relayed by the other lieutenants. It uses `DEFAULT_VALUE` if
+    the commander's order is missing or there is no majority.
 
     If the commander lies, all lieutenants still compare the same list of orders. If a lieutenant
     lies, the loyal lieutenants outvote it, provided that there are at least two of them. With only
@@ -225,13 +225,13 @@ class SingleByzantine(ConsensusDevice):
             self.run_lieutenant()
 
     def run_commander(self) -> None:
-        """Send the order, and decide it."""
+        """Send the order and decide on it."""
         value = self._application.initial_value
         self.b_multicast(Propose(value))
         self.decide(value)
 
     def run_lieutenant(self) -> None:
-        """Relay the commander's order, and decide the majority of all relayed orders."""
+        """Relay the commander's order, then decide by majority vote over the relayed orders."""
         self.listen_for_a_round()
         order = self._heard.get(0, DEFAULT_VALUE)
         self._heard[self.index] = order
@@ -242,26 +242,26 @@ class SingleByzantine(ConsensusDevice):
         self.decide(DEFAULT_VALUE if majority is None else majority)
 
     def listen_for_a_round(self) -> None:
-        """Wait for the next round, and record the values that have arrived."""
+        """Wait for the next round and record the values that have arrived."""
         self.medium.wait_for_next_round()
         for message in self.medium.receive_all():
             self._heard.setdefault(message.source, value_in(message))
 
     def decide(self, value: Any) -> None:
-        """Record the decision, and report it to the application."""
+        """Record the decision and report it to the application."""
         self._consensus = value
         if self.index != TRAITOR:  # Only the loyal devices have to agree.
             self._application.consensus_reached(value)
 
     def b_multicast(self, message: MessageStub) -> None:
-        """Send a message to every device. The traitor replaces its value."""
+        """Send a message to every device. The traitor lies about the value."""
         if self.index == TRAITOR:
             lie_to_all(self, message)
         else:
             send_to_all(self, message)
 
     def print_result(self) -> None:
-        """Print the role, the decision, and the devices whose messages a lieutenant has missed."""
+        """Print the role, the decision, and any devices whose messages did not arrive in time."""
         role = "commander" if self.index == 0 else "lieutenant"
         if self.index == TRAITOR:
             role += ", traitor"

@@ -1,4 +1,4 @@
-"""The messages of Paxos, and the message of the two provided algorithms that work in rounds."""
+"""The Paxos messages, plus `Propose`, which the two provided round-based algorithms use."""
 
 from dataclasses import dataclass
 from typing import Any
@@ -7,7 +7,7 @@ from emulators.api.students import MessageStub
 
 
 class Propose(MessageStub):
-    """A value that `FResilientConsensus` or `SingleByzantine` sends.
+    """Carries a value in `FResilientConsensus` and `SingleByzantine`.
 
     Unlike other messages, it takes the value as its first argument, and `value` is a method.
     """
@@ -26,7 +26,7 @@ class Propose(MessageStub):
 
 @dataclass(eq=False)
 class PrepareMessage(MessageStub):
-    """Asks an acceptor to promise the proposal number `uid`."""
+    """Asks an acceptor to prepare proposal number `uid`."""
 
     uid: int
 
@@ -42,7 +42,7 @@ class PromiseMessage(MessageStub):
     prev_uid: int
     """The number under which the acceptor last accepted a value, or -1 if it has accepted none."""
     prev_value: Any
-    """That value, or None."""
+    """The last accepted value, or None."""
 
     def __str__(self) -> str:
         if self.prev_value is None:
@@ -57,7 +57,7 @@ class PromiseMessage(MessageStub):
 
 @dataclass(eq=False)
 class RequestAcceptMessage(MessageStub):
-    """Asks an acceptor to accept `value` under the proposal number `uid`."""
+    """Asks an acceptor to accept `value` under proposal number `uid`."""
 
     uid: int
     value: Any

@@ -158,9 +158,9 @@ class ProposerRules(Property):
         if len(promises) >= majority and not is_justified:
             newest = max(filter(_told, promises), key=lambda one: one.envelope.required("prev_uid"))
             self.violated(
-                f"device {event.device} proposes {value} under number {_uid(event)}, "
-                f"although a promise reported {newest.envelope.required('prev_value')}, "
-                f"accepted under {newest.envelope.required('prev_uid')}",
+                f"device {event.device} proposes value {value} under number {_uid(event)}, "
+                f"although a promise reported value {newest.envelope.required('prev_value')}, "
+                f"accepted under number {newest.envelope.required('prev_uid')}",
                 *promises,
                 event,
                 hint="rule 4: prefer the value that was accepted under the largest number; "
@@ -212,7 +212,7 @@ class AcceptorRules(Property):
                 f"device {device} {deed} number {uid} after it has {done} number {_uid(before)}",
                 before,
                 event,
-                hint=f"rule {rule}: once an acceptor has promised or accepted a number, "
+                hint=f"rules {rule} and 8: once an acceptor has promised or accepted a number, "
                 "it ignores all smaller ones",
                 about=[about.message(event), about.message(before)],
                 notes=[f"has {done} {_uid(before)}", f"{deed} {uid}"],

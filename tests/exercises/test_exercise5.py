@@ -1,6 +1,7 @@
 """Lecture 5: which orders are not promised, what a crash leaves, the layers, and the picture."""
 
 import importlib.util
+import inspect
 import operator
 import sys
 from collections import Counter
@@ -15,6 +16,7 @@ from emulators.Device import Device
 from emulators.events.model import Trace
 from emulators.grading.mutants import Mutant, mutants
 from emulators.MessageStub import MessageStub
+from emulators.stand_ins.loader import Loader
 from exercises.exercise5 import (
     BasicMulticast,
     COMulticast,
@@ -344,3 +346,16 @@ def test_a_batch_that_a_device_passes_to_its_base_class_is_not_a_content(tmp_pat
     names = (("FifoTOSEQMulticast", "FifoTOSEQMulticast"),)
     verdicts = list(judging(5, tmp_path, names=names, seeds=2, evidence=False).verdicts())
     assert sum(verdict.points for verdict in verdicts) == 6, told(verdicts)
+
+
+@pytest.mark.parametrize(
+    ("name", "method", "parameter"),
+    [
+        ("BasicMulticast", "send", "message"),
+        ("FifoGroupMulticast", "send", "content"),
+        ("LayeredMulticast", "deliver", "content"),
+    ],
+)
+def test_released_keywords_still_work(name, method, parameter):
+    function = getattr(getattr(Loader().load("exercise5"), name), method)
+    inspect.signature(function).bind(None, **{parameter: "0#1"})

@@ -29,14 +29,14 @@ FEW = [{"seeds": 8, "settings": {"CONTENTS": number, "PAUSE": 0.02}} for number 
 
 
 class NothingHeldBack(multicast.Multicast):
-    """Property that senders deliver their contents before it is quiet.
+    """Property that senders deliver their payloads before it is quiet.
 
     The applications keep sending, so the end of a run alone would not reveal a device that releases
-    a content only when a later one arrives.
+    a payload only when a later one arrives.
     """
 
     name = "nothing_held_back"
-    sentence = "When no message is in transit, every sender has delivered its contents."
+    sentence = "When no message is in transit, every sender has delivered its payloads."
     vacuous = ("has_content", "no application sends anything")
     QUIET = 5 * ROUND
     clock_optional = True
@@ -49,7 +49,7 @@ class NothingHeldBack(multicast.Multicast):
         self.has_content = False
 
     def on_send(self, event):
-        """Look for a content that was held back while nothing has happened."""
+        """Look for a payload that was held back while nothing has happened."""
         kind, now, device = event.kind, event.time, event.device
         if self.on_way == 0 and self.waiting and now - self.latest >= self.QUIET:
             content, sent = next(iter(self.waiting.items()))
@@ -59,7 +59,7 @@ class NothingHeldBack(multicast.Multicast):
                 f"and device {sent.device} has not delivered it",
                 sent,
                 event,
-                hint="a held-back content must not wait for a later one, which may never come",
+                hint="a held-back payload must not wait for a later one, which may never come",
                 about=self.undelivered(sent.device, content),
             )
         self.latest = now
@@ -74,33 +74,33 @@ class NothingHeldBack(multicast.Multicast):
 
 
 class MostIsDelivered(multicast.Multicast):
-    """Property that there is an order to judge: at least half of the contents are delivered."""
+    """Property that there is an order to judge: at least half of the payloads are delivered."""
 
     name = "most_is_delivered"
-    sentence = "Most contents are delivered by all devices, in some order."
+    sentence = "Most payloads are delivered by all devices, in some order."
     vacuous = ("given", "nothing was delivered")
 
     def end(self, run):
-        """Count the contents that some device has not delivered."""
+        """Count the payloads that some device has not delivered."""
         old = [one for one in self.senders if self.is_old(run, self.sending(one))]
         missing = [one for one in old if self.missing(run, one)]
         if (len(missing) * 2 > len(old) or not self.given) and not self.is_busy(run):
             first = [(self.missing(run, one)[0], one) for one in missing[:1]]
             self.violated(
-                f"{len(missing)} of {len(old)} contents are not delivered by all devices",
+                f"{len(missing)} of {len(old)} payloads are not delivered by all devices",
                 about=self.undelivered(*first[0]) if first else about.missing(None, "deliver"),
             )
 
 
 class MostIsDeliveredInGroups(InGroups, MostIsDelivered):
-    """The same where a content is meant for one group only."""
+    """The same where a payload is meant for one group only."""
 
     name = MostIsDelivered.name
     sentence = MostIsDelivered.sentence
 
 
 class AgreementInProvidedGroups(AgreementInGroups):
-    """Agreement also for contents that travel in an encoded form, so that no group is visible."""
+    """Agreement also for payloads that travel in an encoded form, so that no group is visible."""
 
     name = "agreement_in_provided_groups"
     sentence = AgreementInGroups.sentence
@@ -114,7 +114,7 @@ class AgreementInProvidedGroups(AgreementInGroups):
 
 
 def largest_lead(senders, devices):
-    """By how many contents one device is ahead of another, at most, in a sequence of senders."""
+    """By how many payloads one device is ahead of another, at most, in a sequence of senders."""
     counts = Counter(dict.fromkeys(range(devices), 0))
     lead = 0
     for sender in senders:
@@ -124,7 +124,7 @@ def largest_lead(senders, devices):
 
 
 class NoFixedTurns(multicast.Multicast):
-    """Property that the order is not computed from indices: all first contents, all second ones.
+    """Property that the order is not computed from indices: all first payloads, all second ones.
 
     Use it only on a quick network. With a backlog, a fair algorithm may well take turns.
     """
@@ -142,22 +142,22 @@ class NoFixedTurns(multicast.Multicast):
         has_turns = len(delivered) >= 3 * devices and largest_lead(delivered, devices) <= 1
         if has_turns and largest_lead(sent, devices) >= 4:
             self.violated(
-                "contents are delivered in fixed turns, no matter when they are sent",
-                hint="a content must not wait for a later one, which may never come",
+                "payloads are delivered in fixed turns, no matter when they are sent",
+                hint="a payload must not wait for a later one, which may never come",
                 about=about.call(None, "deliver"),
             )
 
 
 class NothingSkipped(multicast.Multicast):
-    """Property that FIFO order comes from waiting for a late content, and not from dropping it."""
+    """Property that FIFO order comes from waiting for a late payload, and not from dropping it."""
 
     name = "nothing_skipped"
-    sentence = "A device delivers a content only after all earlier contents of its sender."
+    sentence = "A device delivers a payload only after all earlier payloads of its sender."
     vacuous = ("given", "nothing was delivered")
 
     def delivered(self, device, content, event):
-        """Report an earlier content of the same sender that the device has not delivered."""
-        if self.times[content] != 1:  # its place among the sender's contents is unknown
+        """Report an earlier payload of the same sender that the device has not delivered."""
+        if self.times[content] != 1:  # its place among the sender's payloads is unknown
             return
         for earlier, sender in self.senders.items():
             if earlier == content:
@@ -168,16 +168,16 @@ class NothingSkipped(multicast.Multicast):
                     f"but has skipped {words.format_value(earlier)}",
                     self.sending(earlier),
                     event,
-                    hint="a content that arrives too early has to wait for the ones before it",
+                    hint="a payload that arrives too early has to wait for the ones before it",
                     about=about.event(event),
                 )
 
 
 class OrderOfArrival(Property):
-    """Property that device 0 delivers contents in the order in which it has received them."""
+    """Property that device 0 delivers payloads in the order in which it has received them."""
 
     name = "order_of_arrival"
-    sentence = "Contents are delivered in the order in which they arrive at device 0."
+    sentence = "Payloads are delivered in the order in which they arrive at device 0."
     calls = multicast.CONTENTS.calls
     vacuous = ("sent", "no application sends anything")
     events_only = True
@@ -187,25 +187,25 @@ class OrderOfArrival(Property):
         self.sent, self.arrived = set(), []
 
     def on_receive(self, event):
-        """Note a content that arrives."""
+        """Note a payload that arrives."""
         for part in map(frozen, event.envelope.carried() if event.device == 0 else ()):
             if part in self.sent and part not in self.arrived:
                 self.arrived.append(part)
 
     def on_call(self, event):
-        """Compare a content that is delivered with the first that has arrived."""
+        """Compare a payload that is delivered with the first that has arrived."""
         kind, device, content = multicast.seen_among(multicast.CONTENTS, event, self.sent)
         if kind == "send":
             self.sent.add(content)
         elif device == 0 and content in self.arrived and self.arrived.pop(0) != content:
-            reason = f"{words.format_value(content)} waited for another content or overtook one"
+            reason = f"{words.format_value(content)} waited for another payload or overtook one"
             self.violated(reason, event, about=about.event(event))
 
 
 class GroupsOverlap(multicast.Multicast):
     """Property that there is an order between groups to keep: some device sends to two.
 
-    The group of a content consists of the devices that deliver it.
+    The group of a payload consists of the devices that deliver it.
     """
 
     name = "groups_overlap"
@@ -213,7 +213,7 @@ class GroupsOverlap(multicast.Multicast):
     vacuous = ("given", "nothing was delivered")
 
     def end(self, run):
-        """Look for a sender whose contents go to two sets of devices with a member in common."""
+        """Look for a sender whose payloads go to two sets of devices with a member in common."""
         groups = defaultdict(set)
         for content, members in self.given.items():
             if self.times[content] == 1 and self.is_old(run, self.sending(content)):
@@ -230,18 +230,18 @@ class GroupsOverlap(multicast.Multicast):
 class AllHaveAVote(multicast.Multicast):
     """Property of a vote of all devices, whatever the messages look like.
 
-    Before a device delivers a content, a chain of messages must have led from the sender to each
+    Before a device delivers a payload, a chain of messages must have led from the sender to each
     device, and on from there to the one that delivers.
     """
 
     name = "all_have_a_vote"
-    sentence = "All devices propose a number for a content before it is delivered."
+    sentence = "All devices propose a number for a payload before it is delivered."
     vacuous = ("given", "nothing was delivered")
 
     def begin(self, number_of_devices):
         """Prepare for a run."""
         super().begin(number_of_devices)
-        # votes[device][voter]: the contents on which the voter's vote can have reached the device
+        # votes[device][voter]: the payloads on which the voter's vote can have reached the device
         self.votes = [(frozenset(),) * number_of_devices for _ in range(number_of_devices)]
         self.in_transit = {}
 
@@ -259,19 +259,19 @@ class AllHaveAVote(multicast.Multicast):
         self.can_vote(event.device, carried[event.envelope.sender])
 
     def on_call(self, event):
-        """Note that a sender knows its own content."""
+        """Note that a sender knows its own payload."""
         super().on_call(event)
         own = {content for content, sender in self.senders.items() if sender == event.device}
         self.can_vote(event.device, own)
 
     def can_vote(self, device, contents):
-        """Note that a device can have heard of some contents."""
+        """Note that a device can have heard of some payloads."""
         votes = list(self.votes[device])
         votes[device] |= contents
         self.votes[device] = tuple(votes)
 
     def delivered(self, device, content, event):
-        """Report a content on which some vote cannot have arrived yet."""
+        """Report a payload on which some vote cannot have arrived yet."""
         for voter, contents in enumerate(self.votes[device]):
             if self.times[content] == 1 and content not in contents:
                 self.violated(
@@ -287,7 +287,7 @@ class AllHaveAVote(multicast.Multicast):
 class NoSequencer(multicast.Multicast):
     """Property that the votes count: no device gets its way whenever the orders of arrival differ.
 
-    Use it only where all links are alike. Contents that travel in an encoded form are not judged.
+    Use it only where all links are alike. Payloads that travel in an encoded form are not judged.
     """
 
     name = "no_sequencer"
@@ -298,11 +298,11 @@ class NoSequencer(multicast.Multicast):
     def begin(self, number_of_devices):
         """Prepare for a run."""
         super().begin(number_of_devices)
-        # positions[device][content]: how many other contents have arrived at the device before it
+        # positions[device][payload]: how many other payloads have arrived at the device before it
         self.positions = [{} for _ in range(number_of_devices)]
 
     def on_receive(self, event):
-        """Note the contents that arrive at a device for the first time."""
+        """Note the payloads that arrive at a device for the first time."""
         super().on_receive(event)
         positions = self.positions[event.device]
         for part in map(frozen, event.envelope.carried()):
@@ -310,7 +310,7 @@ class NoSequencer(multicast.Multicast):
                 positions.setdefault(part, len(positions))
 
     def disputes(self):
-        """For each pair of contents that arrive in both orders: who had the order of delivery?"""
+        """For each pair of payloads that arrive in both orders: who had the order of delivery?"""
         for first, second in combinations(self.given, 2):
             is_in_order = {
                 device: positions[first] < positions[second]
@@ -327,7 +327,7 @@ class NoSequencer(multicast.Multicast):
             return
         for device in set.intersection(*winners):
             self.violated(
-                f"contents are always delivered in the order in which they arrive at device "
+                f"payloads are always delivered in the order in which they arrive at device "
                 f"{device}, although other devices received {len(winners)} pairs the other way",
                 hint="ISIS has no sequencer: the agreed number is the largest of all proposals",
                 about=about.device(device),
@@ -341,12 +341,12 @@ def a_slow_channel(devices, seed):
 
 
 def has_last_content(submission):
-    """Whether the applications can be told how many contents to send."""
+    """Whether the applications can be told how many payloads to send."""
     return submission.constant("CONTENTS", -1) >= 0
 
 
 def two_digits(submission):
-    """A run in which the numbers of contents have two digits, and one in which indices have."""
+    """A run in which the numbers of payloads have two digits, and one in which indices have."""
     if not has_last_content(submission):
         return []
     burst = {"types": ("async",), "seeds": 1, "latency": (0, 0.3), "max_time": 6}
@@ -362,7 +362,7 @@ def together(*runs):
 
 
 def all_is_delivered(submission, devices=(2, 4), its_kind=None, agreement=None):
-    """Whatever the applications do, their contents are delivered, once.
+    """Whatever the applications do, their payloads are delivered, once.
 
     `its_kind` tests early that the class is the kind of multicast that its task asks for.
     `agreement` is a stricter check of that property, for the runs in which messages overtake.
@@ -429,7 +429,7 @@ def beyond_the_given(submission):
         if found.expected != textbook.Fifo.sentence:
             return submission
         raise NotYetImplemented(
-            f"{submission.name_of('FifoTOSEQMulticast')} numbers contents in the order they "
+            f"{submission.name_of('FifoTOSEQMulticast')} numbers payloads in the order they "
             f"arrive, like the given TOSEQMulticast, and that is not FIFO order: {found.happened}"
         ) from None
     return submission
@@ -438,10 +438,10 @@ def beyond_the_given(submission):
 @case(
     "FifoTOSEQMulticast",
     task="3",
-    hint="a held-back content must be released eventually: which code checks it again, and when?",
+    hint="a held-back payload must be released eventually: which code checks it again, and when?",
 )
 def test_everything_is_delivered_once(submission):
-    """FifoTOSEQMulticast: every content is delivered exactly once by every device."""
+    """FifoTOSEQMulticast: every payload is delivered exactly once by every device."""
     submission = beyond_the_given(submission)
     all_is_delivered(submission)
     seeds = 3 if has_last_content(submission) else 10
@@ -452,10 +452,10 @@ def test_everything_is_delivered_once(submission):
     "FifoTOSEQMulticast",
     points=3,
     task="3",
-    hint="a sender numbers its contents: which one may the sequencer number next?",
+    hint="a sender numbers its payloads: which one may the sequencer number next?",
 )
 def test_the_total_order_is_fifo(submission):
-    """FifoTOSEQMulticast: the one order of all devices keeps each sender's contents in order."""
+    """FifoTOSEQMulticast: the one order of all devices keeps each sender's payloads in order."""
     submission = fifo(submission)
     order_is_kept(submission, "fifo")
     # FIFO order alone is easy: two of the given classes have it, and so has one that drops whatever
@@ -484,10 +484,10 @@ def test_the_order_is_total(submission):
     "FifoOverlapMulticast",
     bonus=True,
     task="4",
-    hint="a device must not wait for a content sent to a group that it does not belong to",
+    hint="a device must not wait for a payload sent to a group that it does not belong to",
 )
 def test_nobody_waits_for_another_group(submission):
-    """FifoOverlapMulticast: the groups overlap, and every recipient delivers a content once."""
+    """FifoOverlapMulticast: the groups overlap, and every recipient delivers a payload once."""
     runs = submission.runs(devices=(6,), seeds=2, mix=(), **PATIENT)
     has_groups = partial(runs.satisfy, multicast.Grouped, GroupsOverlap)
     agreement = None  # the original course provides no groups
@@ -505,7 +505,7 @@ def test_nobody_waits_for_another_group(submission):
     hint="what has the sender sent before, and to which of the receiver's groups?",
 )
 def test_fifo_holds_between_groups(submission):
-    """FifoOverlapMulticast: each sender's contents stay in order, whichever group they go to."""
+    """FifoOverlapMulticast: each sender's payloads stay in order, whichever group they go to."""
     delivery = MostIsDeliveredInGroups(members=multicast.ADDRESSED)
     order_is_kept(submission, "fifo", devices=(3, 6), delivery=delivery)
 
@@ -522,10 +522,10 @@ def demand_a_vote(submission):
     "ISISMulticast",
     bonus=True,
     task="5",
-    hint="is the smallest held-back message delivered once its number is agreed (rule 8)?",
+    hint="is the lowest-numbered message delivered once it has an agreed number (rule 8)?",
 )
 def test_isis_delivers_everything_once(submission):
-    """ISISMulticast: every content is delivered once by every device, after all have voted."""
+    """ISISMulticast: every payload is delivered once by every device, after all have voted."""
     all_is_delivered(submission, its_kind=partial(demand_a_vote, submission))
 
 

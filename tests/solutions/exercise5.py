@@ -1,6 +1,6 @@
-"""Reference solution of lecture 5: multicast.
+"""Reference solution for lecture 5: multicast.
 
-This file contains only what the template leaves open, and imports the rest. Rule numbers refer to
+This file implements the missing parts and imports the rest from the template. Rule numbers refer to
 docs/lectures/05.md.
 """
 
@@ -17,24 +17,24 @@ from exercises.exercise5 import ISISMulticast as ISISWithTies
 
 
 class FifoTOSEQMulticast(TOSEQMulticast):
-    """Total order that is also FIFO order (task 3).
+    """Total order that also preserves each sender's FIFO order (task 3).
 
     This changes rule 2: the sequencer numbers a sender's message k only after it has numbered that
     sender's message k - 1. A message that arrives too early waits at the sequencer.
 
-    All devices still deliver in the order of the sequence numbers, and those numbers now respect
-    each sender's order. The change adds some waiting, but no messages.
+    All devices still deliver in sequence number order, and those numbers now respect
+    each sender's order. The change adds some delay but no extra messages.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium, application=None):
         super().__init__(index, number_of_devices, medium, application)
-        self._early = set()  # the IDs of the messages that are waiting for a sequence number
-        self._next = [1] * number_of_devices  # for each sender, the message to be numbered next
+        self._early = set()  # IDs of messages waiting for a sequence number
+        self._next = [1] * number_of_devices  # the next message number expected from each sender
 
     def give_order(self, message_id: tuple[int, int]) -> None:
         self._early.add(message_id)
         sender, _ = message_id
-        # This message may fill a gap, and so release several later ones.
+        # This message may fill a gap and unblock several later ones.
         while (sender, self._next[sender]) in self._early:
             next_id = (sender, self._next[sender])
             self._early.remove(next_id)
@@ -46,9 +46,9 @@ class ReliableFifoTOSEQMulticast(FifoTOSEQMulticast):
     """FIFO total order on top of reliable multicast (the last question of task 3).
 
     On top of `BasicMulticast`, the algorithm is not reliable. If a sender crashes halfway through
-    a multicast, some devices may deliver its content, while the others know its sequence number
+    a multicast, some devices may deliver its payload while the others know its sequence number
     and wait for it forever. On top of `ReliableMulticast`, each message and each `Order` reaches
-    either all correct devices or none, so they all deliver the same contents.
+    either all correct devices or none, so they all deliver the same payloads.
 
     The sequencer is still a single point of failure. If it crashes, a new one must be elected.
     """
@@ -62,10 +62,10 @@ class ISISMulticast(ISISWithTies):
     """ISIS that breaks ties (task 5).
 
     A tie occurs when the largest proposals for two messages are equal. They then come from two
-    different devices, because no device proposes the same number twice.
+    different devices because no device proposes the same number twice.
 
-    So rules 5 to 8 use the pair (number, proposer) in place of the number. Pairs are compared by
-    their numbers first, and no two messages can get the same pair.
+    This class therefore applies rules 5 to 8 to (number, proposer) pairs. Pairs are compared by
+    number first, and no two messages can get the same pair.
     """
 
     def propose(self, message_id: tuple[int, int], content) -> None:
@@ -84,18 +84,18 @@ class ISISMulticast(ISISWithTies):
 
 
 class FifoOverlapMulticast(FifoGroupMulticast):
-    """FIFO order for each sender, no matter which groups it sends to (task 4).
+    """FIFO order for each sender, even across groups (task 4).
 
     `FifoGroupMulticast` numbers a sender's messages separately for each group, so a device in both
     groups cannot tell which of two messages was sent first.
 
     Here, a stamp counts the messages that the sender has sent to every group. A receiver delivers
     a message once it has delivered all earlier ones in its own groups. It must not wait for
-    messages to any other group, because it will never receive them.
+    messages to any other group because it will never receive them.
     """
 
     def stamp(self, group: str) -> dict[str, int]:
-        # Return a copy, because the counts may change while the message is in the outbox.
+        # Return a copy because the counts may change while the message is in the outbox.
         return dict(self._sent)
 
     def is_next(self, sender: int, group: str, stamp: dict[str, int]) -> bool:

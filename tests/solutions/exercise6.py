@@ -1,8 +1,8 @@
-"""Reference solution of lecture 6: the King algorithm and Paxos.
+"""Reference solution for lecture 6: the King algorithm and Paxos.
 
-This file contains King, variants with a Byzantine or slow king, King without rounds, the proposer
-and acceptor of Paxos, and the worst case of the f-resilient algorithm. It imports the rest from the
-template. Rule numbers refer to docs/lectures/06.md.
+This file contains King, variants with a Byzantine or slow king, King without rounds, the Paxos
+proposer and acceptor, and the worst case for the f-resilient algorithm. It imports the rest from
+the template. Rule numbers refer to docs/lectures/06.md.
 """
 
 import random
@@ -24,13 +24,13 @@ from exercises.exercise6 import (
 )
 
 DEFAULT_VALUE = 0  # the value that an honest device adopts if the king sends nothing
-CRASHES = 3  # how many devices crash in CrashingFResilient, one per round
-PLANNED_CRASHES = 3  # how many crashes CrashingFResilient is prepared for (its f)
+CRASHES = 3  # the number of devices that crash in CrashingFResilient, one per round
+PLANNED_CRASHES = 3  # f: the number of crashes that CrashingFResilient tolerates
 LIAR = 0  # the king that lies in ByzantineKing and ByzantineAsyncKing
 LYING_PHASE = 0  # the only phase in which it lies
 SLOW = 0  # the king that is slow in SlowKing and SlowAsyncKing
-SLOW_ROUNDS = 20  # how many rounds it waits before it sends its value
-PATIENCE = 8  # the minimum number of rounds that a proposer waits before it tries again
+SLOW_ROUNDS = 20  # the number of rounds it waits before sending its value
+PATIENCE = 8  # the minimum number of rounds a proposer waits before retrying
 
 
 # ---------------------------------------------------------------- f-resilient, the worst case
@@ -43,7 +43,7 @@ class Crashed(Exception):
 class CrashingFResilient(FResilientConsensus):
     """The worst case, in which the smallest value is passed along a chain of crashing devices.
 
-    At first, only device 0 knows that value. In round r, device r - 1 sends it to device r alone,
+    At first, only device 0 knows that value. In round r, device r - 1 sends it to device r alone
     and then crashes. After f crashes and f rounds, one surviving device knows the value and the
     others do not, so f rounds are not enough.
     """
@@ -93,19 +93,19 @@ class King(given.King):
         self.decide()
 
     def exchange_values(self):
-        """Vote, and return the majority value and its number of votes (rule 1)."""
+        """Send a vote, then return the majority value and its vote count (rule 1)."""
         self.b_multicast(VoteMessage(self.index, None, self._value))
         return most_common(self.one_round().values())
 
     def exchange_king_value(self, majority):
-        """Return the king's value, after sending it if this device is the king (rule 2)."""
+        """Return the king's value. If this device is the king, send the value first (rule 2)."""
         king = self.medium.ids[self._phase]
         if self.index == king:
             self.b_multicast(VoteMessage(self.index, None, majority))
         return self.one_round().get(king, DEFAULT_VALUE)
 
     def one_round(self):
-        """Wait for the next round, and return one value for each device that has sent any."""
+        """Wait for the next round and return at most one value per sender."""
         self.medium.wait_for_next_round()
         received = {message.source: message.value for message in self.medium.receive_all()}
         received.setdefault(self.index, self._value)  # a device knows its own value
@@ -123,7 +123,7 @@ class King(given.King):
 class Liar:
     """A mixin for King in which device LIAR sends conflicting values in phase LYING_PHASE.
 
-    That device reports no decision, because only the honest devices have to agree.
+    That device reports no decision because only the honest devices have to agree.
     """
 
     def b_multicast(self, message):
@@ -142,7 +142,7 @@ class ByzantineKing(Liar, King):
 
 
 class Slow:
-    """A mixin for King in which device SLOW waits SLOW_ROUNDS rounds before it acts as king."""
+    """A mixin for King in which device SLOW waits SLOW_ROUNDS rounds before acting as king."""
 
     def exchange_king_value(self, majority):
         if self.index == SLOW == self.medium.ids[self._phase]:
@@ -157,7 +157,7 @@ class SlowKing(Slow, King):
 
 @dataclass
 class PhaseVote(VoteMessage):
-    """A vote that names its phase and round, since messages from different rounds can mix."""
+    """A vote labeled with its phase and round, since messages can arrive out of order."""
 
     phase: int
     is_king: bool  # whether this is the king's value, from the second round of the phase
@@ -171,11 +171,11 @@ class AsyncKing(King):
     """King without rounds (task 1c): each step waits for its messages, however long they take.
 
     The first step ends when the votes of all devices have arrived, and the second when the king's
-    value has. No device acts on incomplete information, so delays cannot break agreement. But
+    value arrives. No device acts on incomplete information, so delays cannot break agreement. But
     termination is lost: if one device is silent, all others wait for it forever.
 
     Waiting for only n - f votes would tolerate f silent devices, though not a silent king. It would
-    also require more devices, because f honest votes may be missing while f of the received votes
+    also require more devices because f honest votes may be missing while f of the received votes
     are lies. A device could then be sure only with more than n/2 + 2f votes, and n - 2f honest
     votes are enough for that only if n > 8f.
     """
@@ -200,7 +200,7 @@ class AsyncKing(King):
         return self._king_values[self._phase]
 
     def receive_votes(self):
-        """Wait briefly, and store the votes that have arrived. Repeated votes are ignored."""
+        """Wait briefly and store the votes that have arrived. Duplicate votes are ignored."""
         self.medium.wait_for_next_round()
         for message in self.medium.receive_all():
             if not message.is_king:
@@ -210,15 +210,15 @@ class AsyncKing(King):
 
 
 class ByzantineAsyncKing(Liar, AsyncKing):
-    """A Byzantine king does no harm as long as it sends its messages, as it does with rounds."""
+    """As in the round-based version, a Byzantine king does no harm, unless it stays silent."""
 
 
 class SlowAsyncKing(Slow, AsyncKing):
-    """A slow king delays everyone, because it cannot be distinguished from a silent one."""
+    """A slow king delays everyone because it cannot be distinguished from a silent one."""
 
 
 class SlowByzantineAsyncKing(Slow, Liar, AsyncKing):
-    """A king that lies and is slow. It can block the others for as long as it likes."""
+    """A king that is both Byzantine and slow. It can block the others for as long as it likes."""
 
 
 # ---------------------------------------------------------------- Paxos
@@ -237,7 +237,7 @@ class Proposer(given.Proposer):
         """Start a new attempt if the current one has timed out (rules 3 and 5).
 
         With k acceptors, device i uses the numbers i, k + i, 2k + i, and so on, which are unique
-        and increasing. The range of the timeout grows with each attempt, so that one proposer is
+        and increasing. The range of the timeout grows with each attempt so that one proposer is
         eventually left undisturbed for long enough.
         """
         if self._done:
@@ -277,7 +277,7 @@ class Acceptor(given.Acceptor):
     """An acceptor whose promised and accepted numbers never decrease (task 2)."""
 
     def handle_prepare(self, msg: PrepareMessage):
-        """Promise a number that is above all earlier promises (rules 6 and 8)."""
+        """Send a promise if the number exceeds all earlier promises (rules 6 and 8)."""
         if msg.uid > self._promised_id:
             self._promised_id = msg.uid
             self._network.promise(msg.source, msg.uid, self._accepted_id, self._accepted_value)

@@ -2,7 +2,7 @@
 
 The same order can be required of the messages on the network, or of what a multicast layer hands to
 its applications. So each property takes a *view*, which says what counts as sending and as
-delivering. What is sent and delivered is called a *content*. A view has no state: it looks at one
+delivering. What is sent and delivered is called a *payload*. A view has no state: it looks at one
 event at a time. The properties in `reliable_multicast` use the same views.
 """
 
@@ -24,14 +24,14 @@ if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
 SendOrDelivery = tuple[str, int, Hashable]
-"""What a view sees in an event: the action ("send" or "deliver"), the device, and the content."""
+"""What a view sees in an event: the action ("send" or "deliver"), the device, and the payload."""
 _ACTION_BY_EVENT_KIND = {"send": "send", "receive": "deliver"}
 VIEW_EVENT_KINDS = frozenset({*_ACTION_BY_EVENT_KIND, CALL})
 """All kinds of events that some view looks at."""
 
 
 class DeliveryView(Protocol):
-    """Says which events of a run count as sends and deliveries, and of which content."""
+    """Says which events of a run count as sends and deliveries, and of which payload."""
 
     kinds: frozenset[str]
     """The kinds of events that the view looks at."""
@@ -41,14 +41,14 @@ class DeliveryView(Protocol):
     """The word for a delivery in a report, such as "receives"."""
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
-        """Return "send" or "deliver" with the device and the content, or None for other events."""
+        """Return "send" or "deliver" with the device and the payload, or None for other events."""
 
     def show(self, content: Hashable) -> str:
-        """Describe a content for a report."""
+        """Describe a payload for a report."""
 
 
 class MessageView:
-    """The view in which each message is a separate content, and is delivered when it is received.
+    """The view in which each message is a separate payload, and is delivered when it is received.
 
     Messages are identified by their serial numbers, so these must be unique.
     """
@@ -58,7 +58,7 @@ class MessageView:
     verb = "receives"
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
-        """Return a send or a receipt, with the serial number of the message as its content."""
+        """Return a send or a receipt, with the serial number of the message as its payload."""
         kind, _, device, envelope = event
         action = _ACTION_BY_EVENT_KIND.get(kind)
         if action is None:
@@ -71,14 +71,14 @@ class MessageView:
 
 
 class BroadcastView:
-    """The view in which equal messages from one device to several others are a single content."""
+    """The view in which equal messages from one device to several others are a single payload."""
 
     kinds = frozenset(_ACTION_BY_EVENT_KIND)
     calls: tuple[str, ...] = ()
     verb = "receives"
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
-        """Return a send or a receipt, with the message's sender, class and fields as its content.
+        """Return a send or a receipt, with the message's sender, class and fields as its payload.
 
         The destination is left out, so that all messages of one broadcast are equal.
         """
@@ -99,12 +99,12 @@ class BroadcastView:
 
 
 class Contents:
-    """The view in which applications multicast content by calling `send`, and receive it in
+    """The view in which applications multicast payloads by calling `send`, and receive them in
     `deliver`.
 
     A view tells the multicast and ordering properties what counts as a send and as a delivery. In
     this view, a program may also deliver the tuple `(sender, number, content)`. Unless `is_exact`
-    is true, it may also deliver a string that contains the content along with other text.
+    is true, it may also deliver a string that contains the payload along with other text.
     """
 
     kinds = frozenset({CALL})
@@ -112,13 +112,13 @@ class Contents:
     verb = "delivers"
 
     def __init__(self, is_exact: bool = False) -> None:
-        """If `is_exact` is true, a delivered string must be the content, without other text."""
+        """If `is_exact` is true, a delivered string must be the payload, without other text."""
         self.is_exact = is_exact
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
-        """Return (method name, device, content) for a call of `send` or `deliver`, or else None.
+        """Return (method name, device, payload) for a call of `send` or `deliver`, or else None.
 
-        The content is converted to a hashable value.
+        The payload is converted to a hashable value.
         """
         kind, _, device, subject = event
         if kind != CALL:
@@ -128,13 +128,13 @@ class Contents:
             return None
         if type(content) is not str:
             content = frozen(content)
-            # A program may wrap the content in the tuple (sender, number, content).
+            # A program may wrap the payload in the tuple (sender, number, payload).
             if isinstance(content, tuple) and len(content) == 3 and type(content[0]) is int:
                 _, _, content = content
         return method_name, device, content
 
     def show(self, content: Hashable) -> str:
-        """Return the content as text."""
+        """Return the payload as text."""
         from emulators.events.value_text import format_value  # A passing run does not need it.
 
         return format_value(content, exact=True)
@@ -149,11 +149,11 @@ CONTENTS = Contents()
 def seen_among(
     view: DeliveryView, event: RawEvent, sent: Collection[Hashable]
 ) -> SendOrDelivery | None:
-    """Return the (action, device, content) that a view sees in an event, or None.
+    """Return the (action, device, payload) that a view sees in an event, or None.
 
-    The action is "send" or "deliver". `sent` holds the contents that have been sent so far. A
-    `Contents` view that is not exact lets a program deliver a content along with other text: a
-    delivered value that contains exactly one sent content counts as that content.
+    The action is "send" or "deliver". `sent` holds the payloads that have been sent so far. A
+    `Contents` view that is not exact lets a program deliver a payload along with other text: a
+    delivered value that contains exactly one sent payload counts as that payload.
     """
     seen = view.see(event)
     if seen is None:
@@ -192,9 +192,9 @@ def require_calls(judge: Property) -> None:
 
 
 class OrderProperty(Property):
-    """The base class of properties about the order in which contents are delivered.
+    """The base class of properties about the order in which payloads are delivered.
 
-    It calls `note_send` when a content is first sent, and `check_delivery` when a device first
+    It calls `note_send` when a payload is first sent, and `check_delivery` when a device first
     delivers it. Subclasses override these two methods.
     """
 
@@ -206,11 +206,11 @@ class OrderProperty(Property):
         """The serial number of the original message, by that of its duplicate."""
         self.sent_contents: set[Hashable] = set()
         self.repeated: set[Hashable] = set()
-        """The contents that applications have sent more than once. There is no way to tell which
+        """The payloads that applications have sent more than once. There is no way to tell which
         copy is delivered.
         """
         self.deliveries: set[tuple[int, Hashable]] = set()
-        """The (device, content) pairs of all deliveries so far."""
+        """The (device, payload) pairs of all deliveries so far."""
         self._send_events: dict[Hashable, RawEvent] = {}
         self._delivery_events: dict[tuple[int, Hashable], RawEvent] = {}
 
@@ -235,7 +235,7 @@ class OrderProperty(Property):
         return f"{len(self._checked_deliveries()):,} deliveries"
 
     def _checked_deliveries(self) -> list[tuple[int, Hashable]]:
-        """Return the (device, content) pairs of all deliveries, except of repeated contents."""
+        """Return the (device, payload) pairs of all deliveries, except of repeated payloads."""
         return [
             (device, content)
             for device, content in self._delivery_events
@@ -243,9 +243,9 @@ class OrderProperty(Property):
         ]
 
     def on_send(self, event: AnyEvent) -> None:
-        """Note a content that is sent, or check the order of one that is delivered.
+        """Note a payload that is sent, or check the order of one that is delivered.
 
-        This method is also `on_receive` and `on_call`. Only the first delivery of a content by each
+        This method is also `on_receive` and `on_call`. Only the first delivery of a payload by each
         device is checked. `self.calls` is empty if the view looks at messages instead of method
         calls.
         """
@@ -254,7 +254,7 @@ class OrderProperty(Property):
             return
         action, device, content = seen
         if self.original_serials and self._view is MESSAGES:
-            # The content is a serial number here, and a duplicate counts as its original.
+            # The payload is a serial number here, and a duplicate counts as its original.
             content = self.original_serials.get(content, content)
         if action == "send":
             if content not in self.sent_contents:
@@ -290,15 +290,15 @@ class OrderProperty(Property):
         return kind in VIEW_EVENT_KINDS and kind not in self._view.kinds
 
     def format_content(self, content: Hashable) -> str:
-        """Describe a content for a report."""
+        """Describe a payload for a report."""
         return self._view.show(content)
 
     def note_send(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Note that a device sends a content. Subclasses override this."""
+        """Note that a device sends a payload. Subclasses override this."""
         raise NotImplementedError
 
     def check_delivery(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Check a content that a device delivers. Subclasses override this."""
+        """Check a payload that a device delivers. Subclasses override this."""
         raise NotImplementedError
 
 
@@ -306,11 +306,11 @@ class Fifo(OrderProperty):
     """Checks FIFO order: what one device sends is delivered in the order in which it was sent.
 
     By default, the property checks the order in which messages are received. In a multicast
-    lecture, it checks the contents that are delivered to the application (`view=multicast.CONTENTS`
+    lecture, it checks the payloads that are delivered to the application (`view=multicast.CONTENTS`
     in Python).
 
     A lost message does not violate the order. If a message arrives twice, the first arrival counts.
-    If an application sends the same content more than once, that content is not checked.
+    If an application sends the same payload more than once, that payload is not checked.
     """
 
     name = "fifo"
@@ -319,16 +319,16 @@ class Fifo(OrderProperty):
     def __init__(self, view: DeliveryView = MESSAGES) -> None:
         super().__init__(view)
         self.numbers: dict[Hashable, tuple[int, int]] = {}
-        """The sender and the sequence number of each content."""
+        """The sender and the sequence number of each payload."""
         self.newest: dict[tuple[int, int], tuple[int, Hashable]] = {}
-        """For each (sender, receiver) pair, the highest number delivered, with its content."""
+        """For each (sender, receiver) pair, the highest number delivered, with its payload."""
 
     def note_send(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Give the content a sequence number that is higher than all earlier ones."""
+        """Give the payload a sequence number that is higher than all earlier ones."""
         self.numbers[content] = (device, len(self.numbers))
 
     def check_delivery(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Report a content that is delivered after a later one of the same sender."""
+        """Report a payload that is delivered after a later one of the same sender."""
         if content in self.repeated:
             return
         sender, number = self.numbers[content]
@@ -358,14 +358,14 @@ class Causal(OrderProperty):
 
     A message depends on everything that its sender had already sent or delivered, so causal order
     includes FIFO order. By default, the property checks the order in which messages are received.
-    In a multicast lecture, it checks the contents that are delivered to the application
+    In a multicast lecture, it checks the payloads that are delivered to the application
     (`view=multicast.CONTENTS` in Python).
 
     A lost message does not violate the order. If a message arrives twice, the first arrival counts.
-    If an application sends the same content more than once, that content is not checked.
+    If an application sends the same payload more than once, that payload is not checked.
     """
 
-    # A vector clock over contents ([CDK] 15.4.3; Birman, Schiper and Stephenson 1991).
+    # A vector clock over payloads ([CDK] 15.4.3; Birman, Schiper and Stephenson 1991).
     name = "causal"
     sentence = "A message is delivered only after every message that could have caused it."
 
@@ -376,7 +376,7 @@ class Causal(OrderProperty):
         self.delivered_clocks: list[list[int]] = []
         """For each device, the elementwise maximum of the timestamps that it has delivered."""
         self.stamps: dict[Hashable, tuple[int, tuple[int, ...]]] = {}
-        """The sender and the vector timestamp of each content."""
+        """The sender and the vector timestamp of each payload."""
 
     def begin(self, number_of_devices: int) -> None:
         """Set all vector clocks to zero."""
@@ -385,13 +385,13 @@ class Causal(OrderProperty):
         self.delivered_clocks = [[0] * number_of_devices for _ in range(number_of_devices)]
 
     def note_send(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Attach the vector clock of the sender to the content."""
+        """Attach the vector clock of the sender to the payload."""
         clock = self.clocks[device]
         clock[device] += 1
         self.stamps[content] = (device, tuple(clock))
 
     def check_delivery(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Report a content that is delivered after one of its effects, and advance the clocks."""
+        """Report a payload that is delivered after one of its effects, and advance the clocks."""
         if content in self.repeated:
             return
         sender, stamp = self.stamps[content]
@@ -406,16 +406,16 @@ class Causal(OrderProperty):
                 clock[other] = max(count, clock[other])
 
     def _find_delivered_effect(self, device: int, cause: Hashable) -> Hashable:
-        """Return the first content that a device has delivered and that depends on `cause`."""
+        """Return the first payload that a device has delivered and that depends on `cause`."""
         sender, cause_stamp = self.stamps[cause]
         for receiver, content in self._delivery_events:
             _, stamp = self.stamps[content]
             if receiver == device and stamp[sender] >= cause_stamp[sender]:
                 return content
-        raise AssertionError("the device has delivered no effect of this content")
+        raise AssertionError("the device has delivered no effect of this payload")
 
     def _report_late_cause(self, device: int, cause: Hashable, event: RawEvent) -> None:
-        """Report that a device delivers `cause` in `event`, after a content that depends on it."""
+        """Report that a device delivers `cause` in `event`, after a payload that depends on it."""
         effect = self._find_delivered_effect(device, cause)
         cause_sender, _ = self.stamps[cause]
         effect_sender, _ = self.stamps[effect]
@@ -433,22 +433,22 @@ class Causal(OrderProperty):
 
 
 Delivery = tuple[Hashable, int]
-"""A content, and which of a device's deliveries of that content this is, counting from 1."""
+"""A payload, and which of a device's deliveries of that payload this is, counting from 1."""
 
 
 class TotalOrder(OrderProperty):
     """Checks total order: no two devices deliver the same two messages in different orders.
 
     By default, the property checks the order in which messages are received, and treats equal
-    messages from one sender as the same content. In a multicast lecture, it checks the contents
+    messages from one sender as the same payload. In a multicast lecture, it checks the payloads
     that are delivered to the application (`view=multicast.CONTENTS` in Python).
 
-    A lost message does not violate the order. If an application sends the same content several
+    A lost message does not violate the order. If an application sends the same payload several
     times, its position in the order is checked at the end of the run, and only among the devices
     that have delivered all the copies.
     """
 
-    # There is no way to tell which copy of a repeated content is delivered. But if a device has
+    # There is no way to tell which copy of a repeated payload is delivered. But if a device has
     # delivered as many copies as were sent so far, it has delivered exactly those. Two such devices
     # can be compared: the first delivery with the first, the second with the second.
     name = "total_order"
@@ -458,9 +458,9 @@ class TotalOrder(OrderProperty):
     def __init__(self, view: DeliveryView = BROADCASTS) -> None:
         super().__init__(view)
         self.send_counts: Counter[Hashable] = Counter()
-        """How often each content was sent."""
+        """How often each payload was sent."""
         self.delivery_counts: Counter[tuple[int, Hashable]] = Counter()
-        """How often each device has delivered each content."""
+        """How often each device has delivered each payload."""
         self.positions: dict[int, dict[Delivery, int]] = {}
         """For each device, the position of each delivery in its order."""
         self.complete: dict[int, set[Delivery]] = {}
@@ -473,8 +473,8 @@ class TotalOrder(OrderProperty):
     def on_send(self, event: AnyEvent) -> None:
         """Note a send, or compare a delivery with the order on other devices.
 
-        This method is also `on_receive` and `on_call`. A content may be sent several times, so a
-        delivery is identified by its content and by which copy it is. Repeated contents are
+        This method is also `on_receive` and `on_call`. A payload may be sent several times, so a
+        delivery is identified by its payload and by which copy it is. Repeated payloads are
         compared only in `end`.
         """
         seen = seen_among(self._view, event, self.send_counts)
@@ -490,7 +490,7 @@ class TotalOrder(OrderProperty):
         send_count = self.send_counts[content]
         copy_number = self.delivery_counts.get((device, content), 0) + 1
         if copy_number > send_count:
-            return  # Delivering a content too often violates integrity, not the order.
+            return  # Delivering a payload too often violates integrity, not the order.
         self.delivery_counts[device, content] = copy_number
         delivery = (content, copy_number)
         positions = self.positions.setdefault(device, {})
@@ -509,7 +509,7 @@ class TotalOrder(OrderProperty):
         """Match a delivery with the sequence that all devices follow, and return whether it fits.
 
         A delivery just past the end is appended. While all deliveries fit, the devices need not be
-        compared in pairs. The first mismatch or repeated content sets `common_sequence` to None for
+        compared in pairs. The first mismatch or repeated payload sets `common_sequence` to None for
         good, and fills in `last_shared_position` for the pairwise comparison.
         """
         sequence = self.common_sequence
@@ -559,9 +559,9 @@ class TotalOrder(OrderProperty):
         return "" if len(orders) > 1 else "only one device has an order"
 
     def end(self, run: RunView) -> None:
-        """Compare the devices' orders again if a content was sent more than once.
+        """Compare the devices' orders again if a payload was sent more than once.
 
-        The deliveries of such a content are not compared during the run.
+        The deliveries of such a payload are not compared during the run.
         """
         if not any(count > 1 for count in self.send_counts.values()):
             return
@@ -573,7 +573,7 @@ class TotalOrder(OrderProperty):
     def _comparable_deliveries(self, device: int, other: int) -> list[Delivery]:
         """Return the deliveries of `device`, in order, that can be matched with those of `other`.
 
-        A delivery is a (content, count) pair. The copies of a repeated content look alike, so they
+        A delivery is a (payload, count) pair. The copies of a repeated payload look alike, so they
         can be matched only up to a count at which both devices had delivered every copy sent so
         far. `complete` holds the deliveries at which that was so for a device.
         """
@@ -587,7 +587,7 @@ class TotalOrder(OrderProperty):
         ]
 
     def _format_delivery(self, delivery: Delivery) -> str:
-        """Describe a delivered content, with the number of the copy if it was sent repeatedly."""
+        """Describe a delivered payload, with the number of the copy if it was sent repeatedly."""
         content, count = delivery
         text = self.format_content(content)
         if self.send_counts[content] > 1:
@@ -606,6 +606,9 @@ class TotalOrder(OrderProperty):
             events[other, first],
             events[device, first],
             events[device, second],
-            hint="before delivering, both must learn the order from one device or agree on it",
+            hint=(
+                "before delivering, both must learn the order from one device, or agree on it and "
+                "break ties in the same way"
+            ),
             about=[about.event(events[device, first]), about.event(events[other, second])],
         )

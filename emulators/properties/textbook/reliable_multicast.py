@@ -1,6 +1,6 @@
 """Properties of reliable multicast: validity, agreement and integrity ([CDK] 15.4.2).
 
-A run is finite, so "eventually" needs a deadline: a delivery counts as missing only if its content
+A run is finite, so "eventually" needs a deadline: a delivery counts as missing only if its payload
 is old enough. Nothing is required of devices that are merely slow, because a device that sends
 faster than the network can order its messages is right to queue them.
 """
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 Members = Callable[[Hashable], Collection[int]]
 ADDRESSED = "addressed"
-"""A value for `members` that defines the group as all devices to which a message with the content
+"""A value for `members` that defines the group as all devices to which a message with the payload
 is sent.
 """
 DELIVERY_TIMEOUT_ROUNDS = 30
@@ -44,7 +44,7 @@ _MAX_STORED_RECEIVES = 1_000
 RECENT_ROUNDS = 10
 """A device counts as still working if it has received a message within this many rounds."""
 _MAX_BLAMED_RECEIVERS = 3
-"""The number of devices whose receipt of an undelivered content a report points to."""
+"""The number of devices whose receipt of an undelivered payload a report points to."""
 _NEVER = -1
 """Takes the place of the time of the last receipt for a device that has received nothing."""
 _SEND = -1
@@ -53,11 +53,11 @@ _SEND = -1
 
 class Multicast(Property):
     """The base class of the properties of multicast. It records which devices send and deliver each
-    piece of content.
+    payload.
 
     - `view` says what counts as a send and as a delivery.
-    - `members` says which devices have to deliver the content. It is either a function of the
-      content that returns indices, or `multicast.ADDRESSED`. The default is all devices.
+    - `members` says which devices have to deliver the payload. It is either a function of the
+      payload that returns indices, or `multicast.ADDRESSED`. The default is all devices.
     - `patience` is the number of rounds that a delivery may take. It grows while the network is
       slow.
     """
@@ -70,7 +70,7 @@ class Multicast(Property):
     ) -> None:
         """Start with empty records.
 
-        `view` says what counts as a send and as a delivery. `members` is a function from a content
+        `view` says what counts as a send and as a delivery. `members` is a function from a payload
         to the devices that must deliver it, `ADDRESSED` for those that it is sent to, or None for
         all devices. `patience` is the number of rounds that a delivery may take.
         """
@@ -80,15 +80,15 @@ class Multicast(Property):
         self._timeout_rounds = patience
         self.calls = view.calls
         self.senders: dict[Hashable, int] = {}
-        """The device that first sent each piece of content."""
+        """The device that first sent each payload."""
         self.times: Counter[Hashable] = Counter()
-        """How often each piece of content was sent."""
+        """How often each payload was sent."""
         self.given: dict[Hashable, list[int]] = {}
-        """The devices that have delivered each piece of content."""
+        """The devices that have delivered each payload."""
         self.addressed: dict[Hashable, set[int]] = {}
-        """The devices to which each piece of content was sent, if `members` is `ADDRESSED`."""
+        """The devices to which each payload was sent, if `members` is `ADDRESSED`."""
         self.crashed: set[int] = set()
-        # The first delivery of each content by each device, and under `_SEND` its first send.
+        # The first delivery of each payload by each device, and under `_SEND` its first send.
         self._events: dict[tuple[Hashable, int], RawEvent] = {}
         self._last_receive_times: dict[int, int] = {}
         self._receive_events: list[RawEvent] = []
@@ -105,8 +105,8 @@ class Multicast(Property):
     def on_send(self, event: AnyEvent) -> None:
         """Record a send, a receipt or a call. This method is also `on_receive` and `on_call`.
 
-        The view decides which kinds of events can send or deliver a content. Any other message is
-        only traffic, which tells how slow the network is and where the contents go.
+        The view decides which kinds of events can send or deliver a payload. Any other message is
+        only traffic, which tells how slow the network is and where the payloads go.
         """
         kind, time, device, subject = event
         if kind in self._view.kinds:
@@ -132,9 +132,9 @@ class Multicast(Property):
     on_receive = on_call = on_send
 
     def _note_content(self, event: RawEvent, action: str, device: int, content: Hashable) -> None:
-        """Record that a device sends or delivers a content, depending on `action`.
+        """Record that a device sends or delivers a payload, depending on `action`.
 
-        `times` counts the sends of each content, and `given` lists the devices that delivered it.
+        `times` counts the sends of each payload, and `given` lists the devices that delivered it.
         """
         if action == "send":
             self.senders.setdefault(content, device)
@@ -154,9 +154,9 @@ class Multicast(Property):
         return kind not in VIEW_EVENT_KINDS and super().hears(kind)
 
     def _note_addressed(self, raw_envelope: RawEnvelope) -> None:
-        """Add a message's destination to the group of each content that the message carries.
+        """Add a message's destination to the group of each payload that the message carries.
 
-        A content that was multicast more than once is skipped, because its group is ambiguous.
+        A payload that was multicast more than once is skipped, because its group is ambiguous.
         """
         envelope = as_envelope(raw_envelope)
         for content in map(frozen, envelope.carried()):
@@ -164,11 +164,11 @@ class Multicast(Property):
                 self.addressed.setdefault(content, set()).add(envelope.destination)
 
     def sending(self, content: Hashable) -> Event:
-        """Return the event in which an application has first sent a content."""
+        """Return the event in which an application has first sent a payload."""
         return as_event(self._events[content, _SEND])
 
     def members(self, run: RunView, content: Hashable) -> Collection[int]:
-        """Return the devices that have to deliver a content."""
+        """Return the devices that have to deliver a payload."""
         if callable(self._members):
             return self._members(content)
         if self._members == ADDRESSED:
@@ -183,7 +183,7 @@ class Multicast(Property):
         self._is_live = True
 
     def on_crash(self, event: AnyEvent) -> None:
-        """Exempt a crashed device: it need not deliver, and its contents need not be delivered."""
+        """Exempt a crashed device: it need not deliver, and its payloads need not be delivered."""
         _, _, device, _ = event
         self.crashed.add(device)
 
@@ -200,7 +200,7 @@ class Multicast(Property):
         return sorted(members - set(self.given.get(content, ())) - self.crashed)
 
     def receive_events(self, device: int, content: Hashable) -> list[RawEvent]:
-        """Return the stored events in which a device received a message that carries a content."""
+        """Return the stored events in which a device received a message that carries a payload."""
         events = []
         for event in self._receive_events:
             _, _, receiver, envelope = event
@@ -209,30 +209,33 @@ class Multicast(Property):
         return events
 
     def undelivered(self, device: int, content: Hashable) -> list[about.Subject]:
-        """Return what a report should point to if a device has not delivered a content.
+        """Return what a report should point to if a device has not delivered a payload.
 
-        That is the message that brought the content to the device, and the missing delivery.
+        That is the message that brought the payload to the device, and the missing delivery.
         """
         receivers = [device]
         was_delivered_anywhere = content in self.given
         if not was_delivered_anywhere:
-            # The content may be waiting for another device to order it.
+            # The payload may be waiting for another device to order it.
             receivers += [other for other in range(self.number_of_devices) if other != device]
         subjects = []
         for receiver in receivers[:_MAX_BLAMED_RECEIVERS]:
             events = self.receive_events(receiver, content)
             if events:
                 subjects.append(about.ignored(events[0]))
-        if self.calls:  # Contents are delivered by calling the program's method `deliver`.
+        if self.calls:  # Payloads are delivered by calling the program's method `deliver`.
             subjects.append(about.missing(device, "deliver"))
         else:
             subjects.append(about.device(device))
         return subjects
 
     def undelivered_hint(self, device: int, content: Hashable) -> str:
-        """Say whether an undelivered content reached a device, or return "" if that is unknown."""
+        """Say whether an undelivered payload reached a device, or return "" if that is unknown."""
         if self.receive_events(device, content):
-            return f"device {device} received it: why does it not deliver it?"
+            return (
+                f"device {device} received it: is it still held back? "
+                "One arrival can release several payloads"
+            )
         # Claim that it never arrived only if the search above could not have missed it.
         is_plain_text = type(content) is str
         has_stored_all_receives = 0 < len(self._receive_events) < _MAX_STORED_RECEIVES
@@ -279,23 +282,23 @@ class Multicast(Property):
 
 
 def _describe_progress(arrived: int, total: int, recipients: str) -> str:
-    """Return a phrase such as "3 of 3 messages reached the whole group"."""
-    text = f"{arrived:,} of {total:,} messages reached {recipients}"
+    """Return a phrase such as "3 of 3 payloads reached the whole group"."""
+    text = f"{arrived:,} of {total:,} payloads reached {recipients}"
     if arrived < total:
         text += ", the others still had time"
     return text
 
 
 class Integrity(Multicast):
-    """Checks the integrity of multicast: a message is delivered at most once, and only if it was
+    """Checks the integrity of multicast: a payload is delivered at most once, and only if it was
     sent.
 
-    If the same content is sent several times, it may be delivered that many times. Deliveries that
+    If the same payload is sent several times, it may be delivered that many times. Deliveries that
     a device makes before it crashes count too.
     """
 
     name = "integrity"
-    sentence = "A message is delivered at most once, and only if it was sent."
+    sentence = "A payload is delivered at most once, and only if it was sent."
     vacuous = ("given", "nothing was delivered")
 
     def ignores(self, kind: str) -> bool:
@@ -306,16 +309,16 @@ class Integrity(Multicast):
         return f"device {device} {self._view.verb} {self._view.show(content)}"
 
     def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Report a content that was never sent, or is delivered too often or outside its group.
+        """Report a payload that was never sent, or is delivered too often or outside its group.
 
-        `times` counts the sends of each content, and `given` lists its earlier deliveries by
+        `times` counts the sends of each payload, and `given` lists its earlier deliveries by
         device.
         """
         if content not in self.senders:
             self.violated(
                 f"{self._describe_delivery(device, content)}, which was never sent",
                 event,
-                hint="deliver the content exactly as the sender's application passed it in",
+                hint="deliver the payload exactly as the sender's application passed it in",
                 about=about.event(event),
             )
         elif self.given.get(content, []).count(device) >= self.times[content]:
@@ -356,11 +359,11 @@ class Validity(Multicast):
     """
 
     name = "validity"
-    sentence = "A correct device eventually delivers every message that it sends."
+    sentence = "A correct device eventually delivers every payload that it sends."
     vacuous = ("given", "nothing was delivered")
 
     def end(self, run: RunView) -> None:
-        """Report a content that its own sender has not delivered."""
+        """Report a payload that its own sender has not delivered."""
         if self.is_busy(run):
             return
         for content, sender in self.senders.items():
@@ -375,23 +378,23 @@ class Validity(Multicast):
                 )
 
     def looked_at(self) -> str:
-        """Describe how many contents were delivered by their own senders."""
+        """Describe how many payloads were delivered by their own senders."""
         expected = [
             (content, sender)
             for content, sender in self.senders.items()
             if sender not in self.crashed
         ]
-        # `_events` has a (content, device) key for each delivery.
+        # `_events` has a (payload, device) key for each delivery.
         delivered = [delivery for delivery in expected if delivery in self._events]
         return _describe_progress(len(delivered), len(expected), "their senders")
 
     def is_queued(self, run: RunView, content: Hashable, sender: int) -> bool:
-        """Return whether a content is just waiting its turn behind the sender's earlier contents.
+        """Return whether a payload is just waiting its turn behind the sender's earlier payloads.
 
         That is so if the sender has recently delivered an earlier one, and has not skipped ahead.
         """
         contents = [sent for sent, device in self.senders.items() if device == sender]
-        # `_events` has the first delivery of each content by each device.
+        # `_events` has the first delivery of each payload by each device.
         delivered = [sent for sent in contents if (sent, sender) in self._events]
         if not delivered:
             return False
@@ -403,10 +406,10 @@ class Validity(Multicast):
 
 
 class Agreement(Multicast):
-    """Checks the agreement of multicast: if one correct device delivers a message, the whole group
+    """Checks the agreement of multicast: if one correct device delivers a payload, the whole group
     delivers it.
 
-    If the algorithm has groups, the group consists of the devices that the content is sent to.
+    If the algorithm has groups, the group consists of the devices that the payload is sent to.
     Otherwise it consists of all devices.
 
     A delivery may take up to 30 rounds or three times the delay of the slowest message, whichever
@@ -417,22 +420,22 @@ class Agreement(Multicast):
 
     name = "agreement"
     sentence = (
-        "If one correct device delivers a message, all correct devices in the group deliver it."
+        "If one correct device delivers a payload, all correct devices in the group deliver it."
     )
     vacuous = ("given", "nothing was delivered")
     _delivered_count = 0
-    """The number of contents that at least one correct device has delivered."""
+    """The number of payloads that at least one correct device has delivered."""
     _complete_count = 0
     """How many of those the whole group has delivered."""
 
     def looked_at(self) -> str:
-        """Describe how many of the delivered contents have reached the whole group."""
+        """Describe how many of the delivered payloads have reached the whole group."""
         return _describe_progress(self._complete_count, self._delivered_count, "the whole group")
 
     def end(self, run: RunView) -> None:
-        """Report a content that a correct device has delivered, and that is overdue at others.
+        """Report a payload that a correct device has delivered, and that is overdue at others.
 
-        Also count the delivered contents, and those that reached their whole group, for
+        Also count the delivered payloads, and those that reached their whole group, for
         `looked_at`.
         """
         if self.is_busy(run):
@@ -460,10 +463,10 @@ class Agreement(Multicast):
 
 
 class Delivered(Multicast):
-    """Checks that at least one message is multicast, and that at least one is delivered."""
+    """Checks that at least one payload is multicast, and that at least one is delivered."""
 
     name = "something_delivered"
-    sentence = "The messages reach the applications."
+    sentence = "The payloads reach the applications."
 
     def end(self, run: RunView) -> None:
         """Report a violation if no application has sent or delivered anything."""
@@ -473,20 +476,20 @@ class Delivered(Multicast):
             )
         elif not self.given:  # Nothing was delivered.
             content, sender = next(iter(self.senders.items()))
-            reason = "no application is given any content"
+            reason = "no payload is delivered to any application"
             self.violated(reason, about=self.undelivered(sender, content))
 
 
 class Grouped(Multicast):
-    """Checks that a multicast really has groups: not every message is delivered by all devices."""
+    """Checks that a multicast really has groups: not every payload is delivered by all devices."""
 
     name = "groups"
-    sentence = "There are groups: not every message goes to all devices."
+    sentence = "There are groups: not every payload goes to all devices."
     vacuous = ("given", "nothing was delivered")
 
     def end(self, run: RunView) -> None:
-        """Report a violation if every content was delivered by all devices."""
-        # Skip a content that was sent several `times`, since it may have gone to several groups.
+        """Report a violation if every payload was delivered by all devices."""
+        # Skip a payload that was sent several `times`, since it may have gone to several groups.
         groups = [
             set(deliverers)
             for content, deliverers in self.given.items()
@@ -494,7 +497,7 @@ class Grouped(Multicast):
         ]
         if groups and all(group.issuperset(run.ids) for group in groups):
             self.violated(
-                "every message is delivered by all devices, as if there were one group",
+                "every payload is delivered by all devices, as if there were one group",
                 # Point to the first message that was received, if there is one.
                 about=map(about.message, self._receive_events[:1]),
             )

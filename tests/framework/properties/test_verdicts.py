@@ -154,7 +154,7 @@ broadcast.Validity(): say 0 a; say 0 c; say 0 b; LONG deliver 0 b | 50
 Delivered(): |
     no application sends anything
 Delivered(): say 0 a |
-    no application is given any content
+    no payload is delivered to any application
 Grouped(): say 0 a; deliver 0 1 2 a |
     as if there were one group
 Agreement(): decide 0 7*; decide 2 7; decide 1 8*
@@ -246,7 +246,7 @@ def test_a_property_says_that_there_was_nothing_to_judge(
         ),
         (
             "carry 0 0 a; hear 0 0 a",
-            "device 0 received it: why does it not deliver it?",
+            "device 0 received it: is it still held back? One arrival can release several payloads",
         ),
     ],
 )
@@ -348,7 +348,7 @@ def test_a_lost_message_gives_a_request_time_anew():
     [
         (asked("mutual_exclusion"), "enter 0; leave 0; enter 0 |", "2 entries by 1 of 3 devices"),
         (asked("everyone_enters"), "ask 0; enter 0; ask 1 | 9", "1 of 2 requests were granted, "),
-        (asked("agreement", 5), "say 0 a; deliver 0 1 2 a |", "1 of 1 messages reached the whole"),
+        (asked("agreement", 5), "say 0 a; deliver 0 1 2 a |", "1 of 1 payloads reached the whole"),
     ],
 )
 def test_a_property_that_holds_says_of_what(one, history, words):
