@@ -15,7 +15,7 @@ The message classes are in lectures/lecture16_coteries/given.py.
 
 import random
 from math import isqrt
-from typing import Any
+from typing import Any, Optional
 
 from emulators.api.students import Medium, MessageStub, WorkerDevice, todo
 from lectures.lecture16_coteries.given import (

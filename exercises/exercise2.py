@@ -106,5 +106,5 @@ class RipCommunication(Device):
         self.medium.log(f"got from {message.first_node}: {message.content}")
 
     def print_result(self) -> None:
-        known = f"{len(self.routing_table)} of {self.number_of_devices - 1}"
-        print(f"Device {self.index}: knows {known} destinations: {in_words(self.routing_table)}")
+        known = f"{len(self.routing_table)} of {self.number_of_devices - 1} destinations"
+        print(f"Device {self.index}: knows {known}: {in_words(self.routing_table)}")

@@ -7,6 +7,7 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.released_templates import released_editions
 from emulators.course.roles import algorithms_and_parts, default_algorithm
+from emulators.course.update.merge import Unmergeable, three_way_merge
 from emulators.inspection.file_parts import split_into_parts
 from emulators.stand_ins.loader import Loader
 from tests.contract.published import published
@@ -49,6 +50,22 @@ def test_every_name_of_a_released_template_can_be_imported(name):
     offered = {part for text in EDITIONS[name] for part in offered_parts(text)}
     with published(f"the names in exercises/{name}"):
         assert sorted(part for part in offered if not has_part(module, part)) == []
+
+
+@pytest.mark.parametrize("lecture", LECTURES, ids=lambda lecture: lecture.file)
+def test_a_clean_merge_keeps_the_imports_that_appended_work_may_use(lecture):
+    """The first update is run by the student's own, earlier release, which does not check names."""
+    name = f"{lecture.file}.py"
+    released = EDITIONS[name][0]
+    bindings = split_into_parts(released, template_name="").bindings
+    imported = [part for part in bindings if bindings[part][0].is_import]
+    own = released + f"\n\nUSED = [{', '.join(imported)}]\n".encode()
+    problem = ""
+    try:
+        three_way_merge(name, released, own, (EXERCISES / name).read_bytes())
+    except Unmergeable as reason:  # A conflict is harmless, because it leaves the file as it is.
+        problem = str(reason)
+    assert "without defining it" not in problem
 
 
 @pytest.mark.parametrize("lecture", LECTURES, ids=lambda lecture: lecture.file)
