@@ -125,11 +125,11 @@ class Medium:
 
     def ids_of(self, role: type) -> list[int]:
         """Return the indices of the devices of a class and its subclasses. This works only in a
-        `System`.
+        `System` with `roles`.
         """
         if not self._roles:
             raise StudentError(
-                "ids_of works only in a System, which knows the class of each device",
+                "ids_of works only in a System whose roles list the class of each device",
                 "run a class such as: class Store(System): roles = {Server: ..., Client: 2}",
             )
         if not isinstance(role, type):

@@ -22,7 +22,8 @@ class System:
         class Store(System):
             roles = {Server: ..., Client: 2}
 
-    A device finds the servers with `self.medium.ids_of(Server)`.
+    A device finds the servers with `self.medium.ids_of(Server)`. If a table cannot describe your
+    devices, override `create_device` instead.
     """
 
     roles: ClassVar[Mapping[type[Device], int | EllipsisType]] = {}
@@ -31,7 +32,16 @@ class System:
     """
 
     def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Create the device with this index, as an instance of the class that its role names."""
+        """Return a device instead of a system, because a run calls the class once per device."""
+        return cls.create_device(index, number_of_devices, medium)
+
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
+        """Create and return one device. A run calls this for each index, starting with 0.
+
+        By default, the class of the device comes from `roles`. Override this method if the roles
+        alternate, or if a constructor needs more arguments. The system then needs no `roles`.
+        """
         problem = cls.misfit(number_of_devices)
         if problem:
             raise StudentError(f"{cls.__name__} {problem}; this run has {number_of_devices}")
@@ -57,6 +67,8 @@ class System:
 
         The text continues a sentence that starts with the name of the class.
         """
+        if not cls.roles and _overrides_create_device(cls):
+            return ""
         if not _are_valid_roles(cls.roles):
             return f"needs device classes and how many there are of each, as in {_EXAMPLE}"
         # A role whose count is `...` takes all remaining devices, and at least one.
@@ -75,6 +87,10 @@ class System:
         )
         amount = f"at least {min_devices}" if roles_taking_rest else str(min_devices)
         return f"needs {amount} devices ({breakdown})"
+
+
+def _overrides_create_device(system: type[System]) -> bool:
+    return any("create_device" in vars(base) for base in system.__mro__ if base is not System)
 
 
 def _are_valid_roles(roles: object) -> bool:

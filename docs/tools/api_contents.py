@@ -35,7 +35,7 @@ MEMBERS = {
     "Medium": """send broadcast receive receive_all receive_from wait_for_next_round
         wait_for_message wait_for_message_from set_timer timer now ids neighbors ids_of log cut""",
     "MessageStub": "__init__ source destination",
-    "System": "roles",
+    "System": "roles create_device",
     "Timer": "start cancel is_running",
     "CommandResult": """__init__ passed failed summary hint place why tone status report table
         score as_dict""",

@@ -224,7 +224,7 @@ class ProvidedCode:
         if "MessageStub" in ancestors:
             return False  # Most solutions add fields to the message classes.
         # A graded class is normally a task. The exception is one that only chooses the class of
-        # each device: a `System` does so in its table of roles, and other classes in `__new__`.
+        # each device: a `System`, or another class that does so in `__new__`.
         lineage = classes_in_lineage(self._path, name)
         is_factory = any("__new__" in _members_of(ancestor) for ancestor in lineage)
         assigns_roles = "System" in ancestors or is_factory

@@ -108,9 +108,11 @@ def _is_routine(graph: Graph, execution: Execution) -> bool:
 
 
 def _chooses_device_class(execution: Execution) -> bool:
-    """Return whether a statement is in `__new__`, or in a helper that `__new__` calls directly."""
+    """Return whether a statement is in a method that creates devices, or in its direct helper."""
     function, *callers = (caller.statement.function.name for caller in execution.with_callers())
-    return function == "__new__" or (function != "__init__" and callers == ["__new__"])
+    if function in ("__new__", "create_device"):
+        return True
+    return function != "__init__" and callers in (["__new__"], ["create_device"])
 
 
 def _is_initialization(execution: Execution) -> bool:

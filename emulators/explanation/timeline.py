@@ -328,7 +328,7 @@ def _root_call(execution: Execution) -> Call:
 
 
 def _is_constructing(execution: Execution) -> bool:
-    return _root_call(execution).function.name in ("__init__", "__new__")
+    return _root_call(execution).function.name in ("__init__", "__new__", "create_device")
 
 
 def _count_lines(executions: Sequence[Execution]) -> int:

@@ -145,18 +145,20 @@ class DeviceLifecycle:
         factory = self._factory
         if not isinstance(factory, type):
             return factory
-        # A class that is no device itself can only create devices in its `__new__`.
-        return factory.__init__ if issubclass(factory, Device) else factory.__new__
+        if issubclass(factory, Device):
+            return factory.__init__
+        return getattr(factory, _creating_method(factory))
 
     @calls_program
     def _check_constructed(self, device: Any) -> None:
         """Raise an error unless the factory has returned an initialized `Device`."""
         if not isinstance(device, Device):
             factory_name = getattr(self._factory, "__name__", "it")
+            method = _creating_method(self._factory)
             raise UnexpectedValue(
                 f"{factory_name} made {{}}, which is not a Device",
                 device,
-                "make the class extend Device, or make its __new__ return a Device",
+                f"make the class extend Device, or make its {method} return a Device",
             )
         # Reading the index raises an error if the constructor has not called `Device.__init__`.
         _ = device.index
@@ -444,3 +446,8 @@ def unstorable_attribute_error(device: Any, name: str) -> StudentError:
         f"its stable attribute {name!r} holds a {type_name}, which cannot be saved across a crash",
         "keep only data in stable storage: numbers, strings, lists, dictionaries",
     )
+
+
+def _creating_method(factory: object) -> str:
+    """Return the name of the method in which a class that is not a device creates the devices."""
+    return "create_device" if hasattr(factory, "create_device") else "__new__"

@@ -109,3 +109,44 @@ def test_a_run_in_processes_and_its_replay_end_when_only_the_server_is_left(tmp_
     again = command(*TICKETS[:2], "--replay", file, *check)
     for answer in (real, again):
         assert answer.out.endswith("Finished: termination holds.\n")
+
+
+PAIRS = """
+from emulators.api.students import Device, System
+
+class Member(Device):
+    def __init__(self, index, number_of_devices, medium, partner):
+        super().__init__(index, number_of_devices, medium)
+        self.partner = partner
+
+    def run(self):
+        print(f"{self.index} works with {self.partner}")
+
+class Pairs(System):
+    @classmethod
+    def create_device(cls, index, number_of_devices, medium):
+        return Member(index, number_of_devices, medium, partner=index ^ 1)
+
+class MorePairs(Pairs):
+    pass
+
+class Forgetful(Pairs):
+    @classmethod
+    def create_device(cls, index, number_of_devices, medium):
+        super().create_device(index, number_of_devices, medium)
+"""
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "expected"),
+    [
+        ("Pairs", "2 works with 3"),
+        ("MorePairs", "2 works with 3"),
+        ("Forgetful", "make its create_device return a Device"),
+    ],
+)
+def test_a_system_that_overrides_create_device_needs_no_roles(algorithm, expected, tmp_path):
+    file = tmp_path / "pairs.py"
+    file.write_text(PAIRS)
+    options = ("--algorithm", algorithm, "--type", "sync", "--devices", "4")
+    assert expected in said("--file", str(file), *options)
