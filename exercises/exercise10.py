@@ -1,4 +1,4 @@
-"""Lecture 10: a blockchain like that of Bitcoin, with real proofs of work.
+"""Lecture 10: a Bitcoin-style blockchain with real proof of work.
 
 Miners pack their clients' transactions into blocks and send each other their chains. When two
 miners find a block at about the same time, the chain forks. All miners must still end up with the
@@ -19,11 +19,10 @@ import random
 import time
 from typing import ClassVar
 
-from emulators.api.students import Device, Medium, MessageStub, todo
+from emulators.api.students import Device, Medium, MessageStub, System, todo
 from lectures.lecture10_blockchain.given import (
     BaseBlockchainClient,
     BaseBlockchainMiner,
-    BaseBlockchainNetwork,
     BlockchainMessage,
     BlockchainRequestMessage,
     ClientSettings,
@@ -31,20 +30,21 @@ from lectures.lecture10_blockchain.given import (
     TransactionMessage,
 )
 
-# Keep these names, because the grader reads them: BlockchainNetwork, TRANSACTIONS_PER_CLIENT, the
-# miner's blockchain with its chain, unconfirmed_transactions and difficulty, and a block's index,
-# transactions, timestamp, previous_hash, nonce and hash. Keep the constructor of Block as it is.
-# In task 6, use the names BlockchainAttacker and FRACTION_OF_ATTACKERS.
+# Keep these names unchanged. The grader depends on them:
+# BlockchainNetwork, BlockchainMiner.blockchain, Blockchain.chain, Blockchain.difficulty,
+# Blockchain.unconfirmed_transactions, Block.index, Block.transactions, Block.timestamp,
+# Block.previous_hash, Block.nonce, Block.hash, TRANSACTIONS_PER_CLIENT
+# Keep Block's constructor too. In task 6, use BlockchainAttacker and FRACTION_OF_ATTACKERS.
 
 TRANSACTIONS_PER_CLIENT = 3
-NONCES_PER_STEP = 1  # how many nonces a miner tries per round, which determines its speed
+NONCES_PER_STEP = 1  # the number of nonces a miner tries per round (its mining speed)
 REQUEST_INTERVAL = 10  # the number of rounds between a client's requests for the chain
-PATIENCE = 25  # how long a client waits for a block, as a multiple of the expected mining time
-LINGER = 20  # how many rounds a miner waits for late blocks before it stops
+PATIENCE = 25  # a client's timeout, as a multiple of the expected mining time
+LINGER = 20  # the number of rounds a miner waits for late blocks before stopping
 
 
 class BlockchainMiner(BaseBlockchainMiner):
-    """Mines blocks for its client, and follows the longest valid chain."""
+    """Mines blocks for its client and follows the longest valid chain."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -53,15 +53,15 @@ class BlockchainMiner(BaseBlockchainMiner):
         self.next_nonce = 0
         self.blocks_mined = 0
         self.miners_done: set[int] = set()  # the miners whose clients are done
-        self.last_hash = ""  # the hash of the last block, as of the previous round
+        self.last_hash = ""  # the last block's hash as of the previous round
         self.quiet_rounds = 0  # the number of rounds since the chain last changed
 
     def consider_chain(self, chain: list["Block"]) -> None:
-        """Decide whether to replace this miner's chain with one that another miner has sent."""
-        # TODO (task 3, rules 4 and 5): Compare `chain` with self.blockchain.chain. If you adopt it,
-        # also update the pool, self.blockchain.unconfirmed_transactions. Blockchain.add_block
-        # checks a single block against its predecessor.
-        todo("decide whether to adopt another miner's chain, without losing any transactions")
+        """Decide whether to replace this miner's chain with one received from another miner."""
+        # TODO (task 3, rules 4 and 5): Compare `chain` with `self.blockchain.chain`. If you adopt
+        # the new chain, also update the pool (`self.blockchain.unconfirmed_transactions`).
+        # `Blockchain.add_block` checks a single block against its predecessor.
+        todo("adopt another miner's chain if it is better, without losing any transactions")
 
     # The remaining methods are complete.
 
@@ -74,7 +74,7 @@ class BlockchainMiner(BaseBlockchainMiner):
             self.medium.wait_for_next_round()
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
-        """Handle one message, and return whether the miner should keep running."""
+        """Handle one message. Return False to stop the miner."""
         if isinstance(ingoing, BlockchainMessage):
             self.consider_chain(ingoing.chain)
         elif isinstance(ingoing, TransactionMessage):
@@ -86,12 +86,12 @@ class BlockchainMiner(BaseBlockchainMiner):
         return True
 
     def do_some_work(self) -> None:
-        """Mine if any transactions are waiting, and announce a new block to the other miners."""
+        """Mine if transactions are waiting. If a block is found, tell the other miners."""
         if self.blockchain.unconfirmed_transactions and self.try_mining():
             self.disseminate_chain()
 
     def try_mining(self) -> bool:
-        """Try the next nonces on a new block, and return whether one of them worked (rule 2)."""
+        """Try the next few nonces on a new block. Return True if one of them works (rule 2)."""
         transactions = list(self.blockchain.unconfirmed_transactions)
         previous = self.blockchain.last_block
         block = Block(previous.index + 1, transactions, time.time(), previous.hash)
@@ -122,7 +122,7 @@ class BlockchainMiner(BaseBlockchainMiner):
                 self.medium.send(QuitMessage(self.index, miner))
 
     def may_stop(self) -> bool:
-        """Count the rounds without a new block, and return whether the miner is done (rule 6)."""
+        """Update the count of quiet rounds and return whether the miner can stop (rule 6)."""
         last_hash = self.blockchain.last_block.hash
         self.quiet_rounds = self.quiet_rounds + 1 if last_hash == self.last_hash else 0
         self.last_hash = last_hash
@@ -134,19 +134,19 @@ class BlockchainMiner(BaseBlockchainMiner):
 
 
 class Block:
-    """A list of transactions that is linked to the previous block by that block's hash."""
+    """A batch of transactions, linked to the previous block by that block's hash."""
 
     def __init__(
         self, index: int, transactions: list, timestamp: float, previous_hash: str, nonce: int = 0
     ):
-        self.index = index  # the position in the chain, where the genesis block has index 0
+        self.index = index  # the position in the chain (0 for the genesis block)
         self.transactions = transactions
         self.timestamp = timestamp
         self.previous_hash = previous_hash
-        self.nonce = nonce  # the number that a miner varies to find a proof of work
+        self.nonce = nonce  # a miner varies this number until the hash has enough zero bits
 
     def to_string(self) -> str:
-        """Return everything that the hash covers, as a single string."""
+        """Return the string that is hashed."""
         transactions = ", ".join(str(transaction) for transaction in self.transactions)
         return (
             f"block {self.index} [{transactions}] at {self.timestamp}"
@@ -165,10 +165,10 @@ class Block:
 
 
 class Blockchain:
-    """One miner's chain of blocks, and its pool of transactions that are not yet in a block."""
+    """One miner's chain and its pool of unconfirmed transactions."""
 
-    # The number of leading zero bits in a proof of work. Finding one takes 2**difficulty attempts
-    # on average.
+    # The number of leading zero bits that a block's hash must have. Mining a block takes
+    # 2**difficulty attempts on average.
     difficulty = 4
 
     def __init__(self):
@@ -177,7 +177,7 @@ class Blockchain:
         self.create_genesis_block()
 
     def create_genesis_block(self) -> None:
-        """Start the chain with the block that all miners share. It needs no proof of work."""
+        """Create the first block, which is the same for all miners and needs no proof of work."""
         self.chain = [Block(0, [], 0, "0")]
 
     @property
@@ -185,11 +185,11 @@ class Blockchain:
         return self.chain[-1]
 
     def proof_of_work(self, block: Block) -> bool:
-        """Return whether the hash of a block starts with enough zero bits."""
+        """Return whether the block's hash starts with enough zero bits."""
         return block.hash_binary.startswith("0" * self.difficulty)
 
     def add_block(self, block: Block) -> bool:
-        """Append a block if it is a valid successor of the last one, and return whether it is."""
+        """Append the block if it is a valid next block. Return True if it was appended."""
         is_valid = (
             block.index == self.last_block.index + 1
             and block.previous_hash == self.last_block.hash
@@ -207,7 +207,7 @@ class Blockchain:
 
 
 class BlockchainClient(BaseBlockchainClient):
-    """The provided client (rule 1), configured with the constants of this file."""
+    """The provided client (rule 1), configured with the constants at the top of this file."""
 
     def client_settings(self) -> ClientSettings:
         rounds_per_block = 2**Blockchain.difficulty / max(NONCES_PER_STEP, 1)
@@ -215,8 +215,8 @@ class BlockchainClient(BaseBlockchainClient):
         return ClientSettings(TRANSACTIONS_PER_CLIENT, REQUEST_INTERVAL, timeout)
 
 
-class BlockchainNetwork(BaseBlockchainNetwork):
-    """A network in which each even-numbered device is a miner, and the next one is its client."""
+class BlockchainNetwork(System):
+    """Creates the devices. Each even-numbered device is a miner, and the next is its client."""
 
     miners: ClassVar[list[int]] = []  # each miner adds its index when it is created
 

@@ -5,7 +5,7 @@ or after its address. A node knows only a few other nodes, yet every request mus
 owner in a few hops.
 
 Read `RoutingData`, then write `is_request_for_me`, `next_hop`, `handle_put` and `handle_get` in
-`ChordNode` (task 3). The join is a bonus (task 4). Search for TODO.
+`ChordNode` (task 3). Joining is a bonus task (task 4). Search for TODO.
 
 Run it with at least 4 devices:
     python3 exercise_runner.py --lecture 11 --algorithm ChordNetwork --type async --devices 10
@@ -18,10 +18,9 @@ import random
 from dataclasses import dataclass
 from typing import Any, Optional
 
-from emulators.api.students import Device, Medium, MessageStub, todo
+from emulators.api.students import Device, Medium, MessageStub, System, todo
 from lectures.lecture11_chord.given import (
     BaseChordClient,
-    BaseChordNetwork,
     BaseChordNode,
     ClientSettings,
     GetReqMessage,
@@ -34,16 +33,17 @@ from lectures.lecture11_chord.given import (
     in_between,
 )
 
-# Keep these names, because the grader reads them: ChordNetwork, ChordClient, address_size, a node's
-# saved_data and routing_data, and the fields chord_id, prev and finger_table of RoutingData.
+# Keep these names unchanged. The grader depends on them:
+# ChordNetwork, ChordClient, ChordNode.saved_data, ChordNode.routing_data, RoutingData.chord_id,
+# RoutingData.prev, RoutingData.finger_table, address_size
 
 address_size = 6  # the circle has 2**address_size addresses
-number_of_puts = 10  # the number of items that the client stores
-entry_node = 2  # the only node in the ring that the client and device 1 know
+number_of_puts = 10  # the number of items the client stores
+entry_node = 2  # the device through which the client and device 1 reach the ring
 
 
 class RoutingData:
-    """What a node knows about the ring. Other nodes appear as pairs (device index, chord id)."""
+    """What a node knows about the ring. Other nodes appear as (device index, chord id) pairs."""
 
     def __init__(
         self, index: int, chord_id: int, prev: tuple[int, int], finger_table: list[tuple[int, int]]
@@ -59,7 +59,7 @@ class RoutingData:
 
 
 class ChordNode(BaseChordNode):
-    """A node that stores the items it owns, and forwards all other requests."""
+    """A node that stores the items it owns and forwards all other requests."""
 
     def __init__(
         self,
@@ -70,47 +70,48 @@ class ChordNode(BaseChordNode):
         routing_data: RoutingData | None,
     ):
         super().__init__(index, number_of_devices, medium)
-        self.connected = connected  # whether this node is part of the ring
+        self.connected = connected  # whether this node is in the ring (for your own use)
         self.routing_data: RoutingData | Any = routing_data  # None on device 1 until it joins
-        self.saved_data: list[tuple[int, str]] = []  # pairs (guid, data)
+        self.saved_data: list[tuple[int, str]] = []  # (guid, data) pairs
 
     def is_request_for_me(self, guid: int) -> bool:
-        """Return whether this node owns a guid."""
-        # TODO (task 3, rule 1): in_between helps here, but it excludes both ends of the interval.
+        """Return whether this node owns `guid`."""
+        # TODO (task 3, rule 1): `in_between` helps here, but it excludes both ends of the interval.
         todo("ChordNode.is_request_for_me: decide whether this node owns the guid")
         return False
 
     def next_hop(self, guid: int) -> int:
-        """Return the device index of the next node on the way to the owner of a guid."""
-        # TODO (task 3, rule 3): Use self.routing_data.finger_table.
+        """Return the device index of the next node on the route to the owner of `guid`."""
+        # TODO (task 3, rule 3): Use `self.routing_data.finger_table`.
         todo("ChordNode.next_hop: choose a device from the finger table")
         return self.index
 
     def handle_put(self, ingoing: PutMessage) -> None:
-        # TODO (task 3, rule 4): self.pass_on forwards a message.
-        todo("ChordNode.handle_put: store the item, or forward the PUT")
+        # TODO (task 3, rule 4): Use `self.pass_on` to forward a message.
+        todo("ChordNode.handle_put: store the item or forward the PUT")
 
     def handle_get(self, ingoing: GetReqMessage) -> None:
-        # TODO (task 3, rule 4): Address the reply to ingoing.client.
-        todo("ChordNode.handle_get: answer the GET, or forward it")
+        # TODO (task 3, rule 4): Send the reply to `ingoing.client`.
+        todo("ChordNode.handle_get: reply to the GET or forward it")
 
-    # TODO (task 4): The next five methods let device 1 join. Their messages are below this class.
+    # TODO (task 4): The next five methods handle joining. Their messages follow this class.
 
     def start_join(self, ingoing: StartJoinMessage) -> None:
-        # Remember ingoing.source, because the client expects a JoinDoneMessage (rule 8).
-        todo("ChordNode.start_join: pick a chord id, and ask where it belongs (rule 5)")
+        # Save `ingoing.source` because the client expects a JoinDoneMessage (rule 8).
+        todo("ChordNode.start_join: pick a chord id and look up its owner (rule 5)")
 
     def handle_join_request(self, ingoing: "JoinReqMessage") -> None:
-        todo("ChordNode.handle_join_request: answer the request, or forward it (rule 5)")
+        # `pass_on` overwrites `source`, so the request needs its own field for the new node.
+        todo("ChordNode.handle_join_request: reply to the request or forward it (rule 5)")
 
     def handle_join_response(self, ingoing: "JoinRspMessage") -> None:
-        todo("ChordNode.handle_join_response: set routing_data, and notify the successor (rule 6)")
+        todo("ChordNode.handle_join_response: set routing_data and notify the successor (rule 6)")
 
     def handle_notify(self, ingoing: "NotifyMessage") -> None:
-        todo("ChordNode.handle_notify: accept the new predecessor, and announce it (rules 6 and 7)")
+        todo("ChordNode.handle_notify: accept and announce the new predecessor (rules 6 and 7)")
 
     def handle_stabilize(self, ingoing: "StabilizeMessage") -> None:
-        # Which other nodes need a new finger? How does device 1 learn that they all have it?
+        # Which other nodes need a new finger? How does device 1 know when they are all up to date?
         todo("ChordNode.handle_stabilize: update the finger table (rules 7 and 8)")
 
     # The remaining methods are complete.
@@ -129,7 +130,7 @@ class ChordNode(BaseChordNode):
             self.medium.wait_for_next_round()
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
-        """Handle one message, and return whether the node should keep running."""
+        """Handle one message. Return False to stop the node."""
         if isinstance(ingoing, QuitMessage):
             return False
         if isinstance(ingoing, PutMessage):
@@ -149,8 +150,8 @@ class ChordNode(BaseChordNode):
         return True
 
 
-# TODO (task 4): Add the fields that these four messages need. Write each field on its own line, as
-# in `chord_id: int`. The constructor takes the fields after the sender and the destination.
+# TODO (task 4): Add fields to these four messages, one per line, as in `chord_id: int`. Each
+# constructor takes the sender, the destination, and then your fields in order.
 
 
 @dataclass(eq=False)
@@ -185,7 +186,7 @@ class StabilizeMessage(MessageStub):
         return f"StabilizeMessage {self.source} -> {self.destination}"
 
 
-# The rest of this file sets up the ring. Your nodes must not look into these two lists.
+# The rest of this file sets up the ring. Your nodes must not read these two lists.
 all_nodes: list[int] = []  # the chord ids that are in use
 all_routing_data: list[RoutingData] = []  # entry k belongs to device k + 2
 
@@ -198,18 +199,18 @@ def new_chord_id() -> int:
     return chord_id
 
 
-class ChordNetwork(BaseChordNetwork):
-    """A client (device 0), a node that joins later (device 1), and a ring of all other devices."""
+class ChordNetwork(System):
+    """Creates a client (device 0), a node that joins later (device 1), and the initial ring."""
 
     @staticmethod
     def init_routing_tables(number_of_devices: int) -> None:
-        """Give the nodes of the ring increasing chord ids, and compute their fingers (rule 2)."""
+        """Give the ring nodes increasing chord ids and compute their finger tables (rule 2)."""
         all_nodes.clear()
         all_routing_data.clear()
         for _ in range(2, number_of_devices):
             new_chord_id()
         all_nodes.sort()
-        ring = list(enumerate(all_nodes, start=2))  # pairs (device index, chord id)
+        ring = list(enumerate(all_nodes, start=2))  # (device index, chord id) pairs
 
         def owner(address: int) -> tuple[int, int]:
             for index, chord_id in ring:
@@ -218,7 +219,7 @@ class ChordNetwork(BaseChordNetwork):
             return ring[0]  # past the largest chord id, the circle wraps around
 
         for position, (index, chord_id) in enumerate(ring):
-            prev = ring[position - 1]  # for the first node, this is the last one
+            prev = ring[position - 1]  # wraps around for the first node
             fingers = [owner((chord_id + 2**i) % 2**address_size) for i in range(address_size)]
             all_routing_data.append(RoutingData(index, chord_id, prev, fingers))
 
@@ -234,9 +235,9 @@ class ChordNetwork(BaseChordNetwork):
 
 
 class ChordClient(BaseChordClient):
-    """The provided client, configured with the constants of this file."""
+    """The provided client, configured with the constants at the top of this file."""
 
-    patience = 10  # how many rounds it waits without progress, per device in the network
+    patience = 10  # the client's timeout in rounds is this value times the number of devices
 
     def client_settings(self) -> ClientSettings:
         return ClientSettings(address_size, number_of_puts, entry_node)

@@ -1,4 +1,4 @@
-"""Lecture 9: MapReduce, and the word count that everybody explains it with.
+"""Lecture 9: counting words with MapReduce.
 
 Several workers count the words in a collection of books. Each mapper counts the words in some of
 the books, and each reducer adds up the counts for some of the words.
@@ -10,8 +10,8 @@ Run it:
     python3 exercise_runner.py --lecture 9 --algorithm MapReduceNetwork --type async --devices 6
 
 The rules and tasks are in docs/lectures/09.md.
-The other messages are provided in lectures/lecture09_mapreduce/messages.py. The base classes, in
-given.py, only create the devices and print their results.
+The other messages are provided in lectures/lecture09_mapreduce/messages.py. The base classes in
+given.py only print the results.
 """
 
 import re
@@ -20,12 +20,11 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import ClassVar
 
-from emulators.api.students import Device, Medium, MessageStub, todo
+from emulators.api.students import Device, Medium, MessageStub, System, todo
 from ex9data.files import books_folder, read_counts, read_text, text_files, write_counts
 from lectures.lecture09_mapreduce.given import (
     BaseMapReduceClient,
     BaseMapReduceMaster,
-    BaseMapReduceNetwork,
     BaseMapReduceWorker,
     Role,
     check_size,
@@ -40,13 +39,13 @@ from lectures.lecture09_mapreduce.messages import (
     ReducingDoneMessage,
 )
 
-# Keep these names, because the grader reads them: MapReduceNetwork,
-# MapReduceWorker.M_stored_results, MapReduceClient.result_files, NUMBER_OF_PARTITIONS,
-# NUMBER_OF_BOOKS, BOOKS_FOLDER and RESULTS_FOLDER.
+# Keep these names unchanged. The grader depends on them:
+# MapReduceNetwork, MapReduceWorker.M_stored_results, MapReduceClient.result_files,
+# NUMBER_OF_PARTITIONS, NUMBER_OF_BOOKS, BOOKS_FOLDER, RESULTS_FOLDER
 
 NUMBER_OF_PARTITIONS = 2  # also the number of reducers; all other workers are mappers
-NUMBER_OF_BOOKS = 0  # how many books to count; 0 means all of them
-BOOKS_FOLDER = "ex9data/books"  # any folder with .txt files will do
+NUMBER_OF_BOOKS = 0  # the number of books to process; 0 means all of them
+BOOKS_FOLDER = "ex9data/books"  # can be any folder of .txt files
 RESULTS_FOLDER = "ex9data/results"  # if this is read-only, a temporary folder is used instead
 
 WORD = re.compile(r"[^\W\d_]+")  # a sequence of letters, with or without accents
@@ -56,26 +55,26 @@ WORD = re.compile(r"[^\W\d_]+")  # a sequence of letters, with or without accent
 class ReducerVisitMapperMessage(MessageStub):
     """A reducer's request for its partition, or a mapper's reply."""
 
-    # TODO (task 4, rule 4): Add the fields that you need, in the form `name: type`. You can also
+    # TODO (task 4, rule 4): Add the fields you need, in the form `name: type`. You can also
     # define a separate class for the reply.
 
 
 class MapReduceWorker(BaseMapReduceWorker):
-    """Acts as a mapper or as a reducer, depending on the task that the master assigns to it."""
+    """Acts as a mapper or a reducer, depending on the task it receives from the master."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.role = Role.IDLE
         self.number_partitions = 0
 
-        # The state of a mapper
+        # Mapper state
         self.M_files_to_process: list[str] = []
         self.M_cached_results: Counter[str] = Counter()  # word -> count, before the shuffle
         self.M_stored_results: dict[int, Counter[str]] = {}  # partition -> word -> count
-        self.M_number_files = 0  # how many files it has processed
-        self.M_finished = False  # whether it has reported to the master
+        self.M_number_files = 0  # the number of files processed so far
+        self.M_finished = False  # whether this mapper has reported to the master
 
-        # The state of a reducer
+        # Reducer state
         self.R_my_partition = -1
         self.R_number_mappers = 0
 
@@ -88,7 +87,7 @@ class MapReduceWorker(BaseMapReduceWorker):
             self.medium.wait_for_next_round()
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
-        """Handle one message, and return whether the worker should keep running."""
+        """Handle one message. Return False to stop the worker."""
         if isinstance(ingoing, MapTaskMessage):
             self.role = Role.MAPPER
             self.number_partitions = ingoing.number_partitions
@@ -99,7 +98,7 @@ class MapReduceWorker(BaseMapReduceWorker):
             self.R_my_partition = ingoing.my_partition
             self.R_number_mappers = ingoing.number_mappers
         elif isinstance(ingoing, MappingDoneMessage):
-            # TODO (task 4, rule 4): Note that this message can overtake the ReduceTaskMessage.
+            # TODO (task 4, rule 4): This message can arrive before the ReduceTaskMessage.
             todo("handle_ingoing: as a reducer, remember that ingoing.mapper has finished")
         elif isinstance(ingoing, ReducerVisitMapperMessage):
             todo("handle_ingoing: as a mapper, reply to the visit; as a reducer, store the reply")
@@ -108,18 +107,18 @@ class MapReduceWorker(BaseMapReduceWorker):
         return True
 
     def do_some_work(self) -> None:
-        """Do one round's work. This runs after the round's messages have been handled."""
+        """Do one round of work. Called after the round's messages have been handled."""
         if self.role is Role.MAPPER:
             self.map_one_file()
         elif self.role is Role.REDUCER:
             # TODO (task 4, rules 4 and 5): `reducer_write_result` writes the result file. The
             # master is device `MapReduceNetwork.master_index`.
-            todo("do_some_work: visit the finished mappers; once all have replied, reduce")
+            todo("do_some_work: visit the finished mappers, then add up and report their counts")
 
     def mapper_shuffle(self) -> None:
         """Move all counts from `M_cached_results` to their partitions in `M_stored_results`."""
-        # TODO (task 4, rule 3): `mapper_partition_function` returns the partition of a word.
-        todo("mapper_shuffle: move the cached counts to the partitions they belong to")
+        # TODO (task 4, rule 3): `mapper_partition_function` returns a word's partition.
+        todo("mapper_shuffle: move the cached counts into their partitions")
 
     def map_one_file(self) -> None:
         """Process the next file. After the last one, report to the master (rule 1)."""
@@ -140,22 +139,22 @@ class MapReduceWorker(BaseMapReduceWorker):
         return Counter(WORD.findall(text.lower()))
 
     def mapper_partition_function(self, key: str) -> int:
-        """Return the partition of a word, from 0 to `number_partitions - 1` (rule 2)."""
-        # Python's hash() is unsuitable, because its result differs from process to process.
+        """Return a word's partition, from 0 to `number_partitions - 1` (rule 2)."""
+        # Python's hash() won't work here because its result differs from process to process.
         return zlib.crc32(key.encode("utf-8")) % self.number_partitions
 
     def reducer_write_result(self, counts: Counter[str]) -> str:
-        """Write this reducer's result file, and return its name, such as counts-0-of-2.txt."""
+        """Write this reducer's result file and return its name, such as counts-0-of-2.txt."""
         filename = f"counts-{self.R_my_partition}-of-{self.number_partitions}.txt"
         write_counts(RESULTS_FOLDER, filename, counts)
         return filename
 
 
 class MapReduceMaster(BaseMapReduceMaster):
-    """Assigns tasks to the workers, and tracks their progress.
+    """Assigns tasks to the workers and tracks their progress.
 
     The master tells the reducers which mappers have finished, and the reducers fetch the counts
-    themselves. Because no counts pass through the master, it does not become a bottleneck.
+    themselves. Because no counts pass through it, the master does not become a bottleneck.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
@@ -174,7 +173,7 @@ class MapReduceMaster(BaseMapReduceMaster):
             self.medium.wait_for_next_round()
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
-        """Handle one message, and return whether the master should keep running."""
+        """Handle one message. Return False to stop the master."""
         if isinstance(ingoing, ClientJobStartMessage):
             self.start_job(ingoing.filenames, ingoing.number_partitions)
         elif isinstance(ingoing, MappingDoneMessage):
@@ -188,7 +187,7 @@ class MapReduceMaster(BaseMapReduceMaster):
         return True
 
     def start_job(self, filenames: list[str], number_partitions: int) -> None:
-        """Give each of the last workers a partition, and divide the files among the others."""
+        """Assign the partitions to the last workers and divide the files among the rest."""
         check_size(len(MapReduceNetwork.workers), number_partitions)
         self.number_partitions = number_partitions
         self.mappers = MapReduceNetwork.workers[:-number_partitions]
@@ -239,7 +238,7 @@ class MapReduceClient(BaseMapReduceClient):
             self.medium.wait_for_next_round()
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
-        """Handle one message, and return whether the client should keep waiting."""
+        """Handle one message. Return False once the job is complete."""
         if isinstance(ingoing, ClientJobCompletedMessage):
             self.result_files = ingoing.result_files
             self.medium.send(QuitMessage(self.index, MapReduceNetwork.master_index))
@@ -247,7 +246,7 @@ class MapReduceClient(BaseMapReduceClient):
         return True
 
     def scan_for_books(self) -> list[str]:
-        """Return the file names of the books to count."""
+        """Return the file names of the books to process."""
         folder = books_folder(BOOKS_FOLDER)
         books = text_files(folder)
         if not books:
@@ -258,17 +257,20 @@ class MapReduceClient(BaseMapReduceClient):
         self.print_summary(RESULTS_FOLDER)
 
 
-class MapReduceNetwork(BaseMapReduceNetwork):
-    """Assigns each device its role. For task 7, extend it and override `device_class`."""
+class MapReduceNetwork(System):
+    """Creates the devices. For task 7, extend this class and override `create_device`."""
 
     client_index = 0
     master_index = 1
-    workers: ClassVar[list[int]] = []  # filled in as the devices are created
+    workers: ClassVar[list[int]] = []  # the workers' indices, filled in by `create_device`
 
     @classmethod
-    def device_class(cls, index: int) -> type[Device]:
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index == cls.client_index:
-            return MapReduceClient
+            check_size(number_of_devices - 2, NUMBER_OF_PARTITIONS)
+            cls.workers.clear()
+            return MapReduceClient(index, number_of_devices, medium)
         if index == cls.master_index:
-            return MapReduceMaster
-        return MapReduceWorker
+            return MapReduceMaster(index, number_of_devices, medium)
+        cls.workers.append(index)
+        return MapReduceWorker(index, number_of_devices, medium)

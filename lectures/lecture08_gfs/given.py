@@ -1,35 +1,26 @@
-"""The base classes of lecture 8, which create the devices and print their results.
+"""Base classes for lecture 8, which print the devices' results.
 
 The protocol itself is in exercises/exercise8.py.
 """
 
+import re
 import zlib
-from typing import Any
+from collections import Counter
 
-from emulators.api.students import Device, Medium
+from emulators.api.students import Device
+
+# Each run gets its own copy of this module, so changes to its classes do not outlast the run.
+__per_run__ = True
 
 Chunk = tuple[int, list[int]]
-"""The master's entry for a chunk: its handle, and the chunk servers that have allocated it."""
+"""The master's entry for a chunk: its handle and the chunk servers that have allocated it."""
 
 _MAX_SHOWN_CHARACTERS = 60
-
-
-class BaseGfsNetwork:
-    """Creates each device as an instance of the class that `device_class` chooses for it."""
-
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Return the device with this index."""
-        device_class = cls.device_class(index)
-        return device_class(index, number_of_devices, medium)
-
-    @classmethod
-    def device_class(cls, index: int) -> type[Device]:
-        """Return the class of the device with this index."""
-        raise NotImplementedError
+_RECORD = re.compile(r"\[[^][]+\]")  # such as [6.2]
 
 
 class BaseGfsMaster(Device):
-    """Prints the result of a master."""
+    """Prints a master's result."""
 
     _metadata: dict[tuple[str, int], Chunk]
 
@@ -38,17 +29,17 @@ class BaseGfsMaster(Device):
         for (filename, chunkindex), (chunkhandle, locations) in self._metadata.items():
             print(
                 f"Master {self.index}: {filename}, chunk {chunkindex} = handle {chunkhandle}"
-                f" on chunk servers {locations}, the first is the primary"
+                f" on chunk servers {locations} (primary first)"
             )
 
 
 class BaseGfsChunkserver(Device):
-    """Prints the result of a chunk server."""
+    """Prints a chunk server's result."""
 
     localchunks: dict[int, str]
 
     def print_result(self) -> None:
-        """Print the start of each chunk, with a checksum that makes the copies easy to compare."""
+        """Print the start of each chunk, a checksum for comparing copies, and any duplicates."""
         if not self.localchunks:
             print(f"Chunk server {self.index}: no chunk")
         for chunkhandle, content in self.localchunks.items():
@@ -57,10 +48,16 @@ class BaseGfsChunkserver(Device):
                 f"Chunk server {self.index}: chunk {chunkhandle}, {len(content)} characters,"
                 f" checksum {checksum:08x}: {_abbreviate(content) or 'empty'}"
             )
+            counts = Counter(_RECORD.findall(content))
+            duplicates = "".join(record for record, count in counts.items() if count > 1)
+            if duplicates:
+                print(
+                    f"Chunk server {self.index}: stored more than once: {_abbreviate(duplicates)}"
+                )
 
 
 class BaseGfsClient(Device):
-    """Prints the result of a client."""
+    """Prints a client's result."""
 
     locations: list[int]
     records_stored: int
@@ -74,11 +71,11 @@ class BaseGfsClient(Device):
         raise NotImplementedError
 
     def print_progress(self, number_of_records: int) -> None:
-        """Print how many of the client's records are stored, and where it gave up if it did."""
+        """Print the number of records stored and, if the client gave up, the reason."""
         text = f"Client {self.index}: {self.records_stored} of {number_of_records} records stored"
         if self.has_given_up():
             server = f"chunk server {self.locations[0]}" if self.locations else "the master"
-            text += f"; gave up on {self.present_record()}: no useful answer from {server}"
+            text += f"; gave up on {self.present_record()}: no successful reply from {server}"
         print(text)
 
 

@@ -1,4 +1,4 @@
-"""The provided messages of lecture 8. Each constructor starts with the sender and the destination.
+"""Provided messages for lecture 8. Each constructor takes the sender and destination first.
 
 To add a field to a message, extend its class.
 """
@@ -17,7 +17,7 @@ def _format_route(name: str, message: MessageStub) -> str:
 
 @dataclass(eq=False)
 class File2ChunkReqMessage(MessageStub):
-    """A client's request for the handle and the locations of a chunk."""
+    """A client's request for a chunk's handle and locations."""
 
     filename: str
     chunkindex: int
@@ -46,7 +46,7 @@ class File2ChunkRspMessage(MessageStub):
 
 @dataclass(eq=False)
 class AllocateChunkReqMessage(MessageStub):
-    """The master's request for space. `chunkservers` lists all replicas, the primary first."""
+    """The master's request for space. `chunkservers` lists all replicas, primary first."""
 
     chunkhandle: int
     chunkservers: list[int]
@@ -58,7 +58,7 @@ class AllocateChunkReqMessage(MessageStub):
 
 @dataclass(eq=False)
 class AllocateChunkRspMessage(MessageStub):
-    """A chunk server's reply to a request for space. The result is "ok" or "fail"."""
+    """A chunk server's reply to an allocation request. The result is "ok" or "fail"."""
 
     chunkhandle: int
     result: str
@@ -69,7 +69,7 @@ class AllocateChunkRspMessage(MessageStub):
 
 
 class HeartbeatMessage(MessageStub):
-    """A chunk server's periodic signal to the master that it is alive."""
+    """Sent periodically to tell the master that a chunk server is alive."""
 
     def __str__(self) -> str:
         return _format_route("Heartbeat", self)
@@ -92,7 +92,7 @@ class RecordAppendReqMessage(MessageStub):
 
 @dataclass(eq=False)
 class RecordAppendRspMessage(MessageStub):
-    """The primary's reply to a request to append a record. The result is "ok" or "fail"."""
+    """The primary's reply to an append request. The result is "ok" or "fail"."""
 
     result: str
 

@@ -407,7 +407,7 @@ class Acknowledged(Replicas):
                 f"{in_one_line(record)}; {doubt}",
                 self._asked[request],
                 event,
-                hint="rule 4: the client is told ok when all replicas have stored its record",
+                hint="rule 4: reply ok only after every other replica has acknowledged the record",
                 about=about.message(event),
                 notes=["asks", "says ok"],
             )

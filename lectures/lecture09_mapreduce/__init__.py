@@ -29,7 +29,10 @@ def _workload() -> Workload:
 
 
 def _requires(devices: int, module: ModuleType) -> str:
-    workers = max(4, getattr(module, "NUMBER_OF_PARTITIONS", 1) + 1)
+    partitions = getattr(module, "NUMBER_OF_PARTITIONS", 1)
+    if partitions < 1:
+        raise UsageError(f"NUMBER_OF_PARTITIONS must be at least 1, not {partitions}")
+    workers = max(4, partitions + 1)
     if devices >= workers + 2:
         return ""
     return f"needs at least {workers + 2} devices: a client, a master and {workers} workers"
@@ -70,7 +73,9 @@ LECTURE = Lecture(
         "MapReduceNetwork": Algorithm(
             roles=("MapReduceMaster", "MapReduceWorker", "MapReduceClient"), requires=_requires
         ),
-        "BackupMapReduceNetwork": Algorithm(devices=_SMALL_JOBS.devices, assumes=_SLOW_MAPPERS),
+        "BackupMapReduceNetwork": Algorithm(
+            devices=_SMALL_JOBS.devices, assumes=_SLOW_MAPPERS, requires=_requires
+        ),
     },
     promises=("word_counts", "termination", "reduce_rule"),
     survives=("delay",),

@@ -1,14 +1,16 @@
-"""The base classes of lecture 9, which create the devices and print their results.
+"""Provided code for lecture 9, mainly base classes that print the devices' results.
 
 The protocol itself is in exercises/exercise9.py.
 """
 
 from collections import Counter
 from enum import Enum
-from typing import Any, ClassVar
 
-from emulators.api.students import Device, Medium
+from emulators.api.students import Device
 from ex9data.files import read_counts
+
+# Each run gets its own copy of this module, so changes to its classes do not outlast the run.
+__per_run__ = True
 
 
 class Role(Enum):
@@ -20,44 +22,18 @@ class Role(Enum):
 
 
 def check_size(number_of_workers: int, number_partitions: int) -> None:
-    """Raise `ValueError` unless there is a reducer for each partition, and at least one mapper."""
-    problem = f"{number_partitions} partitions do not fit {number_of_workers} workers"
+    """Raise `ValueError` unless there is a reducer for each partition and at least one mapper."""
     if number_partitions < 1:
-        raise ValueError(f"{problem}: a job needs at least one partition")
+        raise ValueError(f"a job needs at least one partition, not {number_partitions}")
     if number_partitions >= number_of_workers:
         raise ValueError(
-            f"{problem}: a job needs a reducer for each partition, a mapper, the client and the "
-            f"master, so {number_partitions + 3} devices would do"
+            f"this job needs at least {number_partitions + 3} devices: a client, a master, a "
+            "mapper, and one reducer per partition"
         )
 
 
-class BaseMapReduceNetwork:
-    """Creates each device as an instance of the class that `device_class` chooses for it.
-
-    It also lists the indices of the workers in `workers`.
-    """
-
-    client_index: ClassVar[int]
-    master_index: ClassVar[int]
-    workers: ClassVar[list[int]]
-
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Return the device with this index."""
-        if index == cls.client_index:  # the first device of a run
-            cls.workers.clear()
-        elif index != cls.master_index:
-            cls.workers.append(index)
-        device_class = cls.device_class(index)
-        return device_class(index, number_of_devices, medium)
-
-    @classmethod
-    def device_class(cls, index: int) -> type[Device]:
-        """Return the class of the device with this index."""
-        raise NotImplementedError
-
-
 class BaseMapReduceWorker(Device):
-    """Prints the result of a worker."""
+    """Prints a worker's result."""
 
     role: Role
     M_stored_results: dict[int, Counter[str]]
@@ -71,7 +47,7 @@ class BaseMapReduceWorker(Device):
             words = sum(len(counts) for counts in self.M_stored_results.values())
             print(
                 f"Mapper {self.index}: files: {self.M_number_files}, "
-                f"different words: {words}, partitions: {len(self.M_stored_results)}"
+                f"distinct words: {words}, partitions: {len(self.M_stored_results)}"
             )
         elif self.role is Role.REDUCER:
             print(
@@ -83,28 +59,28 @@ class BaseMapReduceWorker(Device):
 
 
 class BaseMapReduceMaster(Device):
-    """Prints the result of the master."""
+    """Prints the master's result."""
 
     mappers: list[int]
     reducers: list[int]
     number_finished_reducers: int
 
     def print_result(self) -> None:
-        """Print how the workers were divided, and how many reducers have finished."""
+        """Print the number of mappers, reducers and finished reducers."""
         print(
             f"Master {self.index}: {len(self.mappers)} mappers, {len(self.reducers)} reducers, "
-            f"{self.number_finished_reducers} of them have finished"
+            f"{self.number_finished_reducers} of them finished"
         )
 
 
 class BaseMapReduceClient(Device):
-    """Prints the result of the client."""
+    """Prints the client's result."""
 
     books: list[str]
     result_files: list[str]
 
     def print_summary(self, results_folder: str) -> None:
-        """Read the result files, and print the number of words and the most common ones."""
+        """Read the result files, then print the word totals and the most common words."""
         if not self.result_files:
             print(f"Client {self.index}: no results")
             return
@@ -113,11 +89,11 @@ class BaseMapReduceClient(Device):
         try:
             for filename in self.result_files:
                 counts.update(read_counts(results_folder, filename))
-        except (OSError, ValueError):  # a student's reducers may write another format
+        except (OSError, ValueError):  # a student's reducers may use a different format
             print(f"Client {self.index}: the results are in {filenames}")
             return
         most_common = ", ".join(f"{word} {count}" for word, count in counts.most_common(3))
         print(
             f"Client {self.index}: {len(self.books)} books, {counts.total()} words, "
-            f"{len(counts)} different ones ({most_common} …), in {filenames}"
+            f"{len(counts)} distinct ({most_common} …), in {filenames}"
         )

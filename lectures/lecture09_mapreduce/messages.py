@@ -1,4 +1,4 @@
-"""The provided messages of lecture 9. Each constructor starts with the sender and the destination.
+"""Provided messages for lecture 9. Each constructor takes the sender and destination first.
 
 To add a field to a message, extend its class.
 """
@@ -29,7 +29,7 @@ class ClientJobStartMessage(MessageStub):
 
 @dataclass(eq=False)
 class ClientJobCompletedMessage(MessageStub):
-    """The master's reply to the client, which names the files that contain the results."""
+    """The master's reply to the client, which lists the result files."""
 
     result_files: list[str]
 
@@ -42,7 +42,7 @@ class ClientJobCompletedMessage(MessageStub):
 
 @dataclass(eq=False)
 class MapTaskMessage(MessageStub):
-    """Makes a worker a mapper, and assigns it some files."""
+    """Makes a worker a mapper and assigns it some files."""
 
     filenames: list[str]
     number_partitions: int
@@ -54,7 +54,7 @@ class MapTaskMessage(MessageStub):
 
 @dataclass(eq=False)
 class ReduceTaskMessage(MessageStub):
-    """Makes a worker a reducer, and assigns it a partition to fetch from all mappers."""
+    """Makes a worker a reducer and assigns it a partition to fetch from all mappers."""
 
     my_partition: int
     number_partitions: int

@@ -1,4 +1,4 @@
-"""Provided code for lecture 10: the messages, the client, and the base classes of the exercise.
+"""Provided code for lecture 10: the messages, the client, and the miner's base class.
 
 The rule numbers refer to docs/lectures/10.md.
 """
@@ -9,7 +9,7 @@ from typing import Any
 
 from emulators.api.students import Device, Medium, MessageStub
 
-# Each run gets its own copy of these classes, so a program can treat them as its own.
+# Each run gets its own copy of this module, so changes to its classes do not outlast the run.
 __per_run__ = True
 
 _SEND_PROBABILITY = 0.2
@@ -35,7 +35,7 @@ class BlockchainRequestMessage(MessageStub):
 
 @dataclass(eq=False)
 class BlockchainMessage(MessageStub):
-    """Carries a whole chain, as a list of blocks that starts with the genesis block."""
+    """Carries a whole chain as a list of blocks, starting with the genesis block."""
 
     chain: list[Any]
 
@@ -55,13 +55,13 @@ class QuitMessage(MessageStub):
 
 
 class BaseBlockchainMiner(Device):
-    """The base class of the miner, which prints the miner's chain at the end of a run."""
+    """Prints a miner's chain at the end of a run."""
 
     blockchain: Any
     blocks_mined: int
 
     def print_result(self) -> None:
-        """Print the size of the chain, and the abbreviated hashes of its last four blocks."""
+        """Print the size of the chain and the abbreviated hashes of its last four blocks."""
         chain = self.blockchain.chain
         transaction_count = sum(len(block.transactions) for block in chain)
         last_hashes = " ".join(block.hash[:6] for block in chain[-4:])
@@ -79,19 +79,19 @@ class ClientSettings:
     transactions: int
     """The number of transactions to send."""
     request_interval: int
-    """The number of rounds between two requests for the chain."""
+    """The number of rounds between requests for the chain."""
     timeout: float
     """The number of rounds to wait for a new block before giving up."""
 
 
 class BaseBlockchainClient(Device):
-    """Sends transactions to its miner, and waits until they are all in the chain (rule 1)."""
+    """Sends transactions to its miner and waits until they are all in the chain (rule 1)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium, my_miner: int) -> None:
         super().__init__(index, number_of_devices, medium)
         self.my_miner = my_miner
         self.sent: list[Any] = []
-        self.confirmed = 0  # how many of the sent transactions were in the last chain received
+        self.confirmed = 0  # the number of sent transactions in the last chain received
         self.length_seen = 0  # the length of that chain
         self.rounds = 0
         self.rounds_without_news = 0  # rounds since `confirmed` or `length_seen` last changed
@@ -101,7 +101,7 @@ class BaseBlockchainClient(Device):
         raise NotImplementedError
 
     def run(self) -> None:
-        """Send the transactions at random times, and poll the miner until they are confirmed."""
+        """Send the transactions at random times and poll the miner until they are confirmed."""
         while not self.is_done() and not self.has_given_up():
             for ingoing in self.medium.receive_all():
                 self.handle_ingoing(ingoing)
@@ -151,21 +151,8 @@ class BaseBlockchainClient(Device):
         return True
 
     def print_result(self) -> None:
-        """Print how many of this client's transactions are in the chain."""
+        """Print the number of this client's transactions that are in the chain."""
         text = (
             f"Client {self.index}: {self.confirmed} of {len(self.sent)} transactions in the chain"
         )
         print(text if self.is_done() else f"{text}, gave up")
-
-
-class BaseBlockchainNetwork:
-    """The base class of a network of miners and clients. A subclass defines `create_device`."""
-
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Return a device instead of a network, because the runner calls the class per device."""
-        return cls.create_device(index, number_of_devices, medium)
-
-    @classmethod
-    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
-        """Return the miner or the client that has this index."""
-        raise NotImplementedError

@@ -91,7 +91,7 @@ LECTURE = Lecture(
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     properties=_properties,
     harness=("ChordClient",),
-    editable=("RoutingData", "ChordNetwork.__new__"),
+    editable=("RoutingData", "ChordNetwork.create_device", "ChordNetwork.__new__"),
     reads=(
         *("address_size", "routing_data", "chord_id", "prev", "finger_table", "saved_data"),
         *("PutMessage", "GetReqMessage", "GetRspMessage", "StartJoinMessage", "JoinDoneMessage"),

@@ -1,4 +1,4 @@
-"""Provided code for lecture 11: the messages, the client, and the base classes of the exercise.
+"""Provided code for lecture 11: the messages, the client, and the node's base class.
 
 The rules are in docs/lectures/11.md.
 """
@@ -10,7 +10,7 @@ from typing import Any
 
 from emulators.api.students import Device, Medium, MessageStub
 
-# Each run gets its own copy of these classes, so a program can treat them as its own.
+# Each run gets its own copy of this module, so changes to its classes do not outlast the run.
 __per_run__ = True
 
 _JOINING_NODE = 1
@@ -28,7 +28,7 @@ def in_between(candidate: int, low: int, high: int) -> bool:
 
 
 def check_ring_size(number_of_devices: int, address_size: int) -> None:
-    """Raise `ValueError` unless the ring has at least two nodes, and each node can have an id."""
+    """Raise `ValueError` unless the ring has at least two nodes and enough ids for all nodes."""
     addresses = 2**address_size
     max_devices = addresses + 1  # the client needs no chord id
     if not 4 <= number_of_devices <= max_devices:
@@ -51,7 +51,7 @@ class PutMessage(MessageStub):
 
 
 class GetReqMessage(MessageStub):
-    """Asks the ring for the data that is stored under a guid."""
+    """Asks the ring for the data stored under a guid."""
 
     def __init__(self, sender: int, destination: int, guid: int) -> None:
         super().__init__(sender, destination)
@@ -81,7 +81,7 @@ class StartJoinMessage(MessageStub):
 
 
 class JoinDoneMessage(MessageStub):
-    """Tells the client that device 1 has joined, and that the ring is correct again."""
+    """Tells the client that device 1 has joined and that the ring is correct again."""
 
     def __str__(self) -> str:
         return f"JoinDoneMessage {self.source} -> {self.destination}"
@@ -95,15 +95,15 @@ class QuitMessage(MessageStub):
 
 
 class BaseChordNode(Device):
-    """The base class of a node, which prints the node's state at the end of a run."""
+    """Prints a node's state at the end of a run."""
 
     routing_data: Any
     saved_data: list[tuple[int, str]]
 
     def print_result(self) -> None:
-        """Print the node's place in the ring, and the data that it stores."""
+        """Print the node's position in the ring and the data it stores."""
         place = self.routing_data.to_string() if self.routing_data else "not in the ring"
-        print(f"Node {self.index}: {place}; saved data {self.saved_data}")
+        print(f"Device {self.index}: {place}; saved data {self.saved_data}")
 
 
 @dataclass
@@ -122,7 +122,7 @@ class BaseChordClient(Device):
     """
 
     patience: int
-    """How many rounds the client waits without progress, per device in the network."""
+    """The client's timeout in rounds is this value times the number of devices."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
@@ -136,7 +136,7 @@ class BaseChordClient(Device):
         raise NotImplementedError
 
     def run(self) -> None:
-        """Carry out each step in turn, and then stop the nodes."""
+        """Carry out each step in turn, then stop the nodes."""
         self.put_data()
         all_found = self.get_data()
         self.let_device_1_join()
@@ -155,7 +155,7 @@ class BaseChordClient(Device):
             self.medium.wait_for_next_round()
 
     def get_data(self) -> bool:
-        """Look up every stored item, and return whether all of them were found in time."""
+        """Look up every stored item and return whether all of them were found in time."""
         self.found = {}
         for guid in self.stored:
             self._send_get(guid)
@@ -167,13 +167,13 @@ class BaseChordClient(Device):
         self.medium.send(GetReqMessage(self.index, self.client_settings().entry_node, guid))
 
     def let_device_1_join(self) -> None:
-        """Tell device 1 to join the ring, and wait for its confirmation."""
+        """Tell device 1 to join the ring and wait for its confirmation."""
         self.medium.send(StartJoinMessage(self.index, _JOINING_NODE))
         self.wait_until(lambda: self.joined)
         self.results.append("device 1 joined" if self.joined else "device 1 did not join")
 
     def wait_until(self, condition: Callable[[], bool]) -> None:
-        """Handle messages until a condition holds, or there has been no progress for too long."""
+        """Handle messages until `condition` holds or the client times out."""
         quiet_rounds = 0
         while not condition() and quiet_rounds < self.patience * self.number_of_devices:
             self.medium.wait_for_next_round()
@@ -183,7 +183,7 @@ class BaseChordClient(Device):
                     quiet_rounds = 0
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
-        """Handle one message, and return whether it counts as progress."""
+        """Handle one message and return whether it counts as progress."""
         if isinstance(ingoing, JoinDoneMessage):
             self.joined = True
             return True
@@ -197,17 +197,5 @@ class BaseChordClient(Device):
 
     def print_result(self) -> None:
         """Print the outcome of each step."""
-        print(f"Client: stored {len(self.stored)}, {', '.join(self.results)}")
-
-
-class BaseChordNetwork:
-    """The base class of a network of nodes and a client. A subclass defines `create_device`."""
-
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Return a device instead of a network, because the runner calls the class per device."""
-        return cls.create_device(index, number_of_devices, medium)
-
-    @classmethod
-    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
-        """Return the client or the node that has this index."""
-        raise NotImplementedError
+        outcomes = [f"sent {len(self.stored)}", *self.results]
+        print(f"Client: {', '.join(outcomes)}")

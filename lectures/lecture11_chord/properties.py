@@ -29,6 +29,9 @@ if TYPE_CHECKING:
 
 Node = tuple[int, int]
 """A member of the ring: index of the device and chord id."""
+OWNERSHIP_RULE = (
+    "rule 1: a node owns every guid after the id of its prev, up to and including its own id"
+)
 _NEWCOMER = 1
 _NOTIFY, _STABILIZE = "NotifyMessage", "StabilizeMessage"
 _PATIENCE = 10 * ROUND
@@ -307,11 +310,9 @@ class KeysAtOwners(Chord):
             has_copy = len(set(places)) > 1
             return "a node that forwards data or hands it over must not keep it" if has_copy else ""
         if places and right == _NEWCOMER:
-            return f"device {right} has owned it since it joined: who hands it over?"
+            return f"rule 6: device {right} has owned this item since it joined; who hands it over?"
         if places or (self._circles(guid) and right in self._visited(guid)):
-            return (
-                "a node owns the addresses after the id of its prev, up to and including its own id"
-            )
+            return OWNERSHIP_RULE
         return ""
 
     def _subjects(self, guid: int, places: list[int], ring: list[Node]) -> list[about.Subject]:
@@ -470,7 +471,7 @@ class FewHops(Chord):
             if event.device == after:
                 shown = " - ".join(map(str, circle))
                 self.violated(
-                    f"the request for {request[1]} goes in a circle: {shown}",
+                    f"the request for {request[1]} goes in a circle: devices {shown}",
                     *way[1 - len(circle) :],
                     about=[about.message(hop, "destination") for hop in way[1 - len(circle) :]],
                 )

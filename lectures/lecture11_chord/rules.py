@@ -5,10 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.api.lectures import Event, about, attribute, frozen
-from lectures.lecture11_chord.properties import Chord, Node, owner
+from lectures.lecture11_chord.properties import OWNERSHIP_RULE, Chord, Node, owner
 
 _FIRST_NODE = 2
-_OWNS = "rule 1: a node owns every guid after the id of its prev, up to and including its own id"
 _FARTHEST = (
     "rule 3: a request goes to the farthest finger that is not past the guid, "
     "or else to the successor"
@@ -84,7 +83,8 @@ class RoutingRule(Chord):
         subjects = [about.message(event, "destination")]
         if here == right[0]:
             subjects = [about.call(here, "is_request_for_me", guid), about.message(event)]
-            self.violated(f"{hop}, although it is the owner", event, hint=_OWNS, about=subjects)
+            reason = f"{hop}, although device {here} is the owner"
+            self.violated(reason, event, hint=OWNERSHIP_RULE, about=subjects)
         elif distance(ids[to]) > distance(right[1]):
             reason = f"{hop}, which is past its owner, {named(right)}"
             self.violated(reason, event, hint=_FARTHEST, about=subjects)

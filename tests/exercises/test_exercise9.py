@@ -12,7 +12,7 @@ from emulators.base.errors import UsageError
 from ex9data.files import read_counts
 from ex9data.unpack import PROJECT, ensure_books
 from exercises import exercise9 as template
-from tests.running import EXERCISES, run
+from tests.running import EXERCISES, SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 NETWORKS = ("sync", "async")
@@ -143,20 +143,25 @@ def test_more_partitions_than_reducers_are_refused_with_the_number_of_devices_it
 ):
     with pytest.raises(UsageError, match=f"needs at least {devices} devices.*this run has 6"):
         solve("sync", 6, partitions, small)
-    with pytest.raises(ValueError, match=f"so {devices} devices would do"):
+    with pytest.raises(ValueError, match=f"needs at least {devices} devices"):
         template.check_size(4, partitions)
 
 
-def test_a_job_without_partitions_is_refused(small):
-    result = solve("sync", 6, 0, small)
-    assert "0 partitions do not fit 4 workers" in result.failures[0].text
+@pytest.mark.parametrize("algorithm", ["MapReduceNetwork", "BackupMapReduceNetwork"])
+@pytest.mark.parametrize("partitions", [0, -1])
+def test_a_job_without_partitions_is_refused_before_it_starts(algorithm, partitions, small):
+    settings = {**small, "NUMBER_OF_PARTITIONS": partitions}
+    with pytest.raises(UsageError, match=f"PARTITIONS must be at least 1, not {partitions}$"):
+        run(9, algorithm, "sync", devices=6, exercises=SOLUTIONS, settings=settings)
+    with pytest.raises(ValueError, match="at least one partition"):
+        template.check_size(4, partitions)
 
 
 def test_the_result_lines_say_what_came_out(small):
     result = solve("async", 7, 2, small)
     total = independent_count(small["BOOKS_FOLDER"]).total()
     assert f"Client 0: 7 books, {total} words" in result.output
-    assert "Master 1: 3 mappers, 2 reducers, 2 of them have finished" in result.output
+    assert "Master 1: 3 mappers, 2 reducers, 2 of them finished" in result.output
     assert "fetched from 3 of 3 mappers" in result.output
 
 

@@ -797,7 +797,7 @@ def there_is_a_shadow(run):
     others = {*range(run.config.devices)} - {MASTER, *servers(run), *asked(run)}
     reason = "there is no shadow: every device but the master is a chunk server or a client"
     # A file that is based on an earlier template assigns the roles in `__new__`.
-    subjects = about.call(None, "device_class"), about.call(None, "__new__")
+    subjects = about.call(None, "create_device"), about.call(None, "__new__")
     return None if others else run.wrong(reason, about=subjects)
 
 

@@ -2,9 +2,9 @@
 
 The rule numbers refer to docs/lectures/10.md. Rule 4 follows section 5 of Nakamoto's paper.
 
-Bitcoin keeps whichever of two equally long chains arrived first, and lets the next block break the
+Bitcoin keeps whichever of two equally long chains arrived first and lets the next block break the
 tie. Here, mining stops when no transactions are waiting, so that block may never come. All miners
-therefore break a tie immediately and in the same way: the smaller hash of the last block wins.
+therefore break a tie immediately and in the same way: the chain with the smaller last hash wins.
 
 Comparing chains by length and then by hash is a total order, and every new chain is sent to all
 miners. Once all messages have arrived, every miner therefore has the best chain that was ever
@@ -42,14 +42,14 @@ class BlockchainMiner(given.BlockchainMiner):
         return all(rebuilt.add_block(block) for block in chain[1:])
 
     def is_better(self, chain: list[Block]) -> bool:
-        """Return whether a chain is longer (rule 4), or wins the tie by its hash (rule 5)."""
+        """Return whether a chain is longer (rule 4) or wins the tiebreak (rule 5)."""
         mine = self.blockchain.chain
         if len(chain) != len(mine):
             return len(chain) > len(mine)
         return chain[-1].hash < mine[-1].hash
 
     def adopt(self, chain: list[Block]) -> None:
-        """Switch to a chain, and keep every transaction that it lacks in the pool (rule 5)."""
+        """Switch to `chain`. Any known transaction that it lacks goes into the pool (rule 5)."""
         waiting = transactions_of(self.blockchain.chain) + self.blockchain.unconfirmed_transactions
         in_new_chain = transactions_of(chain)
         self.blockchain.chain = chain
@@ -77,7 +77,7 @@ class BlockchainNetwork(given.BlockchainNetwork):
 
 @dataclass(frozen=True)
 class SignedTransaction:
-    """A transaction with the signature of its author, who is identified by the public key."""
+    """A transaction signed by its author, who is identified by the public key."""
 
     text: str
     public_key: bytes
@@ -101,7 +101,7 @@ class SignedTransaction:
 
 
 class SignedBlockchainMiner(BlockchainMiner):
-    """Rejects any transaction without a genuine signature, whether from a client or in a chain."""
+    """Rejects any transaction without a valid signature, whether from a client or in a chain."""
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if isinstance(ingoing, TransactionMessage) and not is_genuine(ingoing.transaction):
@@ -130,7 +130,7 @@ class SignedBlockchainClient(given.BlockchainClient):
 
 
 class SignedBlockchainNetwork(given.BlockchainNetwork):
-    """A network whose clients sign their transactions, and whose miners verify them."""
+    """A network whose clients sign their transactions and whose miners verify them."""
 
     @classmethod
     def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
@@ -156,7 +156,7 @@ class ForkMessage(MessageStub):
 
 
 class BlockchainAttacker(BlockchainMiner):
-    """Mines a fork that omits the last few blocks, and publishes it once it is the longest chain.
+    """Mines a fork that omits the last few blocks and publishes it once it is the longest chain.
 
     Until then, the attackers work on the fork together and keep it secret. Every block has a valid
     proof of work, so the honest miners have no reason to reject the fork.

@@ -2,14 +2,14 @@
 
 The rule numbers refer to docs/lectures/11.md.
 
-In the paper by Stoica et al., nodes run `stabilize` and `fix_fingers` periodically, because nodes
+In the paper by Stoica et al., nodes run `stabilize` and `fix_fingers` periodically because nodes
 can join and leave at any time. Here only one node joins, so a single trip around the ring is
 enough. The successor sends a StabilizeMessage to its former predecessor, and each node forwards it
 to its own `prev` until it reaches the new node.
 
-The message carries the new node's routing data. Each node along the way updates two finger tables:
-its own, in which the new node may be a better finger, and the new node's, in which it may itself
-be a better finger. By the time the message reaches the new node, all tables are correct.
+The message carries the new node's routing data. Each node along the way checks whether the new node
+belongs in its own finger table, and whether it belongs in the new node's. By the time the message
+reaches the new node, all tables are correct.
 """
 
 from dataclasses import dataclass
@@ -38,7 +38,7 @@ def distance(low: int, high: int) -> int:
 
 
 def improve_fingers(table: RoutingData, node: tuple[int, int]) -> None:
-    """Make a node the finger for each address to which it is closer than the current finger."""
+    """Replace each finger with `node` if `node` is closer to that finger's start address."""
     for i, finger in enumerate(table.finger_table):
         start = table.chord_id + 2**i
         if distance(start, node[1]) < distance(start, finger[1]):
@@ -46,7 +46,7 @@ def improve_fingers(table: RoutingData, node: tuple[int, int]) -> None:
 
 
 class ChordNode(template.ChordNode):
-    """A node that routes requests, and can join the ring or let another node join."""
+    """A node that routes requests and supports joining."""
 
     def __init__(
         self,
@@ -107,7 +107,7 @@ class ChordNode(template.ChordNode):
             self.pass_on(ingoing, self.next_hop(chord_id))
 
     def handle_join_response(self, ingoing: "JoinRspMessage") -> None:
-        """Take a place in the ring, and notify the successor (rule 6)."""
+        """Enter the ring and notify the successor (rule 6)."""
         # Until better fingers are known, routing through the successor is slow but correct.
         fingers = [ingoing.successor] * template.address_size
         self.routing_data = RoutingData(self.index, self.chord_id, ingoing.prev, fingers)
@@ -185,7 +185,7 @@ class NotifyMessage(template.NotifyMessage):
 
 @dataclass
 class StabilizeMessage(template.StabilizeMessage):
-    """Carries the new node's routing data backward around the ring, and ends at the new node."""
+    """Carries the new node's routing data backward around the ring to the new node."""
 
     newcomer: RoutingData
 

@@ -1,21 +1,21 @@
-"""Reference solution of lecture 8: record append with passive replication.
+"""Reference solution for lecture 8: record append with passive replication.
 
 It follows the five phases of passive replication in section 18.3.1 of [CDK]:
 
 - Request: the client sends its record to the primary. Any other replica forwards it there.
-- Coordination: the primary assigns the record the chunk's next serial number, and remembers which
+- Coordination: the primary assigns the record the chunk's next serial number and remembers which
   replicas have yet to acknowledge it.
 - Execution: the primary appends the record to its own copy.
 - Agreement: the primary sends the record and its serial number to the other replicas. They append
-  records in the order of their serial numbers, and acknowledge each one as they append it. The
+  records in the order of their serial numbers and acknowledge each one as they append it. The
   primary periodically resends any record that has not been acknowledged.
 - Response: once all replicas have acknowledged the record, the primary replies "ok".
 
-A client that times out retries, so a record may be stored more than once. The reply names its
-record, so that a late reply cannot be mistaken for the reply to the next record.
+A client that times out retries, so a record may be stored more than once. Each reply includes
+the record, so a late reply cannot be mistaken for the reply to the next record.
 
-The rules are in docs/lectures/08.md. The bonus tasks are solved further down, by
-`GfsShadowNetwork` (task 6) and `GfsFailoverNetwork` (task 7).
+The rules are in docs/lectures/08.md. `GfsShadowNetwork` and `GfsFailoverNetwork` solve the bonus
+tasks (6 and 7).
 """
 
 import random
@@ -31,8 +31,8 @@ from exercises.exercise8 import (
     RecordAppendRspMessage,
 )
 
-RESEND_INTERVAL = 10  # how many rounds the primary waits before it resends a record
-READ_INTERVAL = 10  # how many rounds a reading client waits before it retries
+RESEND_INTERVAL = 10  # the number of rounds the primary waits before resending a record
+READ_INTERVAL = 10  # the number of rounds a client waits before retrying a read
 NUMBER_OF_SHADOWS = 1
 MASTER_CRASHES_AT = float("inf")  # for task 6, in rounds (sync) or virtual seconds (async)
 
@@ -48,7 +48,7 @@ class ForwardedAppendMessage(MessageStub):
 
 @dataclass
 class ReplicateMessage(MessageStub):
-    """The primary's request that a replica store a record under a serial number."""
+    """Asks a replica to store a record under a serial number."""
 
     chunkhandle: int
     serial: int
@@ -57,7 +57,7 @@ class ReplicateMessage(MessageStub):
 
 @dataclass
 class ReplicatedMessage(MessageStub):
-    """A replica's acknowledgment that it has stored the record with this serial number."""
+    """Acknowledges that a replica has stored record number `serial`."""
 
     chunkhandle: int
     serial: int
@@ -65,7 +65,7 @@ class ReplicatedMessage(MessageStub):
 
 @dataclass
 class StoredMessage(RecordAppendRspMessage):
-    """A reply that names the record it refers to."""
+    """A reply that includes the record it refers to."""
 
     data: str
 
@@ -84,15 +84,15 @@ class PendingAppend:
 
 
 class GfsChunkserver(given.GfsChunkserver):
-    """A chunk server that implements record append, both as a primary and as a plain replica."""
+    """A chunk server that implements record append, as either the primary or a secondary."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        # chunk handle -> how many records this copy has, which is also the next serial number
+        # chunk handle -> the number of records in this copy, which is also the next serial number
         self.number_of_records: dict[int, int] = {}
         # As the primary: (chunk handle, serial number) -> an append that is in progress
         self.pending: dict[tuple[int, int], PendingAppend] = {}
-        # As another replica: (chunk handle, serial number) -> a record that arrived too early
+        # As a secondary: (chunk handle, serial number) -> a record that arrived too early
         self.early: dict[tuple[int, int], str] = {}
 
     def do_allocate_chunk(self, chunkhandle: int, servers: list[int]) -> None:
@@ -157,10 +157,10 @@ class GfsChunkserver(given.GfsChunkserver):
             if pending.age % RESEND_INTERVAL == 0:
                 self.send_to_missing(key)
 
-    # -- the other replicas
+    # -- the secondaries
 
     def do_replicate(self, ingoing: ReplicateMessage) -> None:
-        """Append records in the primary's order, and acknowledge each one once it is stored."""
+        """Append records in the primary's order and acknowledge each one once it is stored."""
         chunkhandle = ingoing.chunkhandle
         if ingoing.serial < self.number_of_records[chunkhandle]:
             # This is a duplicate, so the first acknowledgment may have been lost (rule 8).
@@ -181,7 +181,7 @@ class GfsChunkserver(given.GfsChunkserver):
 
 
 class GfsClient(given.GfsClient):
-    """Ignores a late answer about an earlier record."""
+    """Ignores late replies for earlier records."""
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if isinstance(ingoing, StoredMessage) and ingoing.data != self.present_record():
@@ -193,12 +193,12 @@ class GfsNetwork(given.GfsNetwork):
     """The template's network, with this solution's chunk servers and clients."""
 
     @classmethod
-    def device_class(cls, index: int) -> type[Device]:
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index < given.NUMBER_OF_MASTERS:
-            return given.GfsMaster
+            return given.GfsMaster(index, number_of_devices, medium)
         if index < given.NUMBER_OF_MASTERS + given.NUMBER_OF_CHUNKSERVERS:
-            return GfsChunkserver
-        return GfsClient
+            return GfsChunkserver(index, number_of_devices, medium)
+        return GfsClient(index, number_of_devices, medium)
 
 
 # -- task 6: a shadow master
@@ -206,7 +206,7 @@ class GfsNetwork(given.GfsNetwork):
 
 @dataclass
 class MetadataMessage(MessageStub):
-    """The master's notification to a shadow that a chunk is ready."""
+    """Notifies a shadow master that a chunk is ready."""
 
     key: tuple[str, int]  # the file name and the chunk index
     chunk: Chunk
@@ -214,14 +214,14 @@ class MetadataMessage(MessageStub):
 
 @dataclass
 class ReadReqMessage(MessageStub):
-    """A client's request to any replica for the content of a chunk."""
+    """A client's request to any replica for the contents of a chunk."""
 
     chunkhandle: int
 
 
 @dataclass
 class ReadRspMessage(MessageStub):
-    """A replica's reply, with its copy of the chunk."""
+    """A replica's reply, containing its copy of the chunk."""
 
     content: str
 
@@ -245,7 +245,7 @@ class LoggingMaster(given.GfsMaster):
 class ShadowMaster(given.GfsMaster):
     """A read-only master. It replies from its own metadata, which may lag slightly behind.
 
-    It also counts the clients that have finished, so that the run ends even if the master crashes.
+    It also counts the clients that have finished, so the run ends even if the master crashes.
     """
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
@@ -271,7 +271,7 @@ class ReadableChunkserver(GfsChunkserver):
 
 
 class ReadingClient(GfsClient):
-    """Appends its records, then asks a shadow where the chunk is, and reads it from a replica."""
+    """Appends its records, then locates the chunk through a shadow and reads it from a replica."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -316,24 +316,24 @@ class GfsShadowNetwork(given.GfsNetwork):
     """A network with shadow masters and clients that also read. It needs at least 7 devices."""
 
     @classmethod
-    def device_class(cls, index: int) -> type[Device]:
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         masters = given.NUMBER_OF_MASTERS + NUMBER_OF_SHADOWS
         if index < given.NUMBER_OF_MASTERS:
-            return LoggingMaster
+            return LoggingMaster(index, number_of_devices, medium)
         if index < masters:
-            return ShadowMaster
+            return ShadowMaster(index, number_of_devices, medium)
         if index < masters + given.NUMBER_OF_CHUNKSERVERS:
-            return ReadableChunkserver
-        return ReadingClient
+            return ReadableChunkserver(index, number_of_devices, medium)
+        return ReadingClient(index, number_of_devices, medium)
 
 
 # -- task 7: a chunk server fails
 
-MISSED = 2  # roughly how many heartbeats a chunk server may miss before it is considered failed
+MISSED = 2  # a chunk server is considered failed after it misses about this many heartbeats
 
 
 class FailoverMaster(given.GfsMaster):
-    """Detects a chunk server whose heartbeats have stopped, and removes it from all replica lists.
+    """Removes a chunk server from all replica lists when its heartbeats stop.
 
     The first remaining replica is the primary. Until all replicas know the new list, the chunk is
     treated as if it were still being created, so clients that ask for it have to wait.
@@ -341,7 +341,7 @@ class FailoverMaster(given.GfsMaster):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        # chunk server -> how many heartbeats the other servers have sent since its last one
+        # chunk server -> the number of heartbeats from other servers since its last one
         self.silence: dict[int, int] = {}
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
@@ -367,7 +367,7 @@ class FailoverMaster(given.GfsMaster):
 
 @dataclass
 class CopyMessage(MessageStub):
-    """The primary's entire copy of a chunk, which includes the record with this serial number."""
+    """The primary's entire copy of a chunk, which includes record number `serial`."""
 
     chunkhandle: int
     servers: list[int]
@@ -383,7 +383,7 @@ class FailoverChunkserver(GfsChunkserver):
     sends its entire copy, and the other replicas adopt it. This can discard a record, but only one
     that some replica lacked, so no client has received an "ok" for it.
 
-    A list of replicas only ever shrinks, so the shorter of two lists is the newer one.
+    A replica list can only shrink, so the shorter of two lists is the newer one.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
@@ -418,7 +418,7 @@ class FailoverChunkserver(GfsChunkserver):
         chunkhandle = copy.chunkhandle
         known_servers = self.chunkservers.setdefault(chunkhandle, copy.servers)
         if len(copy.servers) > len(known_servers):
-            return  # it was sent before the failure
+            return  # this copy was sent before the failure
         is_new_primary = self.copied_from.get(chunkhandle) != copy.source
         if is_new_primary or copy.number_of_records > self.number_of_records[chunkhandle]:
             self.copied_from[chunkhandle] = copy.source
@@ -432,9 +432,9 @@ class GfsFailoverNetwork(given.GfsNetwork):
     """A network that tolerates the failure of a chunk server."""
 
     @classmethod
-    def device_class(cls, index: int) -> type[Device]:
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index < given.NUMBER_OF_MASTERS:
-            return FailoverMaster
+            return FailoverMaster(index, number_of_devices, medium)
         if index < given.NUMBER_OF_MASTERS + given.NUMBER_OF_CHUNKSERVERS:
-            return FailoverChunkserver
-        return GfsClient
+            return FailoverChunkserver(index, number_of_devices, medium)
+        return GfsClient(index, number_of_devices, medium)

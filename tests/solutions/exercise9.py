@@ -1,17 +1,16 @@
-"""Reference solution of lecture 9: the shuffle, the visits, and the reducers.
+"""Reference solution for lecture 9: the shuffle, the visits, and the reducers.
 
 It follows steps 4 to 6 in section 3.1 of Dean and Ghemawat's paper (OSDI 2004). There, a reducer
 reads a mapper's disk with a remote procedure call. Here, the call is a pair of messages: a
-ReducerVisitMapperMessage goes to the mapper empty, and comes back with the counts.
+ReducerVisitMapperMessage goes to the mapper empty and comes back with the counts.
 
-Two details make it robust against reordered and duplicated messages:
+Two details make this solution robust to reordered and duplicated messages:
 
 - A reducer may learn that a mapper has finished before it receives its own task. It remembers the
-  mapper, and visits it once the task has arrived.
+  mapper and visits it once the task has arrived.
 - A reducer stores the replies by mapper, so a duplicate reply is not counted twice.
 
-The rules are in docs/lectures/09.md. The bonus task is solved further down, by
-`BackupMapReduceNetwork`.
+The rules are in docs/lectures/09.md. `BackupMapReduceNetwork` solves the bonus task (7).
 """
 
 from collections import Counter
@@ -53,7 +52,7 @@ class MapReduceWorker(template.MapReduceWorker):
         self.R_finished = False
 
     def mapper_shuffle(self) -> None:
-        """Add each cached count to its partition, and empty the cache (rule 3)."""
+        """Add each cached count to its partition and empty the cache (rule 3)."""
         for word, count in self.M_cached_results.items():
             partition = self.mapper_partition_function(word)
             self.M_stored_results.setdefault(partition, Counter())[word] += count
@@ -108,7 +107,7 @@ class MapReduceWorker(template.MapReduceWorker):
         if self.role is Role.REDUCER:
             print(
                 f"Reducer {self.index}: partition {self.R_my_partition}, "
-                f"different words: {len(self.R_result)}, all words: {self.R_result.total()}, "
+                f"distinct words: {len(self.R_result)}, total words: {self.R_result.total()}, "
                 f"fetched from {len(self.R_answers)} of {self.R_number_mappers} mappers"
             )
         else:
@@ -119,26 +118,27 @@ class MapReduceNetwork(template.MapReduceNetwork):
     """The template's network, with this solution's workers."""
 
     @classmethod
-    def device_class(cls, index: int) -> type[Device]:
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index in (cls.client_index, cls.master_index):
-            return super().device_class(index)
-        return MapReduceWorker
+            return super().create_device(index, number_of_devices, medium)
+        cls.workers.append(index)
+        return MapReduceWorker(index, number_of_devices, medium)
 
 
 # -- task 7: backup tasks
 
-PATIENCE = 40  # how many rounds the master waits for the next report before it starts backup tasks
+PATIENCE = 40  # the number of rounds without a report before the master starts backup tasks
 
 
 @dataclass
 class BackupTaskMessage(template.MapTaskMessage):
-    """The master's request that a mapper also count another mapper's share of the books."""
+    """Asks a mapper to also process another mapper's share of the books."""
 
     share: int
 
 
 class ShareDoneMessage(MappingDoneMessage):
-    """The master's notification to a reducer that `mapper` has counted a share of the books."""
+    """Notifies a reducer that `mapper` has processed a share of the books."""
 
     def __init__(self, sender: int, destination: int, mapper: int, share: int):
         super().__init__(sender, destination)
@@ -149,15 +149,15 @@ class ShareDoneMessage(MappingDoneMessage):
 class BackupMaster(template.MapReduceMaster):
     """Reassigns a slow mapper's books to an idle mapper, as in section 3.6 of the paper.
 
-    A share of the books is identified by the mapper that it was first assigned to. The master
+    A share of the books is identified by the mapper it was first assigned to. The master
     announces each share only once, naming the mapper that finished it first. It is therefore
-    harmless if two mappers count the same share.
+    harmless if two mappers process the same share.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.open_shares: dict[int, list[str]] = {}  # unfinished share -> its books
-        self.at_work: dict[int, int] = {}  # mapper -> the share that it is counting
+        self.at_work: dict[int, int] = {}  # mapper -> the share it is working on
         self.quiet_rounds = 0
 
     def start_job(self, filenames: list[str], number_partitions: int) -> None:
@@ -195,7 +195,7 @@ class BackupMaster(template.MapReduceMaster):
 
 
 class BackupWorker(MapReduceWorker):
-    """A worker that stores counts and replies by share, because a mapper may count several."""
+    """A worker that stores counts and replies by share, since a mapper may process several."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -234,9 +234,10 @@ class BackupMapReduceNetwork(template.MapReduceNetwork):
     """A network that does not have to wait for a slow mapper."""
 
     @classmethod
-    def device_class(cls, index: int) -> type[Device]:
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index == cls.client_index:
-            return template.MapReduceClient
+            return super().create_device(index, number_of_devices, medium)
         if index == cls.master_index:
-            return BackupMaster
-        return BackupWorker
+            return BackupMaster(index, number_of_devices, medium)
+        cls.workers.append(index)
+        return BackupWorker(index, number_of_devices, medium)

@@ -150,7 +150,8 @@ def test_a_request_that_nobody_passes_on_says_nothing_about_hops():
 
 def test_a_request_that_takes_too_many_hops_is_found_at_the_hop():
     one = asked("few_hops", 11, address_size=2)
-    assert reason(one, put(0, 1, 2, 3, 1), 4) == "the request for 4 goes in a circle: 1 - 2 - 3 - 1"
+    circle = "the request for 4 goes in a circle: devices 1 - 2 - 3 - 1"
+    assert reason(one, put(0, 1, 2, 3, 1), 4) == circle
     assert guilty(one) == ["send 1", "send 2", "send 3"]
     one = asked("few_hops", 11, address_size=2)
     assert reason(one, put(0, 1, 2, 3, 4), 5) == (
