@@ -73,9 +73,7 @@ LECTURE = Lecture(
         "MapReduceNetwork": Algorithm(
             roles=("MapReduceMaster", "MapReduceWorker", "MapReduceClient"), requires=_requires
         ),
-        "BackupMapReduceNetwork": Algorithm(
-            devices=_SMALL_JOBS.devices, assumes=_SLOW_MAPPERS, requires=_requires
-        ),
+        "BackupMapReduceNetwork": Algorithm(devices=_SMALL_JOBS.devices, assumes=_SLOW_MAPPERS),
     },
     promises=("word_counts", "termination", "reduce_rule"),
     survives=("delay",),

@@ -147,14 +147,18 @@ def test_more_partitions_than_reducers_are_refused_with_the_number_of_devices_it
         template.check_size(4, partitions)
 
 
-@pytest.mark.parametrize("algorithm", ["MapReduceNetwork", "BackupMapReduceNetwork"])
 @pytest.mark.parametrize("partitions", [0, -1])
-def test_a_job_without_partitions_is_refused_before_it_starts(algorithm, partitions, small):
-    settings = {**small, "NUMBER_OF_PARTITIONS": partitions}
+def test_a_job_without_partitions_is_refused_before_it_starts(partitions, small):
     with pytest.raises(UsageError, match=f"PARTITIONS must be at least 1, not {partitions}$"):
-        run(9, algorithm, "sync", devices=6, exercises=SOLUTIONS, settings=settings)
-    with pytest.raises(ValueError, match="at least one partition"):
-        template.check_size(4, partitions)
+        solve("sync", 6, partitions, small)
+
+
+def test_a_derived_network_refuses_such_a_job_when_it_creates_the_client(small):
+    settings = {**small, "NUMBER_OF_PARTITIONS": 0}
+    options = {"devices": 6, "exercises": SOLUTIONS, "settings": settings}
+    result = run(9, "BackupMapReduceNetwork", "sync", **options)
+    assert "a job needs at least one partition, not 0" in result.failures[0].text
+    assert result.failures[0].device == 0
 
 
 def test_the_result_lines_say_what_came_out(small):

@@ -149,4 +149,5 @@ def test_a_system_that_overrides_create_device_needs_no_roles(algorithm, expecte
     file = tmp_path / "pairs.py"
     file.write_text(PAIRS)
     options = ("--algorithm", algorithm, "--type", "sync", "--devices", "4")
-    assert expected in said("--file", str(file), *options)
+    finished = process("exercise_runner.py", "--file", str(file), *options)
+    assert expected in finished.stdout + finished.stderr
