@@ -17,8 +17,8 @@ import enum
 from math import ceil, sqrt
 from typing import Any
 
-from emulators.api.students import Device, Medium, MessageStub, WorkerDevice
-from lectures.lecture04_mutual_exclusion.given import PINGS, BaseCentralised, Ping, Pinger
+from emulators.api.students import Device, Medium, MessageStub, System, WorkerDevice
+from lectures.lecture04_mutual_exclusion.given import PINGS, Ping, Pinger
 from lectures.lecture04_mutual_exclusion.leader_election import (
     ANSWER_ROUNDS,
     RING_STEP,
@@ -140,7 +140,7 @@ class Requester(WorkerDevice):
         print(f"Device {self.index}: entries {self._entries}")
 
 
-class Centralised(BaseCentralised):
+class Centralised(System):
     """A central coordinator decides which device enters next.
 
     A requester sends a REQUEST to the coordinator, enters when it receives a GRANT, and sends a
@@ -149,8 +149,10 @@ class Centralised(BaseCentralised):
     """
 
     @classmethod
-    def device_class(cls, index: int):
-        return Coordinator if index == COORDINATOR else Requester
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
+        if index == COORDINATOR:
+            return Coordinator(index, number_of_devices, medium)
+        return Requester(index, number_of_devices, medium)
 
 
 class TokenRing(WorkerDevice):

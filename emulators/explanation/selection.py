@@ -99,20 +99,12 @@ def _score(graph: Graph, entry: Reached, central: Sequence[Cause]) -> float:
 
 def _is_routine(graph: Graph, execution: Execution) -> bool:
     statement = execution.statement
-    if _chooses_device_class(execution):
-        return True
+    if statement.function.name in ("__new__", "create_device"):
+        return True  # it only chooses the class of a device
     match statement.nodes:
         case [ast.Expr(value=ast.Call(args=[], keywords=[]))] if execution.inner:
             return True  # the lines of the method that it calls say more
     return role_of(graph, execution) in _ROUTINE or _is_fixed(execution)
-
-
-def _chooses_device_class(execution: Execution) -> bool:
-    """Return whether a statement is in a method that creates devices, or in its direct helper."""
-    function, *callers = (caller.statement.function.name for caller in execution.with_callers())
-    if function in ("__new__", "create_device"):
-        return True
-    return function != "__init__" and callers in (["__new__"], ["create_device"])
 
 
 def _is_initialization(execution: Execution) -> bool:

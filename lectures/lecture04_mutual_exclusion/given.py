@@ -1,6 +1,4 @@
-"""Provided code for lecture 4: the `Pinger` warm-up and the base class of `Centralised`."""
-
-from typing import Any
+"""Provided code for lecture 4: `Pinger`, a warm-up that shows what rounds guarantee."""
 
 from emulators.api.students import Device, Medium, MessageStub
 
@@ -8,20 +6,6 @@ __per_run__ = True  # so that `--set` can change the constant and `Pinger` can b
 
 PINGS = 5
 """The number of pings that each device sends."""
-
-
-class BaseCentralised:
-    """Creates each device as an instance of the class that `device_class` returns."""
-
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Create device `index`."""
-        device_class = cls.device_class(index)
-        return device_class(index, number_of_devices, medium)
-
-    @classmethod
-    def device_class(cls, index: int) -> type[Device]:
-        """Return the class of device `index`."""
-        raise NotImplementedError
 
 
 class Ping(MessageStub):

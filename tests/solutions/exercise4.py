@@ -40,9 +40,11 @@ import threading
 import time
 from dataclasses import dataclass
 
-from emulators.api.students import Medium, MessageStub
+from emulators.api.students import Device, Medium, MessageStub
 from exercises.exercise4 import (
+    COORDINATOR,
     Centralised,
+    Coordinator,
     Maekawa,
     Requester,
     RicartAgrawala,
@@ -265,9 +267,10 @@ class AsyncCentralised(Centralised):
     """The coordinator never enters the critical section, so only the requesters have to change."""
 
     @classmethod
-    def device_class(cls, index: int):
-        role = super().device_class(index)
-        return AsyncRequester if role is Requester else role
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
+        if index == COORDINATOR:
+            return Coordinator(index, number_of_devices, medium)
+        return AsyncRequester(index, number_of_devices, medium)
 
 
 class AsyncTokenRing(AsyncWork, TokenRing):
