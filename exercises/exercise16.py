@@ -135,7 +135,7 @@ class Sanders(BaseSanders):
             self.enter()
 
     def handle_inquire(self, message: Inquire):
-        # Ignore the Inquire if this device has already entered or if it refers to an old request.
+        # Ignore the message if it is about an old request or if this device has already entered.
         if self.waiting and message.timestamp == self.timestamp:
             self.yes_votes -= 1
             self.relinquishes += 1
@@ -157,7 +157,7 @@ class Sanders(BaseSanders):
     # -- the voter
 
     def vote(self, request: tuple[int, int] | None):
-        """Vote for `request`, or keep the vote if `request` is None."""
+        """Vote for `request`. If `request` is None, the vote becomes available again."""
         self.log_queue()
         self.candidate = request
         self.inquired = False

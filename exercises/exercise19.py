@@ -1,8 +1,8 @@
 """Lecture 19: two-phase commit.
 
-Bank 1 pays 10 to each of the other banks. Even if messages are lost and devices crash, the transfer
-must be atomic: either every bank records it or none does. Device 0 is the coordinator, and the
-banks are the participants.
+Bank 1 transfers 10 units to each of the other banks. Even if messages are lost and devices crash,
+the transfer must be atomic: either every bank records it or none does. Device 0 is the coordinator,
+and the banks are the participants.
 
 Write `Coordinator` and then `Participant` (tasks 2 to 4). Search for TODO.
 
@@ -35,7 +35,7 @@ from lectures.lecture19_commit.given import (
 CLOSED = -1  # the index of the bank whose account is closed, or -1 for none
 TIMEOUT = 1.0  # in seconds; any value from 0.5 to 2 is fine
 
-# TODO (task 5): Describe two scenarios that block a bank. See the lecture text for the format.
+# TODO (task 5): Describe two scenarios that block a bank. The task explains the format.
 BLOCKING = {"commit": {}, "abort": {}}
 SHOW = ""  # Use --set SHOW=commit or --set SHOW=abort to run one of these scenarios.
 
