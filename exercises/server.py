@@ -1,6 +1,6 @@
 """Re-exports `Server` and its helpers from lectures/lecture15_game/server.py.
 
-Lecture 15 files that import them from `exercises.server` depend on this module.
+This module exists so that lecture 15 solutions can still import them from `exercises.server`.
 """
 
 import threading

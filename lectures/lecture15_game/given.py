@@ -100,7 +100,7 @@ class BaseNode(Server):
 
 
 class BaseGateway(Server):
-    """Forwards requests to the nodes and responses to the clients, and keeps the score.
+    """Forwards requests to the nodes and responses to the clients, and keeps score.
 
     It never retries a request. If a node does not respond, the client gets no response either.
     """

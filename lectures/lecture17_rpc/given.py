@@ -36,7 +36,7 @@ class Operation(NamedTuple):
 
 
 class View(NamedTuple):
-    """The current primary and its backup, if it has one. Each new view has the next `number`."""
+    """The current primary and its backup, if any. `number` increases by one with each view."""
 
     number: int
     primary: int

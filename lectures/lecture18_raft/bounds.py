@@ -14,7 +14,7 @@ ELECT_WITHIN = 8.0
 AGREE_WITHIN = 3.0
 """The time within which every server that can reach the leader must apply an accepted command."""
 SHORT_LOG = 10
-"""The number of log entries for which `AGREE_WITHIN` is enough."""
+"""The maximum log length for which `AGREE_WITHIN` applies without extra time."""
 AGREE_PER_ENTRY = 0.2
 """The extra time for each log entry beyond `SHORT_LOG`."""
 

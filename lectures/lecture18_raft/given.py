@@ -115,7 +115,7 @@ class BaseProposer(Caller):
     def propose(self, commands: int) -> None:
         """Submit A, B, C and so on, until leaders have accepted `commands` of them.
 
-        A command that gets no reply may still be in a log, so the next server is offered a new one.
+        A command that gets no reply may still have reached a log, so it is never resubmitted.
         """
         # The proposers use alternating letters so that their commands differ.
         proposers = self.number_of_devices - len(self.servers)

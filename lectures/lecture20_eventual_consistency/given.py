@@ -318,7 +318,7 @@ class SendOnce(Replica):
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         if mix.has("extra_states"):
-            # Like anti-entropy, also send the initial state and a merged state.
+            # Also send the initial state and a merged state, as anti-entropy would.
             for delay in (_FIRST_UPDATE / 2, random.uniform(0, BUSY_FOR + 1)):
                 self._plans.append(self.medium.set_timer(delay, self._share))
 

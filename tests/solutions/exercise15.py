@@ -96,7 +96,7 @@ class Node(given.Node):
         return ClientWriteResponse()
 
     def next_stamp(self, greatest: Stamp) -> Stamp:
-        """Return a stamp above `greatest` that is unique, even among local writes (rule 1)."""
+        """Return a stamp higher than `greatest` that this node has never used before (rule 1)."""
         self.counter = max(self.counter, greatest[0]) + 1
         return (self.counter, self.index)
 

@@ -2,7 +2,7 @@
 
 Task 1. Two devices in the same column have that column in common. If they are in different columns,
 at least one column is full because only the last can be short. The full column crosses the other
-device's row, and the device at the crossing belongs to both quorums.
+device's row, and the device at the intersection belongs to both quorums.
 
 Task 2.
 
@@ -17,9 +17,9 @@ Task 2.
   ignored. If an Inquire overtakes its Yes, the vote count is one too low until the Yes arrives,
   but it is never too high. A new Request that overtakes the previous Release waits in the queue.
 
-Task 4. One lost message can block every device. A voter whose Yes, Relinquish or Release is lost
-never votes again. The devices that wait for it hold on to other votes, and every quorum intersects
-theirs.
+Task 4. One lost message can block every device. If a Yes, Relinquish or Release is lost, the voter
+involved never votes again. The devices that wait for its vote hold on to their other votes, and
+every quorum intersects theirs.
 
 `ReliableSanders` resends a message until it is acknowledged, so at least one copy arrives. The
 receiver remembers which messages it has handled, so it handles at most one copy. The result is a

@@ -275,7 +275,7 @@ class Replica(ForgetfulServer):
     # The backup
 
     def on_update(self, update: Update) -> None:
-        """Apply the next step. A duplicate is only acknowledged (rule 16)."""
+        """Apply and acknowledge the next step, or just acknowledge a duplicate (rule 16)."""
         if update.step == self.step:
             self.apply_step(update.content)
         self.medium.send(Updated(self.index, update.source, update.view, update.step))

@@ -317,7 +317,7 @@ class SnapshotServer(StoreServer):
         self.snapshot = state
 
     def load_snapshot(self) -> None:
-        """Restore the state from a copy of the snapshot, which must never change (rule 23)."""
+        """Restore the state. Copy it, because the snapshot itself must never change (rule 23)."""
         store, latest = self.snapshot
         self.store = dict(store)
         self.latest = dict(latest)

@@ -37,7 +37,7 @@ def pointwise_max(first: Iterable[int], second: Iterable[int]) -> list[int]:
 class Counter(BaseCounter):
     """A counter that keeps each replica's total increments and total decrements (rule 1).
 
-    Only that replica changes its totals, and they never decrease, so the larger copy is newer.
+    A replica updates only its own totals, which never decrease, so the larger value is newer.
     """
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
@@ -60,7 +60,7 @@ class Counter(BaseCounter):
 
 
 class Register(BaseRegister):
-    """A register that orders writes by a Lamport clock, with ties broken by replica (rule 2)."""
+    """A register that orders writes by a Lamport clock, breaking ties by index (rule 2)."""
 
     def __init__(self, index: int, number_of_replicas: int) -> None:
         super().__init__(index, number_of_replicas)
@@ -109,7 +109,7 @@ class AntiEntropy(Replica):
     """A replica that keeps sending its state to randomly chosen replicas (rules 5 to 7)."""
 
     def run(self) -> None:
-        # Unlike a timeout, a timer keeps its pace no matter how many messages arrive.
+        # Unlike a timeout, a timer fires on schedule no matter how many messages arrive.
         self.medium.set_timer(random.uniform(0, GOSSIP_EVERY), self.gossip)
         while True:
             message = self.medium.wait_for_message()
