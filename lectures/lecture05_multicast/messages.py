@@ -9,7 +9,7 @@ MessageId = tuple[int, int]
 
 
 class MulticastMessage(MessageStub):
-    """Carries a payload to one device. The multicast layer never inspects the payload."""
+    """Carries a payload to one device. `BasicMulticast` never inspects the payload."""
 
     def __init__(self, sender: int, destination: int, content: Any) -> None:
         super().__init__(sender, destination)

@@ -201,7 +201,7 @@ class SingleByzantine(ConsensusDevice):
     received directly and the orders relayed by the other lieutenants. It uses `DEFAULT_VALUE` if
     the commander's order is missing or there is no majority.
 
-    If the commander lies, all lieutenants still compare the same list of orders. If a lieutenant
+    If the commander lies, all lieutenants still vote on the same list of orders. If a lieutenant
     lies, the loyal lieutenants outvote it, provided that there are at least two of them. With only
     3 devices, a lieutenant cannot tell who is lying.
     """

@@ -112,7 +112,7 @@ class TelephoneGossip(Gossip):
 
 
 class RingGossip(Gossip):
-    """Task 1b: a device sends to both neighbors whenever it learns a new secret."""
+    """Task 1b: a device sends its secrets to both neighbors whenever it learns a new one."""
 
     def run(self) -> None:
         self.tell_neighbors()

@@ -4,7 +4,7 @@ The classes build on each other:
 
     TableRip               builds the ring, merges tables, and compares rules A and B (tasks 1 to 4)
     RipCommunication       also sends a message to the opposite side of the ring (task 5)
-    HastyRip               stops once its own message has arrived, stranding others (task 6)
+    HastyRip               stops once a message for it arrives, stranding others (task 6)
     TerminatingRip         stops when no other device needs it anymore (task 6)
     NegativeCostRip        has a link that costs -1, so the distances decrease forever (task 7)
     NegativeCostNoEchoRip  has the same link but ignores routes that double back (task 7)
@@ -106,7 +106,7 @@ class RipCommunication(TableRip):
 
 
 class HastyRip(RipCommunication):
-    """Stops as soon as its own message arrives, so it fails to forward later messages."""
+    """Stops as soon as a message addressed to it arrives, so it fails to forward later messages."""
 
     def may_stop(self) -> bool:
         return len(self.received) > 0
@@ -122,7 +122,7 @@ class QuitMessage(MessageStub):
 class TerminatingRip(RipCommunication):
     """Stops when no other device needs this one anymore.
 
-    A device reports "done" to device 0 once its table is complete and its message has arrived.
+    A device reports "done" to device 0 once its table is complete and it has received "hello".
     When device 0 has n reports, all tables are complete and no RoutableMessage is in transit.
     Device 0 then sends a QuitMessage to its neighbors and stops. Each device that receives a
     QuitMessage forwards it and stops too.

@@ -176,8 +176,8 @@ class AsyncKing(King):
 
     Waiting for only n - f votes would tolerate f silent devices, though not a silent king. It would
     also require more devices because f honest votes may be missing while f of the received votes
-    are lies. A device could then be sure only with more than n/2 + 2f votes, and n - 2f honest
-    votes are enough for that only if n > 8f.
+    are lies. A device could then keep its majority value only with more than n/2 + 2f votes, and
+    n - 2f honest votes are enough for that only if n > 8f.
     """
 
     def __init__(self, index, number_of_devices, medium, application=None):

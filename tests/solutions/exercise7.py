@@ -8,7 +8,7 @@ class Bully(given.Bully):
     """The live device with the largest index becomes the leader."""
 
     def start_election(self) -> None:
-        """Ask all larger devices. The largest device announces itself right away (rule 1)."""
+        """Send an election message to all larger devices, or win if there are none (rule 1)."""
         self._election = True
         self._shut_up = False
         self._silence = 0
