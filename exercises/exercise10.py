@@ -143,7 +143,7 @@ class Block:
         self.transactions = transactions
         self.timestamp = timestamp
         self.previous_hash = previous_hash
-        self.nonce = nonce  # a miner varies this number until the hash has enough zero bits
+        self.nonce = nonce  # a miner varies this number until the hash starts with enough zeros
 
     def to_string(self) -> str:
         """Return the string that is hashed."""

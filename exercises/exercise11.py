@@ -94,7 +94,7 @@ class ChordNode(BaseChordNode):
         # TODO (task 3, rule 4): Send the reply to `ingoing.client`.
         todo("ChordNode.handle_get: reply to the GET or forward it")
 
-    # TODO (task 4): The next five methods handle joining. Their messages follow this class.
+    # TODO (task 4): The next five methods handle joining. Their messages are defined below.
 
     def start_join(self, ingoing: StartJoinMessage) -> None:
         # Save `ingoing.source` because the client expects a JoinDoneMessage (rule 8).

@@ -1,6 +1,6 @@
-"""Schnorr signatures in plain Python, for use where the package `cryptography` is missing.
+"""Schnorr signatures in plain Python, for use when the `cryptography` package is unavailable.
 
-They are as long as those of Ed25519. The prime is far too small to protect anything real.
+They are the same length as Ed25519 signatures, but the prime is far too small for real security.
 
     secret = random.randbytes(32)
     signature = sign(secret, "I pay 5")
@@ -15,12 +15,12 @@ _PRIME, _BASE, _BYTES = 2**255 - 19, 2, 32
 
 
 def public_key(secret: bytes) -> bytes:
-    """Return the key by which everybody can verify what is signed with a secret."""
+    """Return the public key that verifies signatures made with `secret`."""
     return _as_bytes(pow(_BASE, _hash(secret), _PRIME))
 
 
 def sign(secret: bytes, text: str) -> bytes:
-    """Return the signature of a text: 64 bytes."""
+    """Sign `text` with `secret` and return the 64-byte signature."""
     nonce = _hash(b"nonce", secret, text.encode())
     commitment = _as_bytes(pow(_BASE, nonce, _PRIME))
     challenge = _hash(commitment, public_key(secret), text.encode())
@@ -28,7 +28,7 @@ def sign(secret: bytes, text: str) -> bytes:
 
 
 def is_signed(key: bytes, text: str, signature: bytes) -> bool:
-    """Return whether the owner of a public key has made a signature of a text."""
+    """Return whether `signature` is a valid signature of `text` under the public key `key`."""
     commitment, response = signature[:_BYTES], signature[_BYTES:]
     challenge = _hash(commitment, key, text.encode())
     expected = _as_number(commitment) * pow(_as_number(key), challenge, _PRIME) % _PRIME

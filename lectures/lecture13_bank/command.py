@@ -1,4 +1,4 @@
-"""Command `bank`: runs the finished bank of lecture 13, each node in a process of its own."""
+"""The `bank` command, which runs the finished lecture 13 bank with one process per node."""
 
 from __future__ import annotations
 
@@ -42,4 +42,4 @@ class Bank(commands.RunRequest):
             )
         super().__post_init__()
         if self.replay and self.type == "process":
-            object.__setattr__(self, "type", None)  # the default gives way to the recorded type
+            object.__setattr__(self, "type", None)  # use the recorded type instead of the default

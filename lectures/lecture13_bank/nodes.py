@@ -1,7 +1,7 @@
 """The base class for the bank nodes in lecture 13, and the observer that collects their records.
 
-The master and the observer control the nodes with `Command` messages, and a node answers each
-command with a `Reply`. For the exercise, you need only `Record` and the first few `Node` methods.
+The master and the observer control the nodes with `Command` messages, and the nodes respond with
+`Reply` messages. For the exercise, you need only `Record` and the first few `Node` methods.
 """
 
 from __future__ import annotations
@@ -377,7 +377,7 @@ class Observer(CommandingDevice):
         return [], self.ask(node, "Begin", snapshot).sent
 
     def _start(self, snapshot: int, node: int) -> tuple[list[Any], list[int]]:
-        """Tell a node to start a snapshot. Do not wait for a reply, so snapshots can overlap."""
+        """Tell a node to start a snapshot, and return immediately so that snapshots can overlap."""
         self.medium.send(Command(self.index, node, "Begin", [snapshot]))
         return [], []
 

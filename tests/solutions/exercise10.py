@@ -6,7 +6,7 @@ Bitcoin keeps whichever of two equally long chains arrived first and lets the ne
 tie. Here, mining stops when no transactions are waiting, so that block may never come. All miners
 therefore break a tie immediately and in the same way: the chain with the smaller last hash wins.
 
-Comparing chains by length and then by hash is a total order, and every new chain is sent to all
+Comparing chains by length and then by hash gives a total order, and every new chain is sent to all
 miners. Once all messages have arrived, every miner therefore has the best chain that was ever
 found. A miner that stops early has a prefix of that chain.
 """

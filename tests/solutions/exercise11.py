@@ -8,8 +8,8 @@ enough. The successor sends a StabilizeMessage to its former predecessor, and ea
 to its own `prev` until it reaches the new node.
 
 The message carries the new node's routing data. Each node along the way checks whether the new node
-belongs in its own finger table, and whether it belongs in the new node's. By the time the message
-reaches the new node, all tables are correct.
+should be one of its fingers, and vice versa. By the time the message reaches the new node, all
+tables are correct.
 """
 
 from dataclasses import dataclass

@@ -126,7 +126,7 @@ class AodvNode(template.AodvNode):
 class HeadStartAodvNode(AodvNode):
     """Gives device 0 a head start so that its route discovery is easy to watch."""
 
-    HEAD_START = 12  # virtual seconds, or rounds
+    HEAD_START = 12  # in virtual seconds (async) or rounds (sync)
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
