@@ -83,8 +83,15 @@ def heard(*arriving, **options):
     ids=["a delayed message is overtaken", "not on a fifo channel"],
 )
 def test_what_arrives_at_once_is_received_in_order(faults, texts):
-    frames = [(1, frame(number, number, delay=5000 * (number == 1))) for number in range(1, 20)]
-    assert heard(*frames, faults=faults)[0] == texts
+    # The delay is in microseconds, and far longer than a busy machine pauses the test.
+    frames = [(1, frame(1, 1, delay=250_000)), *((1, frame(n, n)) for n in range(2, 20))]
+    received = []
+
+    def listen(device):
+        received.extend(device.medium.wait_for_message(10).text for _ in frames)
+
+    run(listen, *frames, faults=faults)
+    assert received == texts
 
 
 DROPPED = {
