@@ -114,7 +114,7 @@ def test_an_untouched_handout_has_no_points_and_says_so(handout):
 def test_undone_work_fails_if_all_is_required(handout):
     status, lines = typed(handout, "--lecture", 1, "--require-all")
     assert status == 1
-    assert " - not implemented yet: Gossip.run: go on until" in failures(lines)[0]
+    assert " - not implemented yet: Gossip.run: continue until" in failures(lines)[0]
 
 
 @slow
