@@ -42,7 +42,8 @@ def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[
 def can_restore_harness(lecture: int, file: Path) -> bool:
     """Return whether a file still has the names that tie the template's harness to the rest.
 
-    If a student has renamed one of them, even a correct solution would fail with that harness.
+    If a student has renamed one of them, or replaced a provided message class, even a correct
+    solution would fail with that harness.
     Raises SyntaxError and OSError.
     """
     return _harness_fits(current_course().roots, lecture, file, read_source(file))
@@ -87,6 +88,8 @@ def _harness_fits(course_roots: tuple[str, ...], lecture: int, file: Path, sourc
     if provided is None:
         return True
     parts = provided.parse_parts(source)
+    if provided.has_own_messages(parts):  # The provided harness would send the wrong classes.
+        return False
     if parts.classes_extending_template:  # it gets the names from the template
         return True
     return _interface(provided) <= _identifiers([parts.tree])
@@ -162,6 +165,9 @@ class _Restorer:
         owner, _, member = part.partition(".")
         if member and owner in self.file.classes_extending_template:
             originals = []  # Without its own version, the class inherits the template's.
+        elif member and owner in self.file.classes and owner in self._template.classes:
+            # The class may have the bases of another edition, which lack what the member needs.
+            _restore_header(self.file.classes[owner], self._template.classes[owner])
         for binding in self._provided.student_bindings(part, self.file):
             self._undo(binding, originals)
         was_deleted = part not in self.file.bindings
@@ -191,10 +197,7 @@ class _Restorer:
         if binding.is_patch or original is None:
             self._replace(statement, _copy_to_line([ast.Pass()], statement))
         elif isinstance(statement, ast.ClassDef) and isinstance(original, ast.ClassDef):
-            # Only the class header is restored here. Each member is a part of its own.
-            header = _copy_to_line([original], statement)[0]
-            for field in ("bases", "keywords", "decorator_list"):
-                setattr(statement, field, getattr(header, field))
+            _restore_header(statement, original)  # Each member is a part of its own.
         else:
             # The statement stays, because it may bind other names as well.
             self._replace(statement, [statement, *_copy_to_line(originals, statement)])
@@ -215,6 +218,13 @@ class _Restorer:
             if any(name in names_read(inner) for inner in _statements_in(statement)):
                 body[index:index] = _copy_to_line(statements, statement)
                 return
+
+
+def _restore_header(definition: ast.ClassDef, original: ast.ClassDef) -> None:
+    """Give a class the bases, keywords and decorators of the template's class."""
+    header = _copy_to_line([original], definition)[0]
+    for field in ("bases", "keywords", "decorator_list"):
+        setattr(definition, field, getattr(header, field))
 
 
 def _statements_in(statement: ast.stmt) -> list[ast.stmt]:

@@ -26,6 +26,7 @@ from emulators.inspection.imported_files import imported_lecture_modules
 from emulators.inspection.lineage import classes_in_lineage, lineage_names
 from emulators.inspection.source import read_source
 from emulators.inspection.syntax_trees import find_nodes
+from emulators.MessageStub import MessageStub
 from emulators.System import System
 
 _DISPLAY_METHODS = frozenset({"print_result", "appearance", "__str__", "__repr__"})
@@ -152,6 +153,18 @@ class ProvidedCode:
     def is_harness(self, part: str, file: FileParts) -> bool:
         """Return whether a part of a file is in the lecture's harness, or overrides it."""
         return _is_listed(part, self.harness) or self._replaces_harness(part, file)
+
+    def has_own_messages(self, file: FileParts) -> bool:
+        """Return whether a file replaces a message class that a harness in a module uses."""
+        used: set[str] = set()
+        for module in _per_run_modules_of(read_source(self._path)):
+            used |= _names_read_by(module, self._harness_in_modules)
+        for name in used & file.bindings.keys():
+            if not file.bindings[name][-1].is_import:
+                provided = self._import_class(name)
+                if isinstance(provided, type) and issubclass(provided, MessageStub):
+                    return True
+        return False
 
     @cached_property
     def harness(self) -> set[str]:

@@ -47,13 +47,19 @@ def detect_template(lecture: int, file: Path) -> str:
     if traits_file is None:
         return CURRENT_TEMPLATE
     try:
-        template = provided_template_path(lecture, file)
-        return _classify_source(file.read_bytes(), template.read_bytes(), traits_file.read_bytes())
+        source = file.read_bytes()
+        original_editions = traits_file.read_bytes()
+        # A file that has few lines of any edition may still have the structure of another one.
+        closest = provided_template_path(lecture, file).read_bytes()
+        for template in (closest, *template_editions(current_course(), lecture)[1:]):
+            if _classify_source(source, template, original_editions) == CURRENT_TEMPLATE:
+                return CURRENT_TEMPLATE
     except (OSError, SyntaxError, ValueError, RecursionError):
         return CURRENT_TEMPLATE
+    return ORIGINAL
 
 
-@lru_cache(maxsize=16)  # Every test case and every run asks again.
+@lru_cache(maxsize=64)  # Every test case and every run asks again.
 def _classify_source(source: bytes, template: bytes, editions: bytes) -> str:
     """Decide which template a source is based on. `editions` is the content of `TRAITS_FILE`."""
     template_lines = set(template.splitlines())

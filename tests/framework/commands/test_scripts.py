@@ -268,7 +268,8 @@ def test_every_reference_solution_is_taken_as_it_is(capsys):
     for lecture in BUILTIN_COURSE.values():
         module = import_module(f"tests.solutions.{lecture.file}") if lecture.number else None
         for kind in (getattr(module, name, None) for name in lecture.algorithms):
-            assert kind is None or GivenClasses([kind]).lecture is not None
+            # A lecture may also declare what a plain Device promises.
+            assert kind in (None, Device) or GivenClasses([kind]).lecture is not None
     assert capsys.readouterr().err == ""
 
 

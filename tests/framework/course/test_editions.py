@@ -44,6 +44,10 @@ def test_a_file_that_imports_its_template_is_based_on_the_current_one():
     assert closest(b"import random\nfrom exercises.exercise42 import draw\n") == NEW
 
 
+def test_importing_a_namesake_of_the_template_says_nothing():
+    assert closest(b"import random\nfrom my_team import exercise42\n") == OLD
+
+
 def test_a_damaged_record_has_no_editions():
     assert decode_editions(b'{"format": 1, "files": [') == ()
 

@@ -95,7 +95,7 @@ def verdict_on(name, lecture, folder):
     return grading.verdict(grading.cases[name])
 
 
-GFS_CLIENT = '    """Ignores a late answer about an earlier record."""\n'
+GFS_CLIENT = '    """Ignores late replies for earlier records."""\n'
 APPENDS_ALONE = """
     def append_records(self):
         if self.index == 5:

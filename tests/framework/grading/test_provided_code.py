@@ -6,7 +6,11 @@ import pytest
 
 from emulators.checklists.checklist import Checklist
 from emulators.course.catalog import BUILTIN_COURSE, using_course
-from emulators.course.harness import changed_harness_parts, tree_with_provided_harness
+from emulators.course.harness import (
+    can_restore_harness,
+    changed_harness_parts,
+    tree_with_provided_harness,
+)
 from emulators.course.provided_templates import template_editions
 from emulators.grading import Submission, case
 from emulators.grading.grader import Judging, Report, judged
@@ -398,3 +402,23 @@ def test_a_patch_through_the_provided_module_is_named_and_hides_no_bug(hand_in_w
 def test_a_name_that_the_provided_module_also_has_is_no_change(hand_in_with_module):
     verdict, note = graded(hand_in_with_module(RIGHT, "def operations(): return 0"))
     assert (verdict.points, note) == (1, "")
+
+
+def test_a_provided_harness_does_not_fit_a_file_with_its_own_messages(
+    hand_in_with_module, tmp_path
+):
+    note_class = TEMPLATE[TEMPLATE.index("class Note") : TEMPLATE.index("class Server")]
+    template = edited(note_class, f"from {MODULE} import Note\n", with_harness_in_module(TEMPLATE))
+    (tmp_path / "exercises/exercise42.py").write_text(template)
+    submission = hand_in_with_module(RIGHT, "")
+    assert not can_restore_harness(42, submission.file)
+
+
+def test_a_harness_from_an_earlier_edition_is_restored_with_todays_base_class(hand_in, tmp_path):
+    write_editions(tmp_path, "exercise42.py", {"1": TEMPLATE.encode()})
+    (tmp_path / "lectures/lecture42/given.py").write_text(GIVEN)
+    thin_client = f"from {MODULE} import Client as Base\nclass Client(Base): ...\n"
+    (tmp_path / "exercises/exercise42.py").write_text(edited(CLIENT_CODE, thin_client, TEMPLATE))
+    text = "import exercises.exercise42\n" + without_writes(RIGHT)
+    tree = tree_with_provided_harness(42, hand_in(text, HARNESS).file)
+    assert "class Client(Base)" in ast.unparse(tree)

@@ -29,6 +29,10 @@ def test_a_file_on_the_original_template_is_known(lecture):
     assert detect_template(lecture, ORIGINALS / f"exercise{lecture}.py") == "original"
 
 
+def test_a_file_with_the_structure_of_a_released_template_but_not_its_lines_is_ours():
+    assert detect_template(9, ORIGINALS.with_name("strangers") / "exercise9.py") == "ours"
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("lecture", WITH_ORIGINAL)
 def test_no_spelling_moves_a_file_to_the_other_template(lecture, tmp_path):
