@@ -6,7 +6,6 @@ all code that has since been rewritten or moved would count as the student's own
 
 from __future__ import annotations
 
-import ast
 from collections.abc import Sequence
 from functools import lru_cache
 from pathlib import Path
@@ -14,7 +13,6 @@ from pathlib import Path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import LECTURES_FOLDER
 from emulators.course.manifest import decode_manifest
-from emulators.inspection.source import syntax_tree_or_empty
 
 RELEASED_TEMPLATES_FOLDER = f"{LECTURES_FOLDER}/released/templates"
 """Has a manifest for each exercise file, whose entries sort from the oldest edition to the newest.
@@ -80,14 +78,10 @@ def _distinct_lines(text: bytes) -> set[bytes]:
 
 def _imports_template(source: bytes, name: str) -> bool:
     """Return whether a source imports the course's exercise file `name`, and not a namesake."""
-    module = f"exercises.{name.removesuffix('.py')}"
-    for node in ast.walk(syntax_tree_or_empty(source)):
-        if isinstance(node, ast.Import):
-            imported = [alias.name for alias in node.names]
-        elif isinstance(node, ast.ImportFrom):
-            imported = [str(node.module), *(f"{node.module}.{alias.name}" for alias in node.names)]
-        else:
-            continue
-        if module in imported:
-            return True
-    return False
+    # Imported here, because most files are based on the current template and need no parsing.
+    from emulators.inspection.imported_files import imported_module_names
+
+    try:
+        return f"exercises.{name.removesuffix('.py')}" in imported_module_names(source)
+    except SyntaxError:
+        return False

@@ -164,17 +164,22 @@ def _locate_module(module: _ModulePath, course_roots: Sequence[Path]) -> tuple[s
     return None
 
 
-def imported_lecture_modules(source: bytes) -> list[str]:
-    """Return the modules of lectures that a source may import. Raises SyntaxError.
+def imported_module_names(source: bytes) -> list[str]:
+    """Return the dotted names of the modules that a source may import. Raises SyntaxError.
 
     For ``from a import b``, these are both a and a.b, even if b is not a module.
     """
-    if b"lectures." not in source:
-        return []
     names: list[str] = []
     for node in import_statements(source):
         if isinstance(node, ast.Import):
             names += [alias.name for alias in node.names]
         else:
             names += [str(node.module), *(f"{node.module}.{alias.name}" for alias in node.names)]
-    return [name for name in names if name.startswith("lectures.")]
+    return names
+
+
+def imported_lecture_modules(source: bytes) -> list[str]:
+    """Return the modules of lectures that a source may import. Raises SyntaxError."""
+    if b"lectures." not in source:
+        return []
+    return [name for name in imported_module_names(source) if name.startswith("lectures.")]

@@ -422,3 +422,11 @@ def test_a_harness_from_an_earlier_edition_is_restored_with_todays_base_class(ha
     text = "import exercises.exercise42\n" + without_writes(RIGHT)
     tree = tree_with_provided_harness(42, hand_in(text, HARNESS).file)
     assert "class Client(Base)" in ast.unparse(tree)
+
+
+def test_a_class_keeps_its_own_bases_if_only_a_member_is_in_the_harness(hand_in):
+    own_header = "class Client(Helper, Device):"
+    text = edited("class Client(Device):", f"class Helper: ...\n{own_header}")
+    text = edited("in operations():", "in operations()[1:]:", text)
+    tree = tree_with_provided_harness(42, hand_in(text, "harness=('Client.run',)").file)
+    assert own_header in ast.unparse(tree)
