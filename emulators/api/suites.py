@@ -29,8 +29,8 @@ if TYPE_CHECKING:
     from emulators.grading.suites import case
     from emulators.pytest_entry import register
     from emulators.requests import uses_request
+    from emulators.scenarios.schedule_options import Bounds
     from emulators.simulation.faults.adversary import Adversary
-    from emulators.simulation.timing.schedule_options import Bounds
 else:
     __getattr__, __dir__ = lazy_exports()
 

@@ -674,7 +674,7 @@ MOVED = {
     "simulation.stepping_emulator": "scenarios.actions",
     "simulation.timing": "simulation.timing.interface",
     "simulation.timing.event_timing": "base.time_units",
-    "simulation.timing.untimed": "simulation.timing.schedule_options",
+    "simulation.timing.untimed": "scenarios.schedule_options",
     "simulation.watchdog": "simulation.garbage_collection",
     "stand_ins": "stand_ins.from_source",
     "stand_ins.loader": "stand_ins.built_ins stand_ins.output_capture",
@@ -2149,6 +2149,16 @@ RENAMED = {
         "fifo_channels": "fifo_mode",
         "with_random_parts_drawn": "resolve_random_parts",
     },
+    "scenarios.schedule_options": {
+        "Bounds.work_drawn": "draw_work",
+        "Channel": "ChannelEnds",
+        "FaultScope.may": "allows_on_channel",
+        "OF_LENGTH": "WORK_LENGTH_CHOICES",
+        "OF_WORK": "HAS_WORK_CHOICES",
+        "Plan": "ScheduleOptions",
+        "ScheduleOptions.plain": "to_json",
+        "representative": "representative_draw",
+    },
     "scenarios.topology": {
         "Graph": "TopologyGraph",
         "SHAPES": "TOPOLOGY_SHAPES",
@@ -2303,16 +2313,6 @@ RENAMED = {
     },
     "simulation.timing.round_timing": {
         "MOST_POLLS": "MAX_POLLS_PER_ROUND",
-    },
-    "simulation.timing.schedule_options": {
-        "Bounds.work_drawn": "draw_work",
-        "Channel": "ChannelEnds",
-        "FaultScope.may": "allows_on_channel",
-        "OF_LENGTH": "WORK_LENGTH_CHOICES",
-        "OF_WORK": "HAS_WORK_CHOICES",
-        "Plan": "ScheduleOptions",
-        "ScheduleOptions.plain": "to_json",
-        "representative": "representative_draw",
     },
     "simulation.timing.untimed": {
         "MOMENT": "TICKS_PER_MOVE",

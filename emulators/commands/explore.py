@@ -41,8 +41,8 @@ from emulators.runs.stuck_code import (
     print_stuck_code,
 )
 from emulators.runs.validation import validate_config
+from emulators.scenarios.schedule_options import Bounds
 from emulators.simulation.memory import install_psutil
-from emulators.simulation.timing.schedule_options import Bounds
 
 _OF_A_SEARCH = ("budget", "strategy", "depth", "states")
 """The options that mean nothing for a single schedule."""

@@ -26,14 +26,14 @@ from emulators.scenarios.network import (
     resolve_random_parts,
     without_timing,
 )
-from emulators.scenarios.topology import TopologyGraph
-from emulators.simulation.timing.schedule_options import (
+from emulators.scenarios.schedule_options import (
     ANYWHERE,
     Bounds,
     ChannelEnds,
     FaultScope,
     ScheduleOptions,
 )
+from emulators.scenarios.topology import TopologyGraph
 
 _EITHER_WAY = 0.5
 """A probability at which the few random draws that a search tries produce both outcomes."""

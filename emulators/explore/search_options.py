@@ -21,7 +21,7 @@ from emulators.properties.factories import ChosenProperty, PropertyFactory, make
 from emulators.properties.property import Property
 from emulators.properties.textbook.deadlock_and_termination import Deadlock, Termination
 from emulators.runs.config import RunConfig
-from emulators.simulation.timing.schedule_options import Bounds
+from emulators.scenarios.schedule_options import Bounds
 
 STRATEGIES = ("auto", "bfs", "dfs", "random", "pct")
 QUIESCENT_CHECKS = {

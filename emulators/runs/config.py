@@ -46,8 +46,8 @@ if TYPE_CHECKING:
     from emulators.properties.factories import ChosenProperty, PropertyFactory
     from emulators.scenarios.actions import Action
     from emulators.scenarios.attack import Attack
+    from emulators.scenarios.schedule_options import ScheduleOptions
     from emulators.scenarios.workload import Workload
-    from emulators.simulation.timing.schedule_options import ScheduleOptions
 
 REAL_PROCESS_TYPES = ("process", "zeromq")
 """Types of networks whose devices are real processes."""

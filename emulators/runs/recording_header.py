@@ -217,7 +217,7 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
     from emulators.events.header_schema import recorded_options
     from emulators.scenarios.actions import Action
     from emulators.scenarios.attack import Attack
-    from emulators.simulation.timing.schedule_options import ScheduleOptions
+    from emulators.scenarios.schedule_options import ScheduleOptions
 
     options = header.options
     network = options.get("network")

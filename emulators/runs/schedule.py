@@ -19,7 +19,7 @@ from emulators.SyncEmulator import SyncEmulator
 
 if TYPE_CHECKING:
     from emulators.scenarios.attack import Attack, AttackStep
-    from emulators.simulation.timing.schedule_options import ScheduleOptions
+    from emulators.scenarios.schedule_options import ScheduleOptions
 
 EmulatorFactory = Callable[..., Simulation]
 SIMULATED_TYPES = ("sync", "async", "stepping")

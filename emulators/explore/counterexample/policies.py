@@ -22,7 +22,7 @@ from emulators.explore.counterexample.schedule_notation import (
 from emulators.explore.transition import ScheduleStep
 from emulators.kernel.decisions import ReplayDiverged
 from emulators.runs.config import RunConfig
-from emulators.simulation.timing.schedule_options import (
+from emulators.scenarios.schedule_options import (
     HAS_WORK_CHOICES,
     ScheduleOptions,
     representative_draw,

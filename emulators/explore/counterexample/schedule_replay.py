@@ -35,7 +35,7 @@ from emulators.runs.device_names import read_device_names
 from emulators.runs.prepared_run import Run, prepared
 from emulators.runs.untolerated_faults import describe_untolerated_faults
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
-from emulators.simulation.timing.schedule_options import ScheduleOptions
+from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 

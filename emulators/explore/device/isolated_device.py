@@ -82,13 +82,13 @@ from emulators.kernel.scheduler import (
     set_active_scheduler,
 )
 from emulators.MessageStub import MessageStub
-from emulators.simulation.device_lifecycle import stable_attributes
-from emulators.simulation.port import check_message, run_device
-from emulators.simulation.timing.schedule_options import (
+from emulators.scenarios.schedule_options import (
     HAS_WORK_CHOICES,
     WORK_LENGTH_CHOICES,
     representative_draw,
 )
+from emulators.simulation.device_lifecycle import stable_attributes
+from emulators.simulation.port import check_message, run_device
 from emulators.stand_ins.synchronization import EXPLORED_SWITCH_POINTS
 
 _MAX_CALLS_AFTER_STOP = 10

@@ -10,8 +10,8 @@ from emulators.explore.monitors.device_snapshots import SnapshotTable
 from emulators.explore.transition import Abstraction
 from emulators.Medium import Medium
 from emulators.scenarios.byzantine_table import Byzantine
+from emulators.scenarios.schedule_options import Bounds, FaultScope
 from emulators.scenarios.topology import TopologyGraph
-from emulators.simulation.timing.schedule_options import Bounds, FaultScope
 
 
 class ProgramModel(NamedTuple):

@@ -32,7 +32,7 @@ from emulators.explore.transition import (
     Transition,
     Unsupported,
 )
-from emulators.simulation.timing.schedule_options import ANYWHERE
+from emulators.scenarios.schedule_options import ANYWHERE
 
 
 class DevicePermutation:

@@ -9,7 +9,7 @@ The same program runs under each model. Start with `interface`, which defines th
 The other two models serve the searches, and the replays of their counterexamples:
 
 - `untimed`, for `explore`: there is no shared clock, and a schedule chooses each next action.
-  `schedule_options` has the limits on those choices.
+  `scenarios.schedule_options` has the limits on those choices.
 - `own_clocks`, for `stress`: each device has its own clock, and a list of steps drives the run.
 
 The models for real processes are in `emulators.processes`.

@@ -23,16 +23,16 @@ from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.network import without_timing
+from emulators.scenarios.schedule_options import (
+    HAS_WORK_CHOICES,
+    WORK_LENGTH_CHOICES,
+    ScheduleOptions,
+)
 from emulators.simulation.faults.thread_switches import ThreadNames
 from emulators.simulation.port import Port
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.event_timing import EventTiming
 from emulators.simulation.timing.interface import zero_latency
-from emulators.simulation.timing.schedule_options import (
-    HAS_WORK_CHOICES,
-    WORK_LENGTH_CHOICES,
-    ScheduleOptions,
-)
 from emulators.stand_ins.synchronization import EXPLORED_SWITCH_POINTS
 
 TICKS_PER_MOVE = ROUND // 10

@@ -11,7 +11,7 @@ from emulators.explore.fault_model import Faults
 from emulators.explore.run_search import explore
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.scenarios.network import Network
-from emulators.simulation.timing.schedule_options import Bounds
+from emulators.scenarios.schedule_options import Bounds
 
 DATA = Path(__file__).resolve().parent / "data"
 ONCE = Bounds(work=1)

@@ -16,7 +16,7 @@ from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.run import RunConfig
 from emulators.scenarios.network import Network
-from emulators.simulation.timing.schedule_options import Bounds
+from emulators.scenarios.schedule_options import Bounds
 from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import loaded

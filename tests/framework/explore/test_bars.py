@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.explore.answer import HOLDS, VIOLATED
-from emulators.simulation.timing.schedule_options import Bounds
+from emulators.scenarios.schedule_options import Bounds
 from tests.framework.explore.asking import CRASH, ask
 from tests.framework.explore.programs import SOLUTIONS, extended, paxos, talkers, template
 

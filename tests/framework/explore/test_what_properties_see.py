@@ -12,7 +12,7 @@ from emulators.explore.fault_model import Faults, fault_model_of
 from emulators.explore.run_search import explore
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.run import RunConfig, prepared
-from emulators.simulation.timing.schedule_options import Bounds
+from emulators.scenarios.schedule_options import Bounds
 from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.explore.exhaustive_runs import NONE, TooMany, schedules

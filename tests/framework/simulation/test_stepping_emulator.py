@@ -13,7 +13,7 @@ from emulators.Device import Device, WorkerDevice
 from emulators.events.model import Trace
 from emulators.kernel.decisions import Seeded
 from emulators.runs.run import RunConfig, prepared
-from emulators.simulation.timing.schedule_options import ScheduleOptions
+from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, device, run
