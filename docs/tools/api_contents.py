@@ -103,8 +103,8 @@ MEMBERS = {
         config statistics failures violations liars clock_of is_original wrong nothing_to_judge
         exempt""",
     "Stage": """devices device now random until reach throughout expect wait fail nothing_to_judge
-        cue crash restart time_out cut lose hold crash_after heal sent repeat about_last tell
-        told_as show call name""",
+        cue crash restart time_out cut lose hold crash_after heal set_latency set_loss sent repeat
+        about_last tell told_as show call name""",
     "byzantine.TwoFaced": "",
     "byzantine.Stubborn": "",
     "byzantine.Divider": "",

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from emulators.base.phrases import listed
+from emulators.base.time_units import ROUND
 from emulators.course.declaration import NO_LECTURE, Algorithm
 from emulators.events.statistics import Statistics
 from emulators.runs.config import RunConfig
@@ -110,6 +111,9 @@ def _requested_faults(config: RunConfig) -> set[str]:
     """Return the names of the faults that the user's actions, the scenario or the plan allow."""
     requested = {action.fault_name for action in config.actions}
     requested.update(_faults_in_scenario(config.network or Network()))
+    overrides = () if config.attack is None else config.attack.overrides
+    if any((override.latency or 0) > ROUND for override in overrides):
+        requested.add("delay")
     plan = config.plan
     if plan is not None:
         budgets = {

@@ -20,7 +20,7 @@ PartPath = tuple[str | int, ...]
 CueArguments = tuple[Scalar | tuple[Scalar, ...], ...]
 """The arguments that a cue can pass to a method."""
 
-_OMITTED_WHEN_UNSET = ("cues", "alarms", "stays_open", "latency", "recovery")
+_OMITTED_WHEN_UNSET = ("cues", "alarms", "stays_open", "latency", "recovery", "overrides")
 """The fields of an `Attack` that a recording leaves out if they have their default value."""
 
 
@@ -87,6 +87,20 @@ class Fault(NamedTuple):
         return self.at is not None and not FAULT_BY_ATTACK[self.kind].affects_message
 
 
+class ChannelOverride(NamedTuple):
+    """Replaces the latency of a channel, or suspends its losses, for one message and its copies.
+
+    This is no fault, since it can also make the network better. So the shrinker keeps it, as it
+    keeps all other latencies.
+    """
+
+    message: MessageName
+    latency: _Count | None = None
+    """How long the message takes. With None, it takes as long as it would anyway."""
+    is_spared: bool = False
+    """Whether the message is exempt from the random losses of the scenario."""
+
+
 class AttackStep(NamedTuple):
     """One step of a device, in a run where each device has a clock of its own.
 
@@ -146,6 +160,8 @@ class Attack(NamedTuple):
     """If not 0, how long every message takes until the attack has healed."""
     recovery: _Count = 0
     """How long after the healing the run reaches its time limit, unless its own comes sooner."""
+    overrides: tuple[ChannelOverride, ...] = ()
+    """The messages that were sent while a story had changed the latency or the loss."""
 
     def to_json(self) -> dict[str, Any]:
         """Return this attack in the form in which a recording stores it."""
@@ -167,7 +183,7 @@ class Attack(NamedTuple):
 
     def is_valid_for(self, number_of_devices: int) -> bool:
         """Return whether the attack is consistent and complete, and names only existing devices."""
-        needs_shared_clock = self.cues or self.alarms or self.stays_open
+        needs_shared_clock = self.cues or self.alarms or self.stays_open or self.overrides
         has_own_clocks = self.steps is not None
         if has_own_clocks and needs_shared_clock:
             return False

@@ -13,7 +13,8 @@ from emulators.base.phrases import listed
 from emulators.base.time_units import seconds as in_seconds
 from emulators.Device import Device
 from emulators.events.model import Event
-from emulators.grading.stories.story_runner import STORY, StoryRunner
+from emulators.grading.stories.network_conditions import LatencyRange, LossRate
+from emulators.grading.stories.story_runner import STORY, MessageRule, StoryRunner
 from emulators.properties.read_tracking import subjects_read_by
 from emulators.properties.subjects import Subject, Subjects, as_subjects, ignored
 from emulators.properties.violation import Violation
@@ -69,6 +70,8 @@ class Stage:
         """A `Random` instance for the story's own choices. It is seeded from the seed of
         the run.
         """
+        # With a generator of its own, the amount of traffic does not change the story's choices.
+        self._network_random = Random(f"network {director.run.seed}")
 
     # -- looking
 
@@ -103,7 +106,14 @@ class Stage:
         longer in transit. The list is empty if there is no such message.
         """
         now = self._runner.run.scheduler.now
-        over = (event for event in reversed(self._runner.sent) if event.envelope.arrives < now)
+        # A send event does not know of the latency that a scenario or a rule gives its message.
+        in_transit = self._runner.run.in_transit()
+        late = {envelope.serial for envelope in in_transit if envelope.arrives > now}
+        over = (
+            event
+            for event in reversed(self._runner.sent)
+            if event.envelope.arrives < now and event.envelope.serial not in late
+        )
         return [*islice((ignored(event) for event in over if which(event.message)), 1)]
 
     # -- waiting and expecting
@@ -263,7 +273,7 @@ class Stage:
         self._do(sides[0], f"is cut off{rest}", f"are cut off{rest}")
 
     def heal(self) -> None:
-        """End all partitions and all rules."""
+        """End all partitions and all rules, except those of `set_latency` and `set_loss`."""
         self._runner.heal()
         for rule in self._rules:
             rule.lift()
@@ -317,6 +327,49 @@ class Stage:
         self.tell(f"copies of {_clause(what)} are in transit")
         self._runner.step()
 
+    # -- latency and loss
+
+    def set_latency(
+        self, low: float, high: float | None = None, which: Which | None = None, what: str = ""
+    ) -> Rule:
+        """Let the messages that are sent from now on take `low` to `high` seconds, or exactly
+        `low`, and return the `Rule`. This replaces the latency of the run or its scenario.
+
+        To affect only some messages, pass `which` and `what`, as for `lose`. If several rules match
+        a message, the newest one counts. The rule lasts until you end it, even after `heal`. A FIFO
+        channel keeps its order. In a synchronous run, a message takes whole rounds, at least one.
+        """
+        runner = self._runner
+        latency = LatencyRange(low, low if high is None else high, runner.run.in_rounds)
+        which, what = _selection(which, what)
+
+        def hit(event: Event) -> None:
+            runner.deliver_after(event, latency.draw(self._network_random))
+
+        self.tell(f"from now on, {what} take {latency}")
+        return Rule(runner, which, hit, f"{what} no longer take {latency}", runner.latency_rules)
+
+    def set_loss(self, rate: float, which: Which | None = None, what: str = "") -> Rule:
+        """Lose each message that is sent from now on with the probability `rate`, and return the
+        `Rule`. This replaces the loss of the scenario, so `set_loss(0)` turns that off.
+
+        Messages are selected, and the rule ends, as for `set_latency`. A message from a device to
+        itself is never lost at random. Partitions and `lose` apply whatever the rate is.
+        """
+        runner = self._runner
+        loss = LossRate(rate)
+        which, what = _selection(which, what)
+
+        def hit(event: Event) -> None:
+            if event.envelope.sender == event.envelope.destination:
+                return
+            runner.spare(event)
+            if loss.draw(self._network_random):
+                runner.lose(event)
+
+        self.tell(f"from now on, {loss.describe(what)}")
+        return Rule(runner, which, hit, loss.describe_end(what), runner.loss_rules)
+
     # -- the report
 
     def tell(self, words: str) -> None:
@@ -356,27 +409,39 @@ class Stage:
 
 
 class Rule:
-    """A rule that a story applies to messages, as returned by `Stage.lose`, `Stage.hold` and
-    `Stage.crash_after`.
+    """A rule that a story applies to messages, as returned by `Stage.lose`, `Stage.hold`,
+    `Stage.crash_after`, `Stage.set_latency` and `Stage.set_loss`.
     """
 
     def __init__(
-        self, director: StoryRunner, which: Which, hit: Callable[[Event], None], ending: str
+        self,
+        director: StoryRunner,
+        which: Which,
+        hit: Callable[[Event], None],
+        ending: str,
+        rules: list[MessageRule] | None = None,
     ) -> None:
         self._runner, self._which, self._hit, self._ending = director, which, hit, ending
         self.events: list[Event] = []
-        """The events in which the affected messages were sent."""
-        director.rules.append(self._apply)
+        """The events in which the affected messages were sent. For `set_loss`, these include the
+        messages that got through.
+        """
+        self._active_rules = director.rules if rules is None else rules
+        self._active_rules.append(self._apply)
 
-    def _apply(self, event: Event) -> None:
-        if self._which(event.message):
-            self.events.append(event)
-            self._hit(event)
+    def _apply(self, event: Event) -> bool:
+        if not self._which(event.message):
+            return False
+        self.events.append(event)
+        self._hit(event)
+        return True
 
     def lift(self) -> None:
         """Spare all further messages, and let those that are held go on at the next moment."""
-        if self._apply in self._runner.rules:
-            self._runner.rules.remove(self._apply)
+        if self._apply not in self._active_rules:
+            return
+        self._active_rules.remove(self._apply)
+        if self._hit == self._runner.hold:  # no other rule may release what a hold has caught
             for event in self.events:
                 self._runner.release(event)
 
@@ -389,6 +454,18 @@ class Rule:
 
 def _index(device: Who) -> int:
     return device._id if isinstance(device, Device) else device
+
+
+def _selection(which: Which | None, what: str) -> tuple[Which, str]:
+    """Return the predicate and the description of a rule, which by default is for all messages."""
+    if which is None and not what:
+        return (lambda message: True), "messages"
+    if not callable(which) or not what:
+        raise ValueError(
+            "to select messages, pass both a function of a message as which, "
+            'and a description such as "the votes" as what'
+        )
+    return which, _clause(what)
 
 
 def _read_by(condition: object) -> About:

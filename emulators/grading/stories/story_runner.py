@@ -32,6 +32,8 @@ LONGEST_STORY = 600
 """Virtual seconds after which a story is taken for endless, unless its case sets a limit."""
 _TOLD = 24
 """Steps of a story that a report tells, the last ones."""
+MessageRule = Callable[[Event], bool]
+"""Is called with each message that is sent, and returns whether it has applied to it."""
 
 
 class StoryRunner(Adversary):
@@ -54,7 +56,9 @@ class StoryRunner(Adversary):
         self.reached: dict[str, bool] = {}
         self.is_complete = self.is_silent = self._is_over = False
         self.sent: list[Event] = []
-        self.rules: list[Callable[[Event], object]] = []
+        self.rules: list[MessageRule] = []
+        self.latency_rules: list[MessageRule] = []
+        self.loss_rules: list[MessageRule] = []
         self.illustration: Callable[[list[Device]], str] = lambda devices: ""
         self._shown = ""
         self._steps: list[tuple[int, str]] = []
@@ -78,10 +82,13 @@ class StoryRunner(Adversary):
     def on_send(self, event: RawEvent) -> None:
         """Keep a message, and let the rules of the story decide on its fate."""
         self.sent.append(as_event(event))
-        if self.rules and not self._is_over:
+        has_rules = self.rules or self.latency_rules or self.loss_rules
+        if has_rules and not self._is_over:
             with self._apart():
                 for rule in self.rules:
                     rule(self.sent[-1])
+                _apply_newest_match(self.latency_rules, self.sent[-1])
+                _apply_newest_match(self.loss_rules, self.sent[-1])
 
     def _look(self, item: object) -> None:
         """Let the story go on if its moment has come, and nothing else is due at that time."""
@@ -153,6 +160,14 @@ class StoryRunner(Adversary):
         """Suspend the story until what it has just done has happened."""
         self.block(self._soon)
 
+    def deliver_after(self, message: Event, latency: int) -> None:
+        """Let the message that is being sent take `latency` ticks."""
+        self._injector.plan_latency(self._message_name(message), latency)
+
+    def spare(self, message: Event) -> None:
+        """Exempt the message that is being sent from the random losses of the scenario."""
+        self._injector.spare(self._message_name(message))
+
     def note(self, words: str) -> None:
         """Add a step to what the report tells, unless the story `is_silent` just now."""
         if not self.is_silent:
@@ -209,3 +224,9 @@ class StoryRunner(Adversary):
         self.cue(device, method, *arguments, on_return=results.append)
         self.step()
         return results[0] if results else None
+
+
+def _apply_newest_match(rules: list[MessageRule], event: Event) -> None:
+    for rule in reversed(rules):
+        if rule(event):
+            return

@@ -30,7 +30,14 @@ from emulators.events.envelopes import (
     as_envelope,
 )
 from emulators.events.model import RawEvent
-from emulators.scenarios.attack import Attack, Cue, Fault, ForgedMessage, MessageName
+from emulators.scenarios.attack import (
+    Attack,
+    ChannelOverride,
+    Cue,
+    Fault,
+    ForgedMessage,
+    MessageName,
+)
 from emulators.scenarios.message_parts import replace_part
 from emulators.simulation.faults import cues
 from emulators.simulation.faults.early_timeouts import EarlyTimeouts
@@ -68,6 +75,8 @@ class AttackInjector:
         self._sent: dict[MessageName, RawEnvelope] = {}
         self._send_counts: dict[tuple[int, int, str], int] = defaultdict(int)
         self._held = HeldMessages(network, self._enter_channel)
+        self._planned_overrides: dict[MessageName, ChannelOverride] = {}
+        self._applied_overrides: list[ChannelOverride] = []
 
         # Faults. The other collections refer to each by its number, which is its index in `faults`.
         self.faults: list[Fault] = []
@@ -96,6 +105,8 @@ class AttackInjector:
             self.plan(fault)
         for cue in attack.cues:
             self.plan_cue(cue)
+        for override in attack.overrides:
+            self._planned_overrides[override.message] = override
         for time in attack.alarms:
             self.set_alarm(time)
         if attack.stays_open:
@@ -110,7 +121,10 @@ class AttackInjector:
         """The attack so far, for a recording. It has only the faults that really happened."""
         faults = tuple(self.faults[number] for number in sorted(self._start_times))
         return self._settings._replace(
-            faults=faults, cues=tuple(self._cues), alarms=tuple(self._alarms)
+            faults=faults,
+            cues=tuple(self._cues),
+            alarms=tuple(self._alarms),
+            overrides=tuple(self._applied_overrides),
         )
 
     @property
@@ -165,6 +179,17 @@ class AttackInjector:
         self._cues.append(cue)
         run_cue = partial(cues.run_cue, self._simulation, cue, on_return)
         self._scheduler.call_first_at(cue.at, _RANK_AFTER_FAULTS, run_cue)
+
+    def plan_latency(self, name: MessageName, latency: int) -> None:
+        """Let a message take `latency` ticks, whatever the latency of its channel is."""
+        override = self._planned_overrides.get(name, ChannelOverride(name))
+        self._planned_overrides[name] = override._replace(latency=latency)
+
+    def spare(self, name: MessageName) -> None:
+        """Exempt a message from the random losses of its channel, if that has any."""
+        if self._fault_injector.channel_behavior(name.sender, name.destination).loss:
+            override = self._planned_overrides.get(name, ChannelOverride(name))
+            self._planned_overrides[name] = override._replace(is_spared=True)
 
     def set_alarm(self, time: int) -> None:
         """Keep the run going until `time`, even if nothing else happens.
@@ -397,13 +422,20 @@ class AttackInjector:
         self._sent[name] = envelope
 
     def on_duplicate(self, event: RawEvent) -> None:
-        """Give a duplicate the name of its original."""
+        """Give a duplicate the name of its original, and its override if it has one."""
         _, _, _, duplicate = event
-        self.message_names[duplicate.serial] = self.message_names[duplicate.original]
+        name = self.message_names[duplicate.original]
+        self.message_names[duplicate.serial] = name
+        if name in self._planned_overrides:
+            self._fault_injector.override_channel(duplicate, self._planned_overrides[name])
 
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
         """Pass a message on to its channel, after applying the faults that are planned for it."""
         name = self.current_message
+        if name in self._planned_overrides:
+            override = self._planned_overrides[name]
+            self._applied_overrides.append(override)
+            self._fault_injector.override_channel(envelope, override)
         if name in self._faults_by_message and self._may_attack(name):
             self._apply_message_faults(name, envelope)
         elif self._held.queues:  # it may have to wait behind a held message

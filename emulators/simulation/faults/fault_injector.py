@@ -12,12 +12,20 @@ carried out when that round begins, because a round can last longer than usual.
 from __future__ import annotations
 
 from collections.abc import Callable
+from copy import copy
 from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.time_units import NEVER, ROUND, Limits
-from emulators.events.envelopes import ARRIVES, SENDER, SERIAL, RawEnvelope, as_envelope
+from emulators.events.envelopes import (
+    ARRIVES,
+    DESTINATION,
+    SENDER,
+    SERIAL,
+    RawEnvelope,
+    as_envelope,
+)
 from emulators.kernel.scheduler import Scheduler
 from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.byzantine_table import Byzantine
@@ -32,6 +40,7 @@ from emulators.simulation.port import Port, Transmit
 from emulators.simulation.timing.interface import Timing, with_arrival_time
 
 if TYPE_CHECKING:
+    from emulators.scenarios.attack import ChannelOverride
     from emulators.simulation.transport import Transport
 
     class _FaultyRun(Protocol):
@@ -45,6 +54,7 @@ if TYPE_CHECKING:
         ports: dict[Any, Port]
         transport: Transport
         number_of_rounds: int
+        fifo: bool | str
         fault_injector: FaultInjector | None
 
         @property
@@ -90,6 +100,17 @@ class ChannelBehavior:
             self.sample_latency = latency.make_sampler(choices, in_rounds=False)
             self.sample_round_latency = latency.make_sampler(choices, in_rounds=True)
 
+    def with_override(self, override: ChannelOverride) -> ChannelBehavior:
+        """Return a copy of this behavior for a message that has a latency or a loss of its own."""
+        behavior = copy(self)
+        if override.is_spared:
+            behavior.loss = 0.0
+        latency = override.latency
+        if latency is not None:
+            behavior.sample_latency = lambda: latency
+            behavior.sample_round_latency = lambda: latency
+        return behavior
+
 
 class Channel:
     """The channel from one device to the port `target`.
@@ -97,7 +118,7 @@ class Channel:
     Its methods are on the hot path, so envelopes are plain tuples here.
     """
 
-    __slots__ = ("behavior", "draw_random", "fault_injector", "last_arrival", "target")
+    __slots__ = ("behavior", "draw_random", "fault_injector", "last_arrival", "overrides", "target")
 
     def __init__(
         self, target: Port, behavior: ChannelBehavior, fault_injector: FaultInjector
@@ -108,6 +129,8 @@ class Channel:
         self.draw_random: Callable[[], float] = fault_injector.choices.random
         self.last_arrival = 0
         """On a FIFO channel, the time or the round at which the latest message arrives."""
+        self.overrides: dict[int, ChannelOverride] = {}
+        """The exceptions to `behavior`, by the serial number of their message."""
 
     def transmit(self, envelope: RawEnvelope, is_copied: bool = False) -> None:
         """Send a message through the channel, which may duplicate, lose, corrupt or delay it.
@@ -115,6 +138,8 @@ class Channel:
         `is_copied` is set for a duplicate and its original, so that neither is duplicated again.
         """
         behavior = self.behavior
+        if self.overrides and envelope[SERIAL] in self.overrides:
+            behavior = behavior.with_override(self.overrides[envelope[SERIAL]])
         draw_random = self.draw_random
         injector = self.fault_injector
         simulation = injector.simulation
@@ -166,7 +191,8 @@ class Channel:
             due_round = next_round
         else:
             due_round = simulation.number_of_rounds + behavior.sample_round_latency() // ROUND
-        if behavior.fifo:
+        # The run's option `fifo` is not part of the behavior, and only orders each round's inbox.
+        if behavior.fifo or (self.overrides and simulation.fifo is True):
             due_round = max(due_round, self.last_arrival)
             self.last_arrival = due_round
         if due_round <= next_round:
@@ -309,6 +335,21 @@ class FaultInjector:
             return None
         settings = {"loss": 0.0, "duplicate": 0.0, "fifo": self.network.fifo, "latency": latency}
         return Channel(target, ChannelBehavior(self, settings), self)
+
+    def override_channel(self, envelope: RawEnvelope, override: ChannelOverride) -> None:
+        """Make an exception to the behavior of a channel, for a message that has yet to enter."""
+        sender = envelope[SENDER]
+        target = self.simulation.ports[envelope[DESTINATION]]
+        if sender == target.index and not self.network.delay_self:
+            return
+        ends = (sender, target.index)
+        channel = self._channels.get(ends) or self._create_channel(sender, target)
+        if channel is None:  # a device's channel to itself, which had nothing to do until now
+            fifo = self.simulation.is_fifo_channel(*ends)
+            settings = {"loss": 0.0, "duplicate": 0.0, "fifo": fifo, "latency": None}
+            channel = Channel(target, ChannelBehavior(self, settings), self)
+        channel.overrides[envelope[SERIAL]] = override
+        self._channels[ends] = channel
 
     def channel_behavior(self, source: int, destination: int) -> ChannelBehavior:
         """Return how a channel behaves: as the whole network does, unless its link has rules."""
