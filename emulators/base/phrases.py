@@ -35,6 +35,11 @@ def listed(things: Iterable[Any]) -> str:
     return f"{', '.join(texts[:-1])} and {texts[-1]}"
 
 
+def plural(count: int, noun: str) -> str:
+    """Return a count with its noun, as in ``1 step`` or ``1,200 steps``."""
+    return f"1 {noun}" if count == 1 else f"{count:,} {noun}s"
+
+
 def mentions_devices(text: str) -> bool:
     """Return whether a text refers to a device by its index, as in "device 3"."""
     return re.search(r"[Dd]evices? \d", text) is not None

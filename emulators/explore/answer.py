@@ -119,6 +119,8 @@ class ExploreAnswer:
     It is a limit (``depth``, ``states``, ``history``, ``time`` or ``memory``), ``interrupted`` for
     Ctrl-C, or ``gone`` if a process of the search was killed.
     """
+    is_complete: bool = False
+    """Whether the search has visited every state within the bounds that it was given."""
     completed_runs: int = 0
     """How often the search has seen the end of a run."""
     end_properties: list[str] = field(default_factory=list)

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from types import ModuleType
 from typing import Any, NamedTuple
@@ -30,19 +30,28 @@ from emulators.explore.answer import (
     ExploreAnswer,
 )
 from emulators.explore.counterexample.schedule_notation import StepSchedule, schedule_from_path
-from emulators.explore.counterexample.schedule_replay import replay_schedule, save_recording
+from emulators.explore.counterexample.schedule_replay import (
+    ScheduledRun,
+    replay_schedule,
+    save_recording,
+)
 from emulators.explore.counterexample.shrink import shortest_counterexample, shrink_path
 from emulators.explore.counterexample.single_schedule import answer_for_schedule
 from emulators.explore.device.batch_medium import BatchCallMedium, BatchMedium
 from emulators.explore.device.global_variables import SharedVariableStore, UnsupportedSharing
 from emulators.explore.device.program_model import ProgramModel
+from emulators.explore.device.situation_replay import SituationReplay
 from emulators.explore.fault_model import FaultModel, fault_model_of
 from emulators.explore.monitors.conditions import StateCondition, describe_condition_bounds
 from emulators.explore.monitors.property_monitors import NoFailure, PropertyMonitors
 from emulators.explore.monitors.vacuity import always_exempt_devices
-from emulators.explore.search.default_search import run_default_search
+from emulators.explore.search.default_search import RandomPolicy, run_default_search
 from emulators.explore.search.global_states import TransitionSystem
-from emulators.explore.search.limitations import describe_device_bounds, describe_opaque_devices
+from emulators.explore.search.limitations import (
+    describe_device_bounds,
+    describe_opaque_devices,
+    has_gaps,
+)
 from emulators.explore.search.livelock import find_livelock
 from emulators.explore.search.parallel import ParallelSearch
 from emulators.explore.search.round_based import RoundBasedSystem
@@ -81,6 +90,7 @@ from emulators.runs.run_network import build_network
 from emulators.scenarios.network import Network, fixed_byzantine_devices
 from emulators.simulation import watchdog
 from emulators.simulation.garbage_collection import rare_garbage_collection
+from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 
 NO_CLOCK_REASON = "it measures time, and a search has no clock"
@@ -136,10 +146,7 @@ class Explorer:
 
     def check_schedule(self, schedule: StepSchedule) -> ExploreAnswer:
         """Run a single schedule instead of searching, and return the answer for it."""
-        # The system is built only because that adds the scenario's faults to `self.fault_model`.
-        # Sharing that a search cannot model is no obstacle to a single run.
-        with contextlib.suppress(UnsupportedSharing):
-            self._build_system(self.options).close()
+        self._load_fault_model()
         checks = self.options.random_run_checks
         schedule_has_rounds = schedule.rounds > 0
         if schedule_has_rounds != self.options.in_rounds:
@@ -150,6 +157,22 @@ class Explorer:
         answer.strategy = "one schedule"
         self._save_counterexample(answer)
         return answer
+
+    def random_runs(self, count: int) -> Iterator[ScheduledRun]:
+        """Yield recorded runs with random schedules, which are the same each time."""
+        self._load_fault_model()
+        options = self.options
+        config = self._run_config()
+        program = ProgramCode()
+        for number in range(count):
+            policy = RandomPolicy(config, number, options.timeouts, options.timers)
+            yield ScheduledRun(config, options.replay_checks, policy, record=True, program=program)
+
+    def _load_fault_model(self) -> None:
+        """Add the scenario's faults to `self.fault_model`, which building the system does."""
+        # What a search cannot model is no obstacle to a single run.
+        with contextlib.suppress(SearchInconclusive):
+            self._build_system(self.options).close()
 
     def progress(self) -> int:
         """Return a number that the watchdog polls to detect an endless loop in the user's code.
@@ -170,6 +193,9 @@ class Explorer:
         """Return the configuration of a run with the same network and faults as the search."""
         config = self.options.config
         plan = self.fault_model.schedule_options(self.options.bounds)
+        situation = self.options.situation
+        if situation is not None:
+            return situation.run_config(plan, self.options.in_rounds)
         return replace(config, plan=plan, network=self.fault_model.recorded_network(config))
 
     def _save_counterexample(self, answer: ExploreAnswer) -> None:
@@ -182,8 +208,15 @@ class Explorer:
     def _build_system(self, options: SearchOptions) -> TransitionSystem:
         """Load the program, and return its transition system with monitors for all properties."""
         config = options.config
-        device_class, modules, network, properties = _load_program(options)
+        situation = None
+        if options.situation is not None:
+            situation = SituationReplay(options.situation, options.in_rounds)
+        device_class, modules, network, properties = _load_program(options, situation)
         shared = SharedVariableStore(modules)
+        monitors = self._build_monitors(options, properties, shared)
+        if situation is not None:
+            shared = situation.observe(monitors, shared)
+            network = situation.network
 
         fault_model = fault_model_of(network, options.faults, config.devices, config.seed or 0)
         fault_model = fault_model.with_victims(options.victims)
@@ -192,7 +225,7 @@ class Explorer:
         self.fault_model = fault_model
         factory, byzantine = fault_model.device_factory(device_class, config.devices)
 
-        monitors = self._build_monitors(options, properties, shared)
+        graph = fault_model.topology_graph(config.devices) if situation is None else situation.graph
         program = ProgramModel(
             factory,
             config.devices,
@@ -203,7 +236,7 @@ class Explorer:
             numbers_messages=monitors.observes_messages,
             keeps_final_state=monitors.has_end_checks or bool(monitors.observed_states.conditions),
             snapshots=monitors.snapshots,
-            graph=fault_model.topology_graph(config.devices),
+            graph=graph,
             fifo_senders=fault_model.fifo_senders(config),
             byzantine=byzantine,
             faults=fault_model.faults,
@@ -212,9 +245,10 @@ class Explorer:
             reduced=self._may_join_steps(options) and not _needs_single_steps(options),
             keeps_all_states=CAN_FINISH in options.checks,
             reached_todos=self._reached_todos,
+            max_timeouts=options.timers,
         )
         system_class = RoundBasedSystem if options.in_rounds else TransitionSystem
-        return system_class(program, shared, monitors)
+        return system_class(program, shared, monitors, situation)
 
     def _build_monitors(
         self, options: SearchOptions, properties: list[Property], shared: SharedVariableStore
@@ -262,6 +296,7 @@ class Explorer:
             or monitors.snapshots is not None
             or "receive" in monitors.observed_kinds
             or self.fault_model.faults.restarts > 0
+            or options.situation is not None  # Its devices have an ordinary medium already.
         )
         uses_legacy_syntax = factory_uses_legacy_syntax(device_class)
         if self._may_join_steps(options) and not needs_single_receives:
@@ -349,7 +384,11 @@ class Explorer:
         """
         options = search.options
         name = search.result.violated_property
-        schedule = schedule_from_path(path, search.system.message_table, options.in_rounds)
+        system = search.system
+        earlier_messages = () if system.situation is None else system.situation.earlier_messages
+        schedule = schedule_from_path(
+            path, system.message_table, options.in_rounds, earlier_messages
+        )
         run = replay_schedule(self._run_config(), options.replay_checks, schedule)
         if run.mismatch:
             raise Nondeterministic(f"on replay, {run.mismatch}")
@@ -409,6 +448,8 @@ class Explorer:
             ]
         conditions = search.system.monitors.observed_states.conditions
         bounds.extend(self.fault_model.left_out)
+        if search.system.situation is not None:
+            bounds.extend(search.system.situation.describe_lasting_faults())
         bounds.extend(describe_condition_bounds(conditions, search.result.stage))
         bounds.extend(describe_device_bounds(search.system))
         return bounds
@@ -472,18 +513,24 @@ class _LoadedProgram(NamedTuple):
     properties: list[Property]
 
 
-def _load_program(options: SearchOptions) -> _LoadedProgram:
+def _load_program(options: SearchOptions, situation: SituationReplay | None) -> _LoadedProgram:
     """Load the program and its scenario, and create the properties that will watch it.
 
-    Raises `UnsupportedSharing` if loading draws random numbers, which a search cannot vary.
+    A `situation` has loaded them already, for the run that leads to it. Raises `UnsupportedSharing`
+    if loading draws random numbers, which a search cannot vary.
     """
     config = options.config
-    draws = Recording(Seeded(config.seed or 0))
-    scheduler = Scheduler(draws)
-    scheduler.attach()
-    with activate_scheduler(scheduler), suppress_output():
-        loader, _, device_class = load(config)
-        network = build_network(config, loader)
+    if situation is None:
+        draws = Recording(Seeded(config.seed or 0))
+        scheduler = Scheduler(draws)
+        scheduler.attach()
+        with activate_scheduler(scheduler), suppress_output():
+            loader, _, device_class = load(config)
+            network = build_network(config, loader)
+    else:
+        draws = situation.draws_while_loading
+        loaded = situation.loaded_run
+        loader, device_class, network = loaded.loader, loaded.device_class, loaded.network
     properties = options.create_properties(loader.modules())
     if draws.taken:
         raise UnsupportedSharing("the file draws random numbers while it is loaded")
@@ -527,6 +574,9 @@ def _copy_statistics(search: SearchStrategy, answer: ExploreAnswer) -> None:
     answer.walks = result.walks
     answer.stop_reason = result.stop_reason
     answer.completed_runs = search.checker.completed_runs
+    is_systematic = search.options.strategy in ("bfs", "dfs") and not search.options.stages
+    has_finished = not (result.stop_reason or result.violated_property or search.checker.doubt)
+    answer.is_complete = is_systematic and has_finished and not has_gaps(search.system)
     answer.steps = _count_executed_steps(search.system)
 
 
@@ -540,10 +590,7 @@ def _describe_doubts(search: SearchStrategy) -> list[str]:
     if conditions:
         # A condition may read an attribute that no device has. The message about it suggests a
         # similar name from these devices.
-        devices = []
-        for automaton in search.system.automata:
-            newest_state = max(automaton.states)
-            devices.append(automaton.inspect(newest_state).device)
+        devices = search.system.sample_devices()
         doubts += [condition.describe_unknown_attribute(devices) for condition in conditions]
     return [doubt for doubt in doubts if doubt]
 

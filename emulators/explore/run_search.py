@@ -133,7 +133,9 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
     Some properties are checked only at the end of a run. A search may have seen few ends or none,
     whereas an ordinary run always ends, at its limit if necessary.
     """
-    if not _needs_ordinary_run(options.config, answer):
+    # An ordinary run would not pass through the situation, or keep within the limit on timers.
+    is_restricted = options.situation is not None or options.timers is not None
+    if is_restricted or not _needs_ordinary_run(options.config, answer):
         return answer
     config = replace(
         options.config, checks=options.replay_checks.checks, seed=options.config.seed or 0

@@ -17,6 +17,7 @@ from emulators.explore.monitors.conditions import (
     is_condition,
     is_property_name,
 )
+from emulators.explore.situation import Situation
 from emulators.properties.factories import ChosenProperty, PropertyFactory, make_properties
 from emulators.properties.property import Property
 from emulators.properties.textbook.deadlock_and_termination import Deadlock, Termination
@@ -95,6 +96,10 @@ class SearchOptions:
     """If any devices are named here, only they may crash or restart."""
     usual_delays: bool = False
     """Whether to dismiss a run that has longer delays than the algorithm is meant to survive."""
+    situation: Situation | None = None
+    """Where the search starts. By default, it starts with the construction of the devices."""
+    timers: int | None = None
+    """How often the timers and timeouts of each device may expire. None means no limit."""
 
     def __post_init__(self) -> None:
         self.conditions()  # Called only to validate them: it raises `UsageError` for a bad one.
@@ -106,6 +111,13 @@ class SearchOptions:
             self._validate_guiding_conditions()
         if self.jobs > 1:
             self._validate_jobs()
+        if self.situation is not None:
+            self._validate_situation(self.situation)
+        if self.timers is not None:
+            self._validate_timers(self.timers)
+        self._validate_network_and_strategy()
+
+    def _validate_network_and_strategy(self) -> None:
         if self.config.type not in ("sync", "async"):
             raise UsageError(
                 f"--type {self.config.type}: a search explores sync and async networks"
@@ -119,6 +131,22 @@ class SearchOptions:
                 "--losses, --duplicates, --crashes, --restarts and --timeouts are not explored in "
                 "rounds: leave out --type sync"
             )
+
+    def _validate_situation(self, situation: Situation) -> None:
+        if self.symmetric:
+            raise UsageError("--symmetric needs devices that are alike, as they are at the start")
+        if self.in_rounds and not situation.is_in_rounds:
+            raise UsageError(
+                f"the run is asynchronous at {situation.description}: leave out --type sync"
+            )
+
+    def _validate_timers(self, timers: int) -> None:
+        if timers < 0:
+            raise UsageError(f"timers is the number of times that they may expire, not {timers}")
+        if self.in_rounds:
+            raise UsageError("timers cannot be limited in rounds, where time passes for everybody")
+        if self.graph_checks:
+            raise UsageError(f"{self.graph_checks[0]} needs all states, so leave timers unlimited")
 
     def _validate_victims(self) -> None:
         devices = self.config.devices

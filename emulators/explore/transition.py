@@ -23,6 +23,8 @@ FAULT_STEP_KINDS = FAULT_MOVES
 """The kinds of steps that are faults, in the order of the fields of `Faults`."""
 SEND_OUTPUT_KINDS = ("send", "undeliverable")
 """The kinds of outputs that a call of ``send`` can have."""
+IN_TRANSIT = "in transit"
+"""The kind of output for a message that is on its way to the device when a search begins."""
 
 GlobalState = tuple[int, ...]
 """The local state of each device, followed by the fields that `TransitionSystem` describes."""

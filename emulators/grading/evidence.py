@@ -184,6 +184,11 @@ def _why(
         messages=messages,
         has_flooded=has_flooded,
     )
+    return with_story(why, story)
+
+
+def with_story(why: Why, story: Sequence[str]) -> Why:
+    """Return an explanation whose notes begin with the last steps of the story, if there is one."""
     return structs.replace(why, notes=(*_story_so_far(story), *why.notes))
 
 

@@ -1,52 +1,76 @@
-"""Search through all schedules of a submission, as a case requires it."""
+"""`Schedules`: a search through all orders of messages, as a case of a suite requires it."""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, fields, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import UsageError
+from emulators.base.phrases import plural
+from emulators.base.source_locations import location_of_function
+from emulators.base.usage_error import closest_match
+from emulators.explanation.answer import Why
 from emulators.explore.answer import HOLDS, Counterexample, ExploreAnswer
+from emulators.explore.byzantine_values import with_byzantine_devices
+from emulators.explore.goals import search_for_goal
+from emulators.explore.monitors.conditions import Predicate
 from emulators.explore.report import format_state_count
-from emulators.explore.run_search import explore
+from emulators.explore.run_search import run_search
 from emulators.explore.search_options import SearchOptions
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
-from emulators.grading.evidence import replay_of
+from emulators.grading.evidence import replay_of, with_story
 from emulators.grading.failure_order import kind_of_property
 from emulators.grading.graded_run import FAILS
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed
 from emulators.grading.run_execution import graded_run
 from emulators.grading.runs import NO_FAILURE, Runs
+from emulators.grading.stories.story_ending import StoryEnding, tell_story
 from emulators.properties.mistakes import PropertyMistake
+from emulators.runs.config import NO_CHECKS
 from emulators.runs.run import RunConfig
 from emulators.simulation.watchdog import strict_watchdog
 
 _ORDINARY_RUNS = 10
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 200}
+_SET_BY_GRADER = ("config", "checks", "save", "situation")
+"""The fields of `SearchOptions` that a suite cannot choose."""
+_OTHER_KEYWORDS = ("story", "type", "devices", "settings", "network", "fifo", "decisions")
+"""The keywords of `Submission.schedules` that are no such fields."""
+
+Goal = str | Predicate
+"""A condition on the devices, as a text such as ``devices[0].leader == 2`` or as a function."""
 
 
 @dataclass
 class Schedules:
-    """Search through all schedules of an algorithm, as a case requires it.
+    """A search through all schedules of an algorithm, as `Submission.schedules` returns it.
 
-    `recording` is the file for a run that fails.
+    Nothing runs until you call `satisfy`.
     """
 
     config: RunConfig
     recording: Path | None = None
+    """The file for a run that fails."""
     case: CurrentCase | None = None
     asked: dict[str, Any] = field(default_factory=dict)
+    """The bounds of the search, as fields of `SearchOptions`."""
     coverage: Coverage = field(default_factory=Coverage)
+    goals: Sequence[Goal] = ()
+    story: Runs | None = None
+    """The runs of the story at whose end the search starts."""
+    byzantine: Sequence[int] = ()
 
     def satisfy(self, *checks: str, rules: Sequence[str] = ()) -> None:
-        """Search all schedules, and raise `Failed` if one violates a property.
+        """Search all schedules. Raise `Failed` if one violates a property, or none reaches a goal.
 
-        `checks` are names as after ``--check``, and `rules` work as in `Runs.satisfy`. Raises
-        `Failed`, or `CouldNotRun` where the file cannot be loaded.
+        `checks` are names as after ``--check``, and `rules` work as in `Runs.satisfy`. Without any
+        checks or goals, the search looks for a deadlock. Raises `CouldNotRun` if the file cannot be
+        loaded.
         """
         self.coverage.rules.check(self._satisfy, checks, rules, self.config)
 
@@ -54,65 +78,170 @@ class Schedules:
         checks = tuple(names)
         properties = SearchOptions(self.config, checks).run_properties
         self.config.chosen_properties(properties)
+        if self.goals and not checks:
+            checks = (NO_CHECKS,)
+
+        endings = [] if self.story is None else tell_story(self.story, properties)
         if self.config.separate:
             self._satisfy_in_ordinary_runs(properties)
-            return
+        elif self.story is None:
+            self._search(checks, ending=None)
+            with contextlib.suppress(UsageError):
+                graded_run(replace(self.config, **_BRIEF))  # shows the variables that devices share
+        elif not endings:
+            self.coverage.note("nothing was searched, because the story missed its situation")
+        else:
+            for ending in endings:
+                self._search(checks, ending)
+
+    def _search(self, checks: tuple[str, ...], ending: StoryEnding | None) -> None:
+        """Search from the start or from the end of a story: for violations, and then for goals."""
+        with _as_verdict():
+            options = self._options(checks, ending)
+            _, answer = run_search(options)
+        if answer.counterexample is not None:
+            raise _failure(answer.counterexample, ending)
+        self.coverage.note(_describe_extent(answer, options))
+
+        for goal in self.goals:
+            with _as_verdict():
+                goal_answer = search_for_goal(options, goal)
+            if goal_answer.counterexample is not None:
+                raise _failure(goal_answer.counterexample, ending)
+            [condition] = replace(options, checks=(), invariants=(), goals=(goal,)).conditions()
+            if goal_answer.is_reached:
+                self.coverage.note(f"some schedule reaches the goal: {condition.text}")
+            else:
+                reason = _why_undecided(goal_answer.search)
+                self.coverage.note(f"{reason} before it found the goal: {condition.text}")
+
+    def _options(self, checks: tuple[str, ...], ending: StoryEnding | None) -> SearchOptions:
         if self.recording is not None:
             with contextlib.suppress(OSError):  # a read-only folder: the verdict is the same
                 self.recording.parent.mkdir(parents=True, exist_ok=True)
-        recording = None if self.coverage.rules.broken else self.recording  # keeps the rule's
-        try:
-            with strict_watchdog():
-                answer = explore(self.config, checks=checks, save=recording, **self.asked)
-        except PropertyMistake:
-            raise
-        except UsageError as error:
-            raise CouldNotRun(str(error)) from None
-        example = answer.counterexample
-        if example is not None:
-            violation = example.violation
-            if violation.property == FAILS:
-                violation = replace(violation, sentence=NO_FAILURE)
-            failure = Failed(
-                violation.reason,
-                violation.sentence,
-                violation.hint,
-                _evidence(example),
-                check=violation.property,
-            )
-            failure.failure_kind = kind_of_property(violation.property)
-            raise failure
-        self.coverage.note(_how_far(answer, self.config))
-        with contextlib.suppress(UsageError):
-            graded_run(replace(self.config, **_BRIEF))  # shows the variables that devices share
+        # The recording of a broken rule is the one that the report shows.
+        recording = None if self.coverage.rules.broken else self.recording
+        if ending is None:
+            config = with_byzantine_devices(self.config, self.byzantine)
+            return SearchOptions(config, checks, save=recording, **self.asked)
+        situation = ending.situation
+        config = situation.search_config(self.config.type)
+        return SearchOptions(config, checks, save=recording, situation=situation, **self.asked)
 
     def _satisfy_in_ordinary_runs(self, checks: Sequence[str]) -> None:
         """Check some random schedules, because a search cannot give devices separate memory."""
+        if self.story is not None:
+            return  # Its runs have been checked, and ordinary ones would not reach its situation.
         configs = [replace(self.config, seed=seed) for seed in range(1, _ORDINARY_RUNS + 1)]
         with contextlib.suppress(CouldNotRun):  # an inconclusive search passes too
             Runs(configs, self.recording, self.case, coverage=self.coverage).satisfy(*checks)
 
 
-def _how_far(answer: ExploreAnswer, config: RunConfig) -> str:
+def check_search_options(
+    config: RunConfig, options: Mapping[str, Any], goals: Sequence[Goal], has_story: bool
+) -> None:
+    """Raise `TypeError` or `ValueError`, which are suite errors, for options that make no sense."""
+    # Earlier releases passed any field of `SearchOptions` on, so those are still accepted.
+    known = [option.name for option in fields(SearchOptions) if option.name not in _SET_BY_GRADER]
+    for name in options:
+        if name not in known:
+            suggestion = closest_match(name, [*known, *_OTHER_KEYWORDS])
+            advice = f"did you mean {suggestion}?" if suggestion else "see the reference for suites"
+            raise TypeError(f"schedules has no keyword {name!r}; {advice}")
+    if has_story and options["symmetric"]:
+        raise ValueError("schedules: after a story, the devices are not symmetric")
+    try:
+        SearchOptions(config, goals=tuple(goals), **options)
+    except UsageError as error:
+        raise ValueError(f"schedules: {error}") from None
+
+
+def named_goals(goals: Sequence[Goal] | Mapping[str, Predicate]) -> list[Goal]:
+    """Return the goals of a case as a list, in which every function has a name for the report.
+
+    Raises `TypeError` for anything that is not a goal.
+    """
+    if isinstance(goals, Mapping):
+        return [_with_description(goal, description) for description, goal in goals.items()]
+    if isinstance(goals, str) or callable(goals):
+        raise TypeError("goals takes a list of conditions, or a dictionary that describes each")
+    named: list[Goal] = []
+    for goal in goals:
+        if isinstance(goal, str) or getattr(goal, "__name__", "") not in ("", "<lambda>"):
+            named.append(goal)
+        else:
+            named.append(_with_description(goal, f"the condition at {location_of_function(goal)}"))
+    return named
+
+
+def _with_description(goal: Predicate, description: str) -> Predicate:
+    if not callable(goal):
+        raise TypeError(f"a goal is a function of the devices, not {goal!r}")
+    described = partial(goal)
+    described.__doc__ = description
+    return described
+
+
+@contextlib.contextmanager
+def _as_verdict() -> Iterator[None]:
+    """Context manager for a search, in which a file that cannot be used raises `CouldNotRun`."""
+    try:
+        with strict_watchdog():
+            yield
+    except PropertyMistake:
+        raise
+    except UsageError as error:
+        raise CouldNotRun(str(error)) from None
+
+
+def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
     """Return what a search that has found nothing wrong has seen."""
-    schedules = f"schedules of {config.devices} devices"
+    schedules = f"schedules of {options.config.devices} devices"
+    if options.situation is not None:
+        schedules += " after the story"
     if not answer.holds:
         return f"a search of the {schedules} was inconclusive"
-    return (
-        f"all {schedules}"
-        if answer.verdict == HOLDS
-        else f"some {schedules} ({format_state_count(answer.states)})"
-    )
+    states = format_state_count(answer.states)
+    if answer.stop_reason == "states":
+        return f"some {schedules} (the search ran out of states after {states})"
+    is_all = answer.verdict == HOLDS or (options.situation is not None and answer.is_complete)
+    if not is_all:
+        return f"some {schedules} ({states})"
+    if options.timers is None:
+        return f"all {schedules}"
+    return f"all {schedules} with at most {plural(options.timers, 'timeout')} per device"
 
 
-def _evidence(example: Counterexample) -> Evidence:
-    config, recording = example.config, example.recording
+def _why_undecided(answer: ExploreAnswer | None) -> str:
+    """Return why a search could neither reach a goal nor rule it out."""
+    if answer is not None and answer.stop_reason == "states":
+        return "the search ran out of states"
+    return "the search reached a limit"
+
+
+def _failure(example: Counterexample, ending: StoryEnding | None) -> Failed:
+    violation = example.violation
+    sentence = NO_FAILURE if violation.property == FAILS else violation.sentence
+    evidence = _evidence(example, ending)
+    failure = Failed(violation.reason, sentence, violation.hint, evidence, check=violation.property)
+    failure.failure_kind = kind_of_property(violation.property)
+    return failure
+
+
+def _evidence(example: Counterexample, ending: StoryEnding | None) -> Evidence:
+    config = example.config
+    recording = example.recording
     replay = replay_of(recording, config) if recording is not None else ""
+    schedule = "one of all schedules" if ending is None else "one of all schedules after the story"
+
+    def trace() -> Why:
+        return with_story(example.trace_causes(), () if ending is None else ending.lines)
+
     return Evidence(
-        run=f"{config.algorithm}, one of all schedules, {config.devices} devices",
+        run=f"{config.algorithm}, {schedule}, {config.devices} devices",
         recording=recording,
         replay=replay,
         window=f"{replay} --gui" if replay else "",
         checks=config.checks,
-        trace=example.trace_causes,
+        trace=trace,
     )

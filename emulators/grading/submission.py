@@ -42,11 +42,14 @@ from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.program import constant_of
 from emulators.runs.run import RunConfig, validate_config
 from emulators.runs.validation import validate_options
+from emulators.scenarios.schedule_options import Bounds
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.model import models_of
 
 if TYPE_CHECKING:  # few suites need the model checker, which takes a while to import
-    from emulators.grading.schedules import Schedules
+    from emulators.explore.fault_model import Faults
+    from emulators.explore.monitors.conditions import Predicate
+    from emulators.grading.schedules import Goal, Schedules
 
 BOTH = ("sync", "async")
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
@@ -386,39 +389,105 @@ class Submission:
         states: int = 5_000,
         moves: int = 0,
         settings: Mapping[str, Any] | None = None,
+        story: Callable[[Stage], object] | None = None,
+        goals: Sequence[Goal] | Mapping[str, Predicate] = (),
+        invariants: Sequence[Predicate] = (),
+        prunes: Sequence[Goal] = (),
+        stages: Sequence[Goal] = (),
+        faults: Faults | None = None,
+        victims: Sequence[int] = (),
+        byzantine: Sequence[int] = (),
+        symmetric: Sequence[int] = (),
+        bounds: Bounds | None = None,
+        depth: int | None = None,
+        timeouts: bool = False,
+        timers: int | None = None,
+        network: Mapping[str, Any] | None = None,
+        fifo: bool = False,
+        decisions: Iterable[float] = (),
         **asked: Any,
     ) -> Schedules:
         """Return a search through all possible message orders. This is practical for only a few
-        devices.
+        devices, or for a few steps after a story.
 
         Call `satisfy` on the result with the names of properties. The search also checks that no
         device fails. Check only what must hold under arbitrary delays.
 
-        The search stops after `states` states, so the verdict is the same on every machine. `moves`
-        adds random runs with that many moves in total, for programs such as Paxos in which a
-        breadth-first search does not get far. `faults=Faults(losses=1)` adds faults, and
-        `bounds=Bounds(work=1)` limits the random choices.
+        - `story`: a function that directs a run, as for `runs`. The search starts where it ends.
+          Messages that it holds back are then in transit. Its crashes, partitions and `lose` rules
+          stay in force. If it misses a situation of `Stage.reach`, nothing is searched.
+        - `goals`: conditions that some schedule has to reach, not necessarily the same schedule.
+          Each is a text as after `--goal`, or a function of the devices that are not down. A
+          dictionary gives each function a clause for the report, as in `{"a leader is elected":
+          has_leader}`.
+        - `invariants`: functions of the devices that must be true in every state.
+        - `states`: the search stops after so many, so the verdict is the same on every machine.
+        - `moves`: adds random runs with that many moves in total, for programs such as Paxos in
+          which a breadth-first search does not get far.
+        - `faults`: the faults to try, as in `Faults(losses=1)`. Only the `victims` crash or
+          restart, if you name any.
+        - `bounds`: limits the random choices, as in `Bounds(work=1)`.
+        - `timers`: how often the timers and timeouts of each device may expire. This makes the
+          search of a program with heartbeats or retries finite.
+        - `timeouts`, `depth`, `prunes`, `stages`, `symmetric` and `byzantine` work like the options
+          of `explore` with these names.
+        - `settings`, `network` and `fifo` work as they do for `runs`, except that `network` cannot
+          be a function. `decisions` are the first random numbers of the story's run.
 
-        A submission fails only if a violating run is found. If the search uses up its budget or is
-        inconclusive, the case passes with a note that says so. You should therefore check ordinary
-        runs first.
+        A submission fails only if a violating run is found, or if a complete search does not reach
+        a goal. If the search runs out of states or is inconclusive, the case passes with a note
+        that says so. You should therefore check ordinary runs first. An unknown keyword is a suite
+        error.
         """
-        from emulators.grading.schedules import Schedules
+        from emulators.explore.fault_model import Faults
+        from emulators.grading.schedules import Schedules, check_search_options, named_goals
 
-        name = self.name_of(algorithm or self.algorithm)
-        config = RunConfig(
-            self.lecture, name, type, devices, 1, self.folder, settings=dict(settings or {})
+        decisions = tuple(decisions)
+        if story is None and decisions:
+            raise ValueError("schedules takes decisions only together with a story")
+        if story is not None and byzantine:
+            raise ValueError("with a story, name the Byzantine devices in its network")
+        runs = replace(self, seeds=None, in_turns=False).runs(
+            algorithm,
+            types=(type,),
+            devices=(devices,),
+            seeds=1,
+            network=network,
+            decisions=lambda size, seed: decisions,
+            story=story,
+            settings=dict(settings or {}),
+            fifo=fifo,
         )
-        config = replace(
+        config = replace(runs.configs[0], seed=1)
+        options = {
+            **asked,
+            "strategy": "auto" if moves else "bfs",
+            "states": states,
+            "moves": moves,
+            "invariants": tuple(invariants),
+            "prunes": tuple(prunes),
+            "stages": tuple(stages),
+            "faults": faults or Faults(),
+            "victims": tuple(victims),
+            "symmetric": tuple(symmetric),
+            "bounds": bounds or Bounds(),
+            "depth": depth,
+            "timeouts": timeouts,
+            "timers": timers,
+        }
+        options.pop("progress", None)  # Earlier releases accepted it, but nobody watches a grader.
+        goal_list = named_goals(goals)
+        check_search_options(config, options, goal_list, has_story=story is not None)
+        return Schedules(
             config,
-            stands_for=self._stands_for(algorithm),
-            template=self.template_name,
-            **self.run_options,
+            self._recording(),
+            self.case,
+            options,
+            self.coverage,
+            goals=goal_list,
+            story=None if story is None else runs,
+            byzantine=byzantine,
         )
-        validate_options(config)
-        self._check(config)
-        asked |= {"states": states, "moves": moves, "strategy": "auto" if moves else "bfs"}
-        return Schedules(config, self._recording(), self.case, asked, self.coverage)
 
     def _stands_for(self, algorithm: str) -> str:
         """Return the published name of a class that the student has called differently."""

@@ -47,6 +47,7 @@ if TYPE_CHECKING:
     from emulators.scenarios.actions import Action
     from emulators.scenarios.attack import Attack
     from emulators.scenarios.schedule_options import ScheduleOptions
+    from emulators.scenarios.takeover import Takeover
     from emulators.scenarios.workload import Workload
 
 REAL_PROCESS_TYPES = ("process", "zeromq")
@@ -151,6 +152,29 @@ class RunConfig(ConfigOptions):
     def is_live(self) -> bool:
         """Whether the user has taken the action "live", to make requests in place of clients."""
         return any(action.kind == "live" for action in self.actions)
+
+    @property
+    def takeover(self) -> Takeover | None:
+        """The schedule of a search that continues this run from a situation, if there is one."""
+        takeovers = [action.takeover for action in self.actions if action.takeover is not None]
+        return takeovers[-1] if takeovers else None
+
+    def with_takeover(self, **changes: Any) -> RunConfig:
+        """Return the configuration in which these fields of `takeover` are changed."""
+        takeover = self.takeover
+        assert takeover is not None
+        changed = replace(takeover, **changes)
+        actions = [
+            replace(action, takeover=changed) if action.takeover is takeover else action
+            for action in self.actions
+        ]
+        return replace(self, actions=tuple(actions))
+
+    @property
+    def latest_plan(self) -> ScheduleOptions | None:
+        """The options of the search whose schedule decides the end of this run, or None."""
+        takeover = self.takeover
+        return self.plan if takeover is None else takeover.plan
 
     @property
     def counts_operations(self) -> bool:
@@ -277,6 +301,10 @@ class RunConfig(ConfigOptions):
         options = self.emulator_options()
         if self.type == "stepping":
             options["actions"] = self.actions
+        if self.takeover is not None:
+            from emulators.simulation.timing.schedule_takeover import ScheduleTakeover
+
+            options["start_takeover"] = ScheduleTakeover
         return partial(constructor, **options)
 
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:

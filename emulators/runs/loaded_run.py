@@ -65,23 +65,23 @@ class LoadedRun:
         self._scheduler = scheduler
         scheduler.attach()
         with activate_scheduler(scheduler):
-            self._loader, self.module, self._device_class = load(config, program)
-            self._network = build_network(config, self._loader)
+            self.loader, self.module, self.device_class = load(config, program)
+            self.network = build_network(config, self.loader)
             self._guards, self._locator = _create_checks(
-                config, self._loader, self._device_class, properties
+                config, self.loader, self.device_class, properties
             )
 
         # `build_emulator` calls these hooks with the emulator, once its devices exist.
         self._attach_hooks: list[AttachHook] = []
         load_hook = on_load.get()
         if load_hook is not None:
-            attach_hook = load_hook(self._loader, config)
+            attach_hook = load_hook(self.loader, config)
             if attach_hook is not None:
                 self._attach_hooks.append(attach_hook)
         if config.separate:  # the shared variables of which each device gets its own copy
             from emulators.runs.shared_memory.separation import SeparateMemory
 
-            memory = SeparateMemory(config.separate, self._loader, self._device_class, scheduler)
+            memory = SeparateMemory(config.separate, self.loader, self.device_class, scheduler)
             self._attach_hooks.append(memory.attach_to)
 
     def build_emulator(
@@ -91,9 +91,13 @@ class LoadedRun:
         quiet: bool,
         console: ConsolePrinter | None = None,
         source_lines: bool = True,
+        scheduler: Scheduler | None = None,
         **options: Any,
     ) -> Simulation:
         """Construct the devices and return their emulator. Call this only once.
+
+        A search calls it repeatedly, each time with a new `scheduler`, after it has reset the
+        variables of the program.
 
         Without `source_lines`, a violation names no lines of code. `options` go to the emulator.
         """
@@ -105,7 +109,7 @@ class LoadedRun:
         if config.type == "stepping":  # the user may break assumptions of the algorithm
             from emulators.runs.assumptions import SteppedRunObserver
 
-            all_observers.append(SteppedRunObserver(self._device_class))
+            all_observers.append(SteppedRunObserver(self.device_class))
         for observer in all_observers:
             if isinstance(observer, EventLocator):
                 observer.is_provided = is_provided
@@ -113,17 +117,17 @@ class LoadedRun:
         create_emulator = config.emulator_factory()
         emulator = create_emulator(
             config.devices,
-            self._device_class,
+            self.device_class,
             seed=config.seed,
             quiet=quiet,
             reports=False,
             limits=config.limits,
             observers=all_observers,
             is_given=is_provided,
-            scheduler=self._scheduler,
+            scheduler=scheduler or self._scheduler,
             properties=self._guards,
-            network=self._network,
-            within=self._loader.in_sys_modules,
+            network=self.network,
+            within=self.loader.in_sys_modules,
             console=console,
             run_options=config,
             **options,

@@ -18,6 +18,7 @@ from typing import Any
 from emulators.base.input_limits import MAX_DURATION, has_large_number
 from emulators.base.usage_error import UsageError
 from emulators.scenarios.fault_kinds import FAULT_BY_ACTION
+from emulators.scenarios.takeover import TAKEOVER, Takeover
 
 Scalar = bool | int | float | str | None
 """A value that can be put into a message, or passed to a device."""
@@ -82,6 +83,8 @@ class Action:
     method: str = ""
     """The method that a ``cue`` calls, or the name of a ``request``."""
     arguments: tuple[Scalar | tuple[Scalar, ...], ...] = ()
+    takeover: Takeover | None = None
+    """The schedule of a search that continues the run from here. Only a search sets it."""
 
     @classmethod
     def create(cls, step: int, kind: str, subject: int = 0, **details: Any) -> Action:
@@ -110,6 +113,11 @@ class Action:
         """
         step, kind, subject, *optional = stored
         details = optional[0] if optional else {}
+        if kind == TAKEOVER:
+            try:
+                return cls(step, kind, takeover=Takeover.parse(details))
+            except ValueError as error:
+                raise UsageError(f"the schedule of a search cannot be read: {error}") from None
         if kind not in _STORED_KINDS:
             raise UsageError(f"there is no action {kind!r}")
 
@@ -126,6 +134,8 @@ class Action:
     @property
     def details(self) -> dict[str, Any]:
         """The optional fields that this kind of action accepts and that are set, by name."""
+        if self.takeover is not None:
+            return self.takeover.to_json()
         details = {}
         for name in _DETAILS_BY_KIND.get(self.kind, ()):
             value = getattr(self, name)

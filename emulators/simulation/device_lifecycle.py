@@ -315,6 +315,10 @@ class DeviceLifecycle:
         """Undo one `expect_restart`, because the restart is due or will not happen."""
         self._pending_restarts -= 1
 
+    def expect_no_restarts(self) -> None:
+        """Undo every `expect_restart`, because none of the restarts will happen."""
+        self._pending_restarts = 0
+
     def crash(self, port: Port) -> None:
         """Crash a running device: save its stable attributes, and end its tasks and timers."""
         simulation = self._simulation

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
 from emulators.base.time_units import DEFAULT_LATENCY, ROUND
-from emulators.events.envelopes import Envelope
+from emulators.events.envelopes import Envelope, RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
@@ -29,6 +29,7 @@ from emulators.simulation.timing.round_timing import RoundTiming
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.scenarios.actions import Action
+    from emulators.scenarios.takeover import Takeover
     from emulators.scenarios.workload import ClientRequest
     from emulators.simulation.faults.interventions import Interventions
     from emulators.simulation.live.live_run import LiveRun
@@ -36,7 +37,7 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
 
 _USER_ACTION_KINDS = ("request", "timeout", "live", "end")
 """The actions that `UserActions` carries out."""
-_HARMLESS_ACTION_KINDS = ("pick", "delay", "swap", "cue", "request")
+_HARMLESS_ACTION_KINDS = ("pick", "delay", "swap", "cue", "request", "takeover")
 """After any other action, a program is not blamed for polling forever."""
 
 
@@ -81,6 +82,8 @@ class SteppingEmulator(Simulation):
     in_steps = True
     operation_steps = False
     """Whether each operation of a client is a step too."""
+    schedule_takeover: Any = None
+    """The `ScheduleTakeover` of the latest action that hands the run to a schedule, or None."""
 
     def __init__(
         self,
@@ -92,6 +95,7 @@ class SteppingEmulator(Simulation):
         timing: Callable[[Any], EventTiming] | None = None,
         actions: Iterable[Action] = (),
         steps: int | None = None,
+        start_takeover: Callable[[SteppingEmulator, Takeover], object] | None = None,
         **options: Any,
     ) -> None:
         # This comes before `super().__init__`, in which a device's constructor may make steps.
@@ -101,6 +105,8 @@ class SteppingEmulator(Simulation):
         self.target: float = inf  # the step at which the scheduler is interrupted next
         self.stop_condition: Callable[[], bool] | None = None  # checked after each step
         self.before_planned: Callable[[Action], object] = lambda action: None
+        self.on_takeover: Callable[[Any], object] = lambda schedule_takeover: None
+        self._start_takeover = start_takeover  # passed in, because it builds on this module
         self.ended = False
         self.has_operations = False  # whether a client has invoked an operation
         self._planned = sorted(actions, key=lambda action: action.step)
@@ -390,6 +396,8 @@ class SteppingEmulator(Simulation):
             self._picker.pick_under_schedule(action.subject)
         elif action.kind == "swap":
             self._swap_timing()
+        elif action.takeover is not None:
+            self._hand_to_schedule(action.takeover)
         elif action.kind in _USER_ACTION_KINDS:
             getattr(self.user_actions, action.kind)(action)
         else:
@@ -422,6 +430,45 @@ class SteppingEmulator(Simulation):
         if becomes_asynchronous:
             # Inboxes are now ordered by arrival, but a message that the user picked stays the next.
             self._picker.put_first_in_inbox()
+
+    # -- a schedule takes over
+
+    def _hand_to_schedule(self, takeover: Takeover) -> None:
+        """Arrange for the schedule of a search to take over the run."""
+        if self._start_takeover is None:
+            raise UsageError("only a run that is built from a RunConfig can follow a search")
+        if self.schedule_takeover is not None:
+            self.schedule_takeover.cancel()
+        if self._user_actions is not None:
+            self._user_actions.stop_waiting_for_user()
+        self.schedule_takeover = self._start_takeover(self, takeover)
+
+    def end_holds_and_pick(self) -> None:
+        """Release what the user holds back, and forget which message they have picked."""
+        from emulators.scenarios.actions import Action
+
+        self._picker.forget(self.picked_serial)
+        if self.holds_messages:
+            self._interventions.release(Action(self.steps, "release"))
+
+    @property
+    def has_rules(self) -> bool:
+        """Whether the user has a rule that drops or holds the messages that match it."""
+        return self._interventions.has_rules
+
+    def has_rule_to_drop(self, envelope: RawEnvelope) -> bool:
+        """Return whether one of the user's rules drops a message if it is sent now."""
+        return any(rule.kind == "lose" for rule in self._interventions.rules_for(envelope))
+
+    def sent_messages(self) -> list[RawEnvelope]:
+        """Return the messages that the devices have sent so far, oldest first."""
+        return [envelope for kind, _, _, envelope in self._sent_messages.events if kind == "send"]
+
+    def replace_timing(self, timing: EventTiming) -> None:
+        """Continue under another timing model, which the caller has prepared."""
+        self.timing = timing
+        self._event_timing = timing
+        self.connect_ports()
 
     # -- what ports and timing models ask for
 
@@ -463,6 +510,8 @@ class SteppingEmulator(Simulation):
             # `ticks_ahead` is time that has passed for this device alone, in early timeouts.
             started_at = timing.timeout_clock() + port.ticks_ahead
             message = self._await_once(port, remaining)
+            if timing.is_scheduled:  # a schedule has taken over, and only it can end the wait
+                return message
             elapsed = timing.timeout_clock() + port.ticks_ahead - started_at
             if message is not None or (remaining is not None and elapsed >= remaining):
                 return message

@@ -296,6 +296,11 @@ def active_threads() -> list[Any]:
     return list(dict.fromkeys(threads))  # without duplicates
 
 
+def is_thread(task: Task) -> bool:
+    """Return whether a task is a thread that the program has started."""
+    return task in _threads_by_task
+
+
 def tasks_running_methods_of(owner: object) -> list[Task]:
     """Return the tasks of the threads whose target is a method of `owner`, or that are `owner`."""
     tasks = []

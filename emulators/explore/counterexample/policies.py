@@ -13,7 +13,7 @@ from collections import Counter, deque
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from emulators.events.envelopes import CLASS, SENDER, SERIAL, RawEnvelope, as_envelope
+from emulators.events.envelopes import CLASS, DESTINATION, SENDER, SERIAL, RawEnvelope, as_envelope
 from emulators.explore.counterexample.schedule_notation import (
     CONSTRUCTION_STEP,
     MessagePosition,
@@ -34,12 +34,18 @@ class EndOfSchedule(ReplayDiverged):
     """Raised to end a run. If there is a message, it says which step was not possible."""
 
 
+def is_scheduled_in_rounds(config: RunConfig) -> bool:
+    """Return whether the part of a run that a policy decides is synchronous."""
+    takeover = config.takeover
+    return config.type == "sync" if takeover is None else takeover.in_rounds
+
+
 class SchedulingPolicy:
     """The base class of policies. It takes the decisions of one run, and records them as steps."""
 
     def __init__(self, config: RunConfig) -> None:
-        self.bounds = (config.plan or ScheduleOptions()).bounds
-        self.in_rounds = config.type == "sync"
+        self.bounds = (config.latest_plan or ScheduleOptions()).bounds
+        self.in_rounds = is_scheduled_in_rounds(config)
         self.steps = [CONSTRUCTION_STEP]
         """The schedule of the run so far."""
         self.emulator: Any = None
@@ -163,7 +169,9 @@ class SchedulingPolicy:
         if chosen_serial is None:
             return ScheduleStep(kind, device, task)
         inbox = self.emulator.ports[device].inbox
-        chosen = next(envelope for envelope in inbox if envelope[SERIAL] == chosen_serial)
+        chosen = next((envelope for envelope in inbox if envelope[SERIAL] == chosen_serial), None)
+        if chosen is None:
+            return ScheduleStep(kind, device, task, self._earlier_position(device, chosen_serial))
         chosen_sender = chosen[SENDER]
         class_name = chosen[CLASS].__name__
         earlier_classes = [
@@ -187,8 +195,23 @@ class SchedulingPolicy:
         """
         serial = None
         if step.message is not None and step.device in self.emulator.ports:
-            serial = _find_serial(self.emulator.ports[step.device].inbox, step.message)
+            is_earlier = step.message.index_in_channel < 0
+            inbox = self.emulator.ports[step.device].inbox
+            messages = self._earlier_messages(step.device) if is_earlier else inbox
+            serial = _find_serial(messages, step.message)
         return EnabledAction(step.kind, step.device, step.task, serial)
+
+    def _earlier_messages(self, device: int) -> list[RawEnvelope]:
+        """Return the messages to a device that were gone when the schedule took over the run."""
+        earlier = () if self.in_rounds else self.emulator.timing.earlier_messages
+        return [envelope for envelope in earlier if envelope[DESTINATION] == device]
+
+    def _earlier_position(self, device: int, serial: int) -> MessagePosition:
+        """Return the position of one of those messages, counted from the end of its channel."""
+        earlier = self._earlier_messages(device)
+        sender = next(envelope[SENDER] for envelope in earlier if envelope[SERIAL] == serial)
+        channel = [envelope[SERIAL] for envelope in earlier if envelope[SENDER] == sender]
+        return MessagePosition(sender, channel.index(serial) - len(channel))
 
 
 def _find_serial(inbox: Sequence[RawEnvelope], position: MessagePosition) -> int | None:
@@ -204,7 +227,7 @@ def _find_serial(inbox: Sequence[RawEnvelope], position: MessagePosition) -> int
         and (not position.class_name or envelope[CLASS].__name__ == position.class_name)
     )
     index = position.index_in_class if position.class_name else position.index_in_channel
-    return serials[index] if index < len(serials) else None
+    return serials[index] if -len(serials) <= index < len(serials) else None
 
 
 class ReplayPolicy(SchedulingPolicy):
@@ -304,7 +327,7 @@ class RecordedPolicy(SchedulingPolicy):
 
     def __init__(self, config: RunConfig) -> None:
         super().__init__(config)
-        self._remaining_decisions = iter(config.decisions)
+        self._remaining_decisions = iter((config.takeover or config).decisions)
 
     def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:
         """Return the recorded index in `menu`."""

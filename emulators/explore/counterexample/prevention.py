@@ -13,7 +13,7 @@ from typing import NamedTuple
 from emulators.explore import budget
 from emulators.explore.answer import Counterexample
 from emulators.explore.counterexample.policies import RecordedPolicy
-from emulators.explore.counterexample.schedule_replay import ScheduledRun
+from emulators.explore.counterexample.schedule_replay import ScheduledRun, with_decisions
 from emulators.explore.counterexample.single_schedule import (
     CONTINUATION_MOVES,
     FairReplayPolicy,
@@ -48,10 +48,11 @@ class _Delay(NamedTuple):
 
 def find_prevention_for_recording(config: RunConfig, checks: tuple[str, ...]) -> Prevention | None:
     """Recover the counterexample in a recording, and look for a delay that prevents it."""
-    assert config.plan is not None
+    plan = config.latest_plan
+    assert plan is not None
     policy = RecordedPolicy(config)
     run_checks = RunChecks(checks)
-    run = ScheduledRun(replace(config, decisions=()), run_checks, policy, config.plan.moves)
+    run = ScheduledRun(with_decisions(config, ()), run_checks, policy, plan.moves)
     example = answer_for_schedule(run.config, run_checks, run.schedule).counterexample
     if example is None:
         return None

@@ -11,6 +11,7 @@
     0^            device 0 restarts
     0^2, 0^2+     device 0 continues, and restarts before (or right after) its third send
     x1<0, +1<0    the message is lost, or duplicated
+    +1<0.-2       in a search from a situation: the last but one earlier message is duplicated
     0:1           the second task of device 0 continues
     0*3           the same step three times
 
@@ -29,7 +30,7 @@ from typing import NamedTuple
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
 from emulators.explore.device.message_table import MessageTable
-from emulators.explore.transition import ScheduleStep, Transition
+from emulators.explore.transition import IN_TRANSIT, ScheduleStep, Transition
 from emulators.simulation.timing.untimed import FAULTS_AT_SEND, RESTART_AFTER
 
 CONSTRUCTION_STEP = ScheduleStep("draw")
@@ -46,7 +47,7 @@ _STEP_PATTERN = re.compile(
     (?P<prefix>[x+]?)
     (?P<device>\d+)?
     (:(?P<task>\d+))?
-    (<(?P<sender>\d+)(\.(?P<skipped>\d+))?)?
+    (<(?P<sender>\d+)(\.(?P<skipped>-?\d+))?)?
     (?P<suffix>[-@^]?)
     (\((?P<draws>\d+(,\d+)*)\))?
     ((?P<stop>[~^])((?P<sends>\d+)(?P<after>\+?))?)?
@@ -64,7 +65,10 @@ class MessagePosition(NamedTuple):
 
     sender: int
     index_in_channel: int
-    """How many older messages from the same sender to the same device are still in transit."""
+    """How many older messages from the same sender to the same device are still in transit.
+
+    A negative index counts backward through the messages that were gone when the search began.
+    """
     class_name: str = ""
     """If this is set, the message is identified by `index_in_class` instead.
 
@@ -98,10 +102,16 @@ class StepSchedule(NamedTuple):
 
 
 def schedule_from_path(
-    path: Iterable[Transition], table: MessageTable, in_rounds: bool
+    path: Iterable[Transition],
+    table: MessageTable,
+    in_rounds: bool,
+    earlier_messages: Sequence[Sequence[int]] = (),
 ) -> StepSchedule:
-    """Convert a path of the search to a schedule that an ordinary run can follow."""
-    builder = _ScheduleBuilder(table, in_rounds)
+    """Convert a path of the search to a schedule that an ordinary run can follow.
+
+    `earlier_messages` has, for each device, those that were gone when the search began.
+    """
+    builder = _ScheduleBuilder(table, in_rounds, earlier_messages)
     for transition in path:
         builder.add_transition(transition)
     return StepSchedule(builder.steps, builder.rounds)
@@ -110,7 +120,10 @@ def schedule_from_path(
 class _ScheduleBuilder:
     """Collects the steps of a path, and tracks the messages in transit to find their positions."""
 
-    def __init__(self, table: MessageTable, in_rounds: bool) -> None:
+    def __init__(
+        self, table: MessageTable, in_rounds: bool, earlier_messages: Sequence[Sequence[int]]
+    ) -> None:
+        self._earlier_messages = earlier_messages
         self.steps = [CONSTRUCTION_STEP]
         self.rounds = 0
         self._table = table
@@ -121,10 +134,14 @@ class _ScheduleBuilder:
     def add_transition(self, transition: Transition) -> None:
         """Add those steps of a transition that are decisions in an ordinary run."""
         self._in_transit += [
-            output.subject for output in transition.outputs if output.kind in ("send", "duplicate")
+            subject
+            for kind, subject in transition.outputs
+            if kind == IN_TRANSIT or (kind == "send" and subject not in self._table.blocked)
         ]
         for step in transition.steps:
-            if step.message is not None:
+            if step.kind == "duplicate" and step.message not in self._in_transit:
+                self._add_duplicate_of_earlier_message(step)
+            elif step.message is not None:
                 self._add_message_step(step)
             elif step.kind == "round":
                 self.rounds += 1
@@ -149,13 +166,25 @@ class _ScheduleBuilder:
             for number in older
             if table.senders[number] == sender and table.destinations[number] == step.device
         ]
-        if step.kind != "duplicate":
+        if step.kind == "duplicate":
+            self._in_transit.append(step.message)
+        else:
             self._in_transit.remove(step.message)
         self._unread_in_round[step.device] -= 1
         if self._in_rounds and self._unread_in_round[step.device] == 0:
             return  # A schedule lists only choices, and the last message of a round leaves none.
         position = MessagePosition(sender, index_in_channel=len(older_in_channel))
         self.steps.append(step._replace(message=position))
+
+    def _add_duplicate_of_earlier_message(self, step: ScheduleStep) -> None:
+        """Add a step that duplicates a message which was gone when the search began."""
+        senders = self._table.senders
+        sender = senders[step.message]
+        earlier = self._earlier_messages[step.device]
+        channel = [number for number in earlier if senders[number] == sender]
+        index_from_end = channel.index(step.message) - len(channel)
+        self._in_transit.append(step.message)
+        self.steps.append(step._replace(message=MessagePosition(sender, index_from_end)))
 
     def _merge_into_last_step(self, draw: ScheduleStep) -> None:
         """Append a draw to the last step, which is the step during which it happens.

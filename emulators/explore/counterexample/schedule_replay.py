@@ -10,6 +10,7 @@ import sys
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from emulators.base.blame import raise_if_framework_fault
 from emulators.base.device_names import Names
@@ -22,12 +23,13 @@ from emulators.explore.answer import Counterexample, EventLine
 from emulators.explore.counterexample.policies import EndOfSchedule, ReplayPolicy, SchedulingPolicy
 from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.explore.device.counted_rounds import describe_excessive_delay
-from emulators.explore.monitors.conditions import DevicesByIndex
+from emulators.explore.monitors.conditions import DevicesByIndex, StateCondition
 from emulators.explore.monitors.property_monitors import NoFailure
 from emulators.explore.search_options import RunChecks
 from emulators.explore.transition import BoundedDecisions
-from emulators.kernel.decisions import Recording
+from emulators.kernel.decisions import Decision, DecisionSource, Recording, Seeded
 from emulators.properties.guard import raise_first_mistake
+from emulators.properties.property import Property
 from emulators.properties.subjects import IGNORED, MESSAGE
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, program_digest
@@ -36,6 +38,8 @@ from emulators.runs.prepared_run import Run, prepared
 from emulators.runs.untolerated_faults import describe_untolerated_faults
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 from emulators.scenarios.schedule_options import ScheduleOptions
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.schedule_takeover import ScheduleTakeover
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 
@@ -57,6 +61,9 @@ class ScheduledRun(Observer):
 
     Only a run with `record` set can become a counterexample. `program` caches the loaded code, so
     that a series of runs can share it.
+
+    If the configuration has a `takeover`, the run first leads to its situation as it did before.
+    The policy, the conditions and `length` then apply only from there on.
     """
 
     def __init__(
@@ -87,19 +94,32 @@ class ScheduledRun(Observer):
 
         source = BoundedDecisions(policy.decide, policy.bounds.most)
         self._decisions = Recording(source)
+        self._source: DecisionSource = self._decisions if record else source
+        self._lost: list[int] = []
+        self._is_policy_attached = False
+        self._ends_at_violation = length is None
+        run_config = replace(_config_for_policy(config, length), checks=checks.checks)
+        self._takeover = run_config.takeover
         with (
             suppress_output(),
             prepared(
-                replace(_config_for_policy(config, length), checks=checks.checks),
+                run_config,
                 quiet=True,
                 observers=[self],
                 properties=[NoFailure()],
-                choices=lambda seed: self._decisions if record else source,
+                choices=Seeded if self._takeover else lambda seed: self._source,
                 program=program,
             ) as run,
         ):
-            self._emulator = run.emulator
-            self._attach_policy(ends_at_violation=length is None)
+            self._emulator: Any = run.emulator
+            # `NoFailure` was installed first, but a chosen property takes precedence.
+            no_failure, *chosen = (guard.checker for guard in self._emulator.properties)
+            self._properties: list[Property] = [*chosen, no_failure]
+            if self._takeover is None:
+                self._attach_policy()
+            else:
+                assert isinstance(run.emulator, SteppingEmulator)
+                run.emulator.on_takeover = self._attach_at_takeover
             self._execute(run)
         raise_if_framework_fault(self._emulator.failures)
         raise_first_mistake(self._emulator.properties)
@@ -111,18 +131,23 @@ class ScheduledRun(Observer):
         self.schedule = StepSchedule(policy.steps, rounds)
         """The steps that really happened."""
 
-    def _attach_policy(self, ends_at_violation: bool) -> None:
-        """Connect the policy, the properties and the conditions to the prepared simulation."""
+    def _attach_at_takeover(self, schedule_takeover: ScheduleTakeover) -> None:
+        """Let the policy decide from now on, unless this takeover is a part of the way here."""
+        if schedule_takeover.takeover is self._takeover:
+            schedule_takeover.decide_by(self._source)
+            self._lost = schedule_takeover.lost
+            self._attach_policy()
+
+    def _attach_policy(self) -> None:
+        """Connect the policy and the conditions to the simulation."""
+        self._is_policy_attached = True
         policy = self._policy
         policy.emulator = self._emulator
-        # `NoFailure` was installed first, but the violation of a chosen property takes precedence.
-        no_failure, *chosen = (guard.checker for guard in self._emulator.properties)
-        self._properties = [*chosen, no_failure]
         if policy.in_rounds:
             policy.limit_work()
         else:
             policy.emulator.timing.on_quiescent = self._check_conditions
-        if ends_at_violation:
+        if self._ends_at_violation:
             policy.should_end = self._violations_so_far  # A non-empty list counts as true.
 
     def _execute(self, run: Run) -> None:
@@ -157,6 +182,8 @@ class ScheduledRun(Observer):
 
     def on_round(self, event: RawEvent) -> None:
         """Check the conditions when a round begins, and count the rounds up to a violation."""
+        if not self._is_policy_attached:
+            return
         self._check_conditions(self._devices_by_index())
         if not self._violations_so_far():
             self._rounds += 1
@@ -164,7 +191,17 @@ class ScheduledRun(Observer):
             raise EndOfSchedule
 
     def _devices_by_index(self) -> DevicesByIndex:
-        return {device._id: device for device in self._emulator.devices}
+        """Return the devices that are not down."""
+        ports = self._emulator.ports.values()
+        return {port.index: port.device for port in ports if port.main_task is not None}
+
+    def has_triggered(self, name: str) -> bool:
+        """Return whether the run has triggered the named condition, even if it was then cut off."""
+        return name in self._condition_violations
+
+    def describe_final_state(self, condition: StateCondition) -> Violation:
+        """Return a violation that names what a condition reads at the end of this run."""
+        return condition.build_violation(self._devices_by_index())
 
     def _check_conditions(self, devices: DevicesByIndex) -> None:
         """Store a violation for each condition that these devices trigger for the first time."""
@@ -194,8 +231,14 @@ class ScheduledRun(Observer):
 
     def replay_config(self) -> RunConfig:
         """Return a configuration that repeats this run, which must have been recorded."""
-        config = _config_for_policy(self.config, self.schedule.length)
-        return replace(config, decisions=tuple(self._decisions.taken))
+        config = _config_for_policy(self._config_with_losses(), self.schedule.length)
+        return with_decisions(config, self._decisions.taken)
+
+    def _config_with_losses(self) -> RunConfig:
+        """Return `config`, with the messages that the rules of a story have dropped in this run."""
+        if not self._lost:
+            return self.config
+        return self.config.with_takeover(lost=tuple(self._lost))
 
     def violation_of(self, name: str) -> Violation | None:
         """Return the violation of the named property, or None."""
@@ -220,7 +263,7 @@ class ScheduledRun(Observer):
         return Counterexample(
             violation,
             self.schedule,
-            self.config,
+            self._config_with_losses(),
             lines=lines,
             names=names,
             message_event_count=self.message_event_count,
@@ -270,11 +313,23 @@ def _config_for_policy(config: RunConfig, length: int | None) -> RunConfig:
     decision. `length` limits the number of rounds or moves. Without it, a synchronous run has
     `DEFAULT_MAX_ROUNDS`, and an asynchronous run has no limit on its moves.
     """
+    takeover = config.takeover
+    if takeover is not None:
+        if takeover.in_rounds:
+            length = length or DEFAULT_MAX_ROUNDS
+        return config.with_takeover(plan=takeover.plan._replace(moves=length))
     seed = config.seed or 0
     if config.type == "sync":
         return replace(config, plan=None, max_rounds=length or DEFAULT_MAX_ROUNDS, seed=seed)
     plan = (config.plan or ScheduleOptions())._replace(moves=length)
     return replace(config, plan=plan, type="stepping", synchronous=False, seed=seed)
+
+
+def with_decisions(config: RunConfig, decisions: Iterable[Decision]) -> RunConfig:
+    """Return the configuration in which the part that a search has scheduled follows these."""
+    if config.takeover is None:
+        return replace(config, decisions=tuple(decisions))
+    return config.with_takeover(decisions=tuple(decisions))
 
 
 def replay_schedule(config: RunConfig, checks: RunChecks, schedule: StepSchedule) -> ScheduledRun:
@@ -292,7 +347,7 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
 
     config = _config_for_policy(example.config, example.parsed_schedule.length)
     config = replace(config, checks=tuple(checks))
-    example.config = replace(config, decisions=example.decisions)
+    example.config = with_decisions(config, example.decisions)
     example.recording = path
 
     # If a replay would not find the violation by itself, the recording has to store it.

@@ -62,11 +62,12 @@ EncodeFunction = Callable[["FingerprintEncoder", Any], None]
 """A function that appends the tokens of a value of a particular type to an encoder."""
 Tokens = list[Any]
 
-_SEARCH_AND_KERNEL = (
-    os.path.join(PACKAGE_DIR, "explore", ""),
-    os.path.join(PACKAGE_DIR, "kernel", ""),
+_SCHEDULING_FOLDERS = tuple(
+    os.path.join(PACKAGE_DIR, package, "") for package in ("explore", "kernel", "simulation")
 )
-"""The folders of the code that suspends a device. Its frames are no part of the device's state."""
+"""The code that starts and suspends a device. Its frames are no part of the device's state."""
+_WORKLOAD_MIX = os.path.join(PACKAGE_DIR, "simulation", "mix.py")
+"""The one file in those folders whose functions are a part of the program."""
 _MAX_NESTING_DEPTH = 200
 _COROUTINE_FLAGS = inspect.CO_COROUTINE | inspect.CO_ITERABLE_COROUTINE | inspect.CO_ASYNC_GENERATOR
 
@@ -133,8 +134,8 @@ def program_frames(suspended: Iterable[FrameType], base: CodeType) -> list[Frame
     """Return the frames of a suspended task that belong in its fingerprint, outermost first.
 
     `suspended` yields all frames of the task, innermost first. Two parts are left out: the
-    innermost frames, in which the search suspends the task, and everything from the frame that
-    runs `base` outward.
+    innermost frames, in which the search suspends the task, and the outermost ones, which have
+    started it. Those include everything from the frame that runs `base` outward.
 
     A C function has no frame, so its state would be missed. Therefore this raises `NotComparable`
     unless each frame has called the next one directly.
@@ -145,10 +146,12 @@ def program_frames(suspended: Iterable[FrameType], base: CodeType) -> list[Frame
         code = frame.f_code
         if code is base:
             break
-        if not frames and code.co_filename.startswith(_SEARCH_AND_KERNEL):
+        if not frames and _is_scheduling_code(code):
             suspending_function = code.co_name
         else:
             frames.append(frame)
+    while frames and _is_scheduling_code(frames[-1].f_code):
+        frames.pop()
     frames.reverse()
 
     for caller, callee in itertools.zip_longest(frames, frames[1:]):
@@ -162,6 +165,11 @@ def program_frames(suspended: Iterable[FrameType], base: CodeType) -> list[Frame
         else:
             analysis_of(code).require_direct_call(caller.f_lasti, callee.f_code.co_name)
     return frames
+
+
+def _is_scheduling_code(code: CodeType) -> bool:
+    file = code.co_filename
+    return file.startswith(_SCHEDULING_FOLDERS) and file != _WORKLOAD_MIX
 
 
 def _require_direct_iteration(caller: FrameType, generator_frame: FrameType) -> None:

@@ -158,11 +158,7 @@ class SharedVariableStore:
 
         Raises `UnsupportedSharing` if devices have made a change that cannot be undone.
         """
-        if [len(vars(owner)) for owner in self._owners] != self._variable_counts:
-            raise UnsupportedSharing("a class or module gets new variables while devices run")
-        for qualified_name, value, initial_fingerprint in self._watched_objects:
-            if fingerprint(value, ()) != initial_fingerprint:
-                raise UnsupportedSharing(f"{qualified_name}, which devices change")
+        self.check_restorable()
         values = [vars(owner)[name] for owner, name in self._variables]
         # Most steps assign nothing, and comparing identities is the fastest way to see that.
         if self._values_by_number:
@@ -171,6 +167,14 @@ class SharedVariableStore:
                 return self.current_number
         self.current_number = self._number_of(values)
         return self.current_number
+
+    def check_restorable(self) -> None:
+        """Raise `UnsupportedSharing` if devices have added a variable or changed an object."""
+        if [len(vars(owner)) for owner in self._owners] != self._variable_counts:
+            raise UnsupportedSharing("a class or module gets new variables while devices run")
+        for qualified_name, value, initial_fingerprint in self._watched_objects:
+            if fingerprint(value, ()) != initial_fingerprint:
+                raise UnsupportedSharing(f"{qualified_name}, which devices change")
 
     def _number_of(self, values: list[Any]) -> int:
         """Return the number of a combination of values, one per variable, and store it if new."""
@@ -182,8 +186,14 @@ class SharedVariableStore:
 
     def restore(self, number: int) -> None:
         """Set the shared variables to the values that a number stands for."""
-        if number == self.current_number:
-            return
+        if number != self.current_number:
+            self._assign(number)
+
+    def reset(self) -> None:
+        """Give the variables their initial values, even after changes that were not captured."""
+        self._assign(INITIAL_VALUES)
+
+    def _assign(self, number: int) -> None:
         self.current_number = number
         values = self._values_by_number[number]
         for (owner, name), value in zip(self._variables, values, strict=True):

@@ -140,6 +140,8 @@ class IsolatedDevice(EmulatorStub):
 
         self.work_count = 0
         self.sent_count = 0
+        self.timeout_count = 0
+        """How many timers and timeouts have expired. They count only if the search limits them."""
         self.in_critical_section = False
         self.rounds_left = 0
         """For how many more rounds a synchronous wait for a message may last."""
@@ -171,8 +173,11 @@ class IsolatedDevice(EmulatorStub):
         if byzantine is not None:
             choices = self.scheduler.choices
             self.byzantine_behavior = byzantine.create_liar(index, program.devices, choices)
+        self._start()
 
-        self.main_task = self.scheduler.spawn(self._run_device, f"device {index}", self)
+    def _start(self) -> None:
+        """Create the main task, and run it to its first request."""
+        self.main_task = self.scheduler.spawn(self._run_device, f"device {self.index}", self)
         self.scheduler.ready.clear()  # `advance` resumes the task, not the scheduler's loop
         self.advance(ScheduleStep("go"), response=None)
 
@@ -222,6 +227,7 @@ class IsolatedDevice(EmulatorStub):
         previous_scheduler = set_active_scheduler(self.scheduler)
         try:
             if step.kind == "alarm":
+                self._count_timeout()
                 self.scheduler.fire_next_timer()
                 self._start_new_tasks()
             else:
@@ -355,7 +361,13 @@ class IsolatedDevice(EmulatorStub):
         del self._wait_durations[task]
         if not _is_envelope(response):  # the time is up
             self.scheduler.time += duration
+            if request is LISTEN_WITH_TIMEOUT:
+                self._count_timeout()
         return response
+
+    def _count_timeout(self) -> None:
+        if self.program.max_timeouts is not None:  # Otherwise it would only make states differ.
+            self.timeout_count += 1
 
     def _handle_task_end(self, task: Task, error: BaseException | None) -> None:
         """Record the error of a task that has ended. If it is the main task, end the device."""
@@ -524,10 +536,12 @@ class IsolatedDevice(EmulatorStub):
 
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Run `callback` as a task of the device after `delay` rounds (sync) or seconds (async)."""
-        scheduler = self.scheduler
         duration = round(delay * ROUND) if self.program.synchronous else ticks(delay)
-        self._timers[callback] = scheduler.call_at(
-            scheduler.time + duration, lambda: scheduler.spawn(callback, "timer", self)
+        self._start_timer(self.scheduler.time + duration, callback)
+
+    def _start_timer(self, due_time: int, callback: Callable[[], Any]) -> None:
+        self._timers[callback] = self.scheduler.call_at(
+            due_time, lambda: self.scheduler.spawn(callback, "timer", self.main_task.owner)
         )
 
     def cancel_timer(self, callback: Callable[[], Any]) -> None:
@@ -667,6 +681,7 @@ class IsolatedDevice(EmulatorStub):
         return (
             *self.main_request,
             self.work_count,
+            self.timeout_count,
             self.sent_count if self.program.numbers_messages else 0,
             self.scheduler.time if reads_clock else 0,
             wait_durations,

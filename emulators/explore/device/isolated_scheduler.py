@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from operator import attrgetter
 from typing import Any, NamedTuple, Protocol
 
 from emulators.explore.device.program_model import ProgramModel
 from emulators.explore.device.requests import WAIT, DeviceRequest
 from emulators.explore.transition import BoundedDecisions
-from emulators.kernel.scheduler import Scheduler, TimerHandle
+from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 
 
 class _SchedulerOwner(Protocol):
@@ -66,9 +66,22 @@ class IsolatedScheduler(Scheduler):
     def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
         """Set a timer that calls `function` at a local time; the search decides when it fires."""
         timer = TimerHandle(function)
+        self.add_timer(time, timer)
+        return timer
+
+    def add_timer(self, time: int, timer: TimerHandle) -> None:
+        """Let a timer be due at a local time."""
         self.alarms.append(_PendingTimer(time, self.next_serial(), timer))
         self.alarms.sort(key=attrgetter("due_time", "serial"))
-        return timer
+
+    def continue_from(self, other: Scheduler, time: int, tasks: Iterable[Task]) -> None:
+        """Adopt the suspended tasks of one device from the scheduler of an ordinary run."""
+        self.time = time
+        self.tasks = dict.fromkeys(tasks)
+        self.callback_owner = None
+        self.hash_counters = dict(other.hash_counters)
+        self.preempted_owners = list(other.preempted_owners)
+        self._serial = other._serial
 
     def fire_next_timer(self) -> None:
         """Advance the clock to the earliest pending timer, and call that timer's function."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from emulators.events.copies import all_immutable
@@ -30,6 +31,14 @@ class MessageTable:
         self.destinations: list[int] = []
         self.origins: list[tuple[Any, ...]] = []
         """Where each message was first sent (see `number_of`)."""
+        self.blocked: set[int] = set()
+        """The messages that are lost as soon as they are sent, as across a partition."""
+        self._is_blocked: Callable[[RawEnvelope], bool] = lambda envelope: False
+
+    def block(self, is_blocked: Callable[[RawEnvelope], bool]) -> None:
+        """Set the test for `blocked`, and apply it to the messages that are already known."""
+        self._is_blocked = is_blocked
+        self.blocked = {number for number, sent in enumerate(self.envelopes) if is_blocked(sent)}
 
     def number_of(
         self, sender: int, sent: SentMessage, origin: tuple[Any, ...], serial: int = 0
@@ -57,7 +66,10 @@ class MessageTable:
             self.destinations.append(sent.destination)
             # An envelope always needs a serial number, and those start at 1.
             envelope_serial = serial if serial != 0 else number + 1
-            self.envelopes.append(_make_envelope(sender, sent, envelope_serial))
+            envelope = _make_envelope(sender, sent, envelope_serial)
+            self.envelopes.append(envelope)
+            if self._is_blocked(envelope):
+                self.blocked.add(number)
         return number
 
 

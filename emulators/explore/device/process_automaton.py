@@ -36,10 +36,12 @@ from emulators.explore.device.requests import (
     WAIT,
     DeviceRequest,
 )
+from emulators.explore.device.situation_replay import SituationReplay
 from emulators.explore.monitors.conditions import OBSERVE, UNOBSERVED
 from emulators.explore.monitors.device_snapshots import IDLE, SNAPSHOT
 from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.transition import (
+    IN_TRANSIT,
     SEND_OUTPUT_KINDS,
     DeviceOutput,
     Nondeterministic,
@@ -90,6 +92,13 @@ class AutomatonState(NamedTuple):
     has_timer: bool = False
     next_incarnation: int = 0
     """The incarnation that a restart here would begin, or 0 if the device cannot restart."""
+    may_time_out: bool = True
+    """False once as many of its timers and timeouts have expired as the search allows."""
+
+    @property
+    def is_kept_from_timing_out(self) -> bool:
+        """Whether only the limit on timeouts keeps a timer or a timeout from expiring."""
+        return not self.may_time_out and (self.has_timer or LISTEN_WITH_TIMEOUT in self.requests)
 
     @property
     def has_ended(self) -> bool:
@@ -118,8 +127,11 @@ class ProcessAutomaton:
         index: int,
         shared: SharedVariableStore,
         monitors: PropertyMonitors,
+        situation: SituationReplay | None = None,
     ) -> None:
+        """With a `situation`, the device starts as it is there, instead of being constructed."""
         self.program = program
+        self.situation = situation
         self.index = index
         self.shared = shared
         self.monitors = monitors
@@ -176,6 +188,8 @@ class ProcessAutomaton:
         In a schedule, the first is a ``nothing`` step (no message came), and the second an
         ``alarm``.
         """
+        if not self.states[state].may_time_out:
+            return []
         steps = [
             ScheduleStep("nothing", self.index, task)
             for task, request in enumerate(self.states[state].requests)
@@ -215,10 +229,15 @@ class ProcessAutomaton:
         messages = []
         observed = []
         for kind, subject in outputs:
-            if kind == "send":
-                messages.append((self.message_table.destinations[subject], subject))
             if kind in self.monitors.observed_kinds:
                 observed.append((kind, self.index, subject))
+            if kind not in ("send", IN_TRANSIT):
+                continue
+            destination = self.message_table.destinations[subject]
+            if kind == IN_TRANSIT or subject not in self.message_table.blocked:
+                messages.append((destination, subject))
+            elif "lose" in self.monitors.observed_kinds:
+                observed.append(("lose", destination, subject))
         return Transition(
             target=-1,  # unknown until `LocalStates` adds the inbox
             messages=tuple(messages),
@@ -245,7 +264,9 @@ class ProcessAutomaton:
         self.executed_steps += 1 + len(past_responses)
         self.shared.restore(shared)
         self.shared.is_device_running = True
-        if isolated is None:
+        if isolated is None and self.situation is not None and step == _CONSTRUCT:
+            isolated = self.situation.take_device(self.index, self.program)
+        elif isolated is None:
             # In a construction step, `task` holds the number of the incarnation.
             incarnation = self.incarnations.by_number[step.task]
             isolated = IsolatedDevice(self.program, self.index, past_responses, incarnation)
@@ -398,6 +419,7 @@ class ProcessAutomaton:
             work_count=isolated.work_count,
             has_timer=bool(isolated.scheduler.alarms),
             next_incarnation=next_incarnation,
+            may_time_out=isolated.timeout_count != self.program.max_timeouts,
         )
         if fingerprint is None:
             self.opaque_state_count += 1
@@ -470,8 +492,22 @@ class ProcessAutomaton:
         `shared` identifies the values of the shared variables. `life` is the number of the
         incarnation: 0 for the first start, or another entry of `incarnations` for a restart.
         """
+        if self.situation is not None and life == 0:
+            return [self._transition_into(self.situation)]
         # A construction step has no task, so that field carries the number of the incarnation.
         return self.joined_transitions(ABSENT, _CONSTRUCT._replace(task=life), shared)
+
+    def _transition_into(self, situation: SituationReplay) -> Transition:
+        """Return the transition that gives the device its state and its inbox in a situation."""
+        if self.index in situation.crashed_devices:
+            state = ABSENT
+            outputs = [DeviceOutput(OBSERVE, UNOBSERVED)]
+        else:
+            resumed = self.take_step(ABSENT, _CONSTRUCT)
+            state = resumed.device_state
+            outputs = list(resumed.outputs)
+        outputs += [DeviceOutput(IN_TRANSIT, message) for message in situation.inboxes[self.index]]
+        return self.build_transition(state, INITIAL_VALUES, (), outputs)
 
     def _continuations(
         self, transition: Transition, *, is_cycle: bool, is_construction: bool
@@ -552,6 +588,11 @@ class ProcessAutomaton:
             least_recent.stop()
         return isolated
 
+    def sample_device(self) -> Any:
+        """Return the student's device in its newest state, or None if it was down all along."""
+        state = max(self.states)
+        return None if state == ABSENT else self.inspect(state).device
+
     def _rebuild(self, state: int) -> IsolatedDevice:
         """Return a new device that has replayed the history of `state`.
 
@@ -583,6 +624,8 @@ class ProcessAutomaton:
         if is_due_for_full_check:
             return False
         if self.program.snapshots is not None:  # the reporter has to see each step
+            return False
+        if self.situation is not None:  # its devices are suspended already
             return False
         # A plain list of responses cannot restore shared variables, fire timers or pick tasks.
         for state, step, shared in history:

@@ -51,6 +51,8 @@ class ProgramModel(NamedTuple):
     """Whether to keep even the transitions that another transition subsumes."""
     reached_todos: dict[str, None]
     """An ordered set that collects the unimplemented parts that devices have reached."""
+    max_timeouts: int | None = None
+    """How often the timers and timeouts of each device may expire. None means no limit."""
 
     def may_restart(self, index: int) -> bool:
         """Return whether a device may restart in this search."""

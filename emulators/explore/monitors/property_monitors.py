@@ -156,6 +156,12 @@ class PropertyMonitors:
         if successor is not None:
             return successor
 
+        successor = self.state_after_history(number, observed)
+        self.successors[number, observed] = successor
+        return successor
+
+    def state_after_history(self, number: int, observed: Observations) -> int:
+        """Like `state_after`, but without the cache, so that the events need not be hashable."""
         properties = self.fork_properties(number)
         visible_state = self._visible_states[number]
         if visible_state is not None:
@@ -170,7 +176,6 @@ class PropertyMonitors:
         self.vacuity.update_after_events(properties)
 
         successor = self._number_of(properties, visible_state)
-        self.successors[number, observed] = successor
         if successor == len(self.origins):  # The state is new.
             self.origins.append((number, observed))
         return successor

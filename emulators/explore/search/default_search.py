@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import random
 import time
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
@@ -159,7 +160,7 @@ def _try_random_runs(
     try:
         while moves_spent < max_moves and time.monotonic() < deadline:
             run_index = answer.walks
-            policy = RandomPolicy(config, number=run_index, timeouts=options.timeouts)
+            policy = RandomPolicy(config, run_index, options.timeouts, options.timers)
             run = ScheduledRun(config, checks, policy, program=program)
             if budget.is_exhausted() and not run.violations:
                 break  # the run may have been cut off, so it does not count
@@ -193,14 +194,19 @@ class RandomPolicy(SchedulingPolicy):
     Unless `timeouts` is true, timers and timeouts expire only when nothing else can happen.
     """
 
-    def __init__(self, config: RunConfig, number: int, timeouts: bool) -> None:
+    def __init__(
+        self, config: RunConfig, number: int, timeouts: bool, timers: int | None = None
+    ) -> None:
         """Create the policy for the random run with the index `number`.
 
         `timeouts` says whether a timeout may expire early, while something else can still happen.
+        `timers` limits how often the timers and timeouts of each device expire.
         """
         super().__init__(config)
         self.moves = 0
         self._allows_early_timeouts = timeouts
+        self._max_timeouts = timers
+        self._timeout_counts: Counter[int] = Counter()  # by device
         self._rng = random.Random(f"{config.seed or 0} {number}")
         self._speeds: dict[tuple[str, Any], float] = {}
         """The speed of each device, channel and message that has been drawn so far."""
@@ -254,7 +260,24 @@ class RandomPolicy(SchedulingPolicy):
         if not self._allows_early_timeouts:
             timeouts = set(self.emulator.timing.enabled_timeouts())
             weights = _without_timeouts(weights, menu, timeouts)
+        if self._max_timeouts is not None:
+            return self._draw_within_timeout_limit(menu, weights, self._max_timeouts)
         [index] = self._rng.choices(range(len(menu)), weights)
+        return index
+
+    def _draw_within_timeout_limit(
+        self, menu: Sequence[EnabledAction], weights: list[float], limit: int
+    ) -> int:
+        """Draw an action that is no timeout beyond the limit, or end the run if there is none."""
+        timeouts = set(self.emulator.timing.enabled_timeouts())
+        for index, action in enumerate(menu):
+            if action in timeouts and self._timeout_counts[action.device] >= limit:
+                weights[index] = 0.0
+        if not any(weights):
+            raise EndOfSchedule
+        [index] = self._rng.choices(range(len(menu)), weights)
+        if menu[index] in timeouts:
+            self._timeout_counts[menu[index].device] += 1
         return index
 
     def _weight_of(self, action: EnabledAction) -> float:

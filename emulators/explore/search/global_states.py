@@ -16,6 +16,7 @@ from typing import Any
 from emulators.explore.device.global_variables import INITIAL_VALUES, SharedVariableStore
 from emulators.explore.device.process_automaton import ProcessAutomaton
 from emulators.explore.device.program_model import ProgramModel
+from emulators.explore.device.situation_replay import SituationReplay
 from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.search.local_states import LocalStates
 from emulators.explore.search.transition_table import (
@@ -63,15 +64,22 @@ class TransitionSystem:
     local_states_type = LocalStates
 
     def __init__(
-        self, program: ProgramModel, shared: SharedVariableStore, monitors: PropertyMonitors
+        self,
+        program: ProgramModel,
+        shared: SharedVariableStore,
+        monitors: PropertyMonitors,
+        situation: SituationReplay | None = None,
     ) -> None:
         self.program = program
+        self.situation = situation
+        """Where the search starts, or None if it starts with the construction of the devices."""
         self.shared = shared
         self.monitors = monitors
         self.devices = program.devices
         self.message_table = monitors.message_table
         self.automata = [
-            ProcessAutomaton(program, index, shared, monitors) for index in range(self.devices)
+            ProcessAutomaton(program, index, shared, monitors, situation)
+            for index in range(self.devices)
         ]
         self._check_deadline = self.automata[0].check_deadline  # all have the same deadline
         monitors.observed_states.inspect = self._inspect_device
@@ -96,11 +104,18 @@ class TransitionSystem:
         """Stop all devices that are kept in memory, and reset the shared variables."""
         for automaton in self.automata:
             automaton.close()
+        if self.situation is not None:
+            self.situation.close()
         self.shared.restore(INITIAL_VALUES)
 
     def _inspect_device(self, index: int, state: int) -> Any:
         """Return the student's device `index` in a state of its automaton, for reading only."""
         return self.automata[index].inspect(state).device
+
+    def sample_devices(self) -> list[Any]:
+        """Return each device in some state that it has had, for reading only."""
+        devices = [automaton.sample_device() for automaton in self.automata]
+        return [device for device in devices if device is not None]
 
     def initial_states(self) -> Iterator[GlobalState]:
         """Yield the states in which all devices are constructed, and none has begun to run.
@@ -146,7 +161,10 @@ class TransitionSystem:
             self.local_states[transition.device].number_of(transition.device_state, inbox=())
             for transition in path
         ]
-        state = (*local_states, _INITIAL_MONITOR_STATE, _INITIAL_CONTEXT)
+        monitor_state = _INITIAL_MONITOR_STATE
+        if self.situation is not None:
+            monitor_state = self.monitors.state_after_history(monitor_state, self.situation.history)
+        state = (*local_states, monitor_state, _INITIAL_CONTEXT)
         for transition in path:
             # Keep the current local state, whose inbox may have messages by now.
             state = self.state_after(state, transition._replace(target=state[transition.device]))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from emulators.base.phrases import devices
+from emulators.base.phrases import devices, plural
 from emulators.explore.device.requests import DRAW
 from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search.local_states import MAX_COUNTING_STATES
@@ -31,6 +31,8 @@ def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
         )
     if system.program.abstraction.reads_clock and not system.program.synchronous:
         yield "a device's clock shows the sum of its waits, at 0.1 s each"
+    if _has_reached_timeout_limit(system):
+        yield f"each device timed out at most {plural(system.program.max_timeouts or 0, 'time')}"
     for index, local_states in enumerate(system.local_states):
         reason = system.automata[index].opaque_reason
         if local_states.truncated_states and reason:
@@ -45,6 +47,22 @@ def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
                 f"device {index} receives many messages at once, and not all of their orders were "
                 "tried"
             )
+
+
+def has_gaps(system: TransitionSystem) -> bool:
+    """Return whether the search has skipped behavior of the devices that nobody has ruled out."""
+    return _has_truncated_draw(system) or any(
+        local_states.truncated_states or local_states.has_skipped_batches
+        for local_states in system.local_states
+    )
+
+
+def _has_reached_timeout_limit(system: TransitionSystem) -> bool:
+    return any(
+        state.is_kept_from_timing_out
+        for automaton in system.automata
+        for state in automaton.states.values()
+    )
 
 
 def _has_truncated_draw(system: TransitionSystem) -> bool:

@@ -545,6 +545,14 @@ class LocalStates:
             if faults_left.duplicates and scope.allows_on_channel("duplicate", sender, self.index):
                 yield build_fault("duplicate", message, self.inbox_with(inbox, message))
 
+        situation = self.automaton.situation
+        if not faults_left.duplicates or situation is None:
+            return
+        for message in dict.fromkeys(situation.earlier_messages[self.index]):
+            sender = self.message_table.senders[message]
+            if message not in inbox and scope.allows_on_channel("duplicate", sender, self.index):
+                yield build_fault("duplicate", message, self.inbox_with(inbox, message))
+
     def _permanent_crashes(
         self, transitions: Iterable[Transition], shared: int
     ) -> Iterator[Transition]:

@@ -12,7 +12,7 @@ from functools import cache
 from typing import Any
 
 from emulators.Device import Device
-from emulators.explore.device.process_automaton import ProcessAutomaton
+from emulators.explore.device.process_automaton import ABSENT, ProcessAutomaton
 from emulators.explore.device.requests import BEGIN, ENDED, LISTEN, WAIT, DeviceRequest
 from emulators.explore.search.global_states import (
     CONTEXT_FIELD,
@@ -167,6 +167,8 @@ class RoundBasedSystem(TransitionSystem):
 
     def _reject_round_hooks(self, construction: Transition) -> None:
         """Raise `Unsupported` if the constructed device overrides a hook that no search calls."""
+        if construction.device_state == ABSENT:  # It is down in the situation.
+            return
         device = self._inspect_device(construction.device, construction.device_state)
         for hook in ("before_round", "after_round"):
             if getattr(type(device), hook, None) is not getattr(Device, hook):

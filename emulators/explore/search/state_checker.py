@@ -52,6 +52,8 @@ class StateChecker:
         violation is then uncertain, and is usually recorded as a `doubt` instead of returned.
         """
         final_paths = self._final_paths(state)
+        if self._would_go_on_after_timeout(state):
+            return ""
         # A device in a long counting loop only seems to be quiescent: it may act when that ends.
         counting_devices = [
             device
@@ -70,6 +72,16 @@ class StateChecker:
             return name
         self._note_endless_count(name, counting_devices)
         return ""
+
+    def _would_go_on_after_timeout(self, state: GlobalState) -> bool:
+        """Return whether a state is quiescent only because the search limits the timeouts."""
+        if self.system.program.max_timeouts is None:
+            return False
+        return any(
+            local_states.device_state(path.target).is_kept_from_timing_out
+            for local_states in self.system.local_states
+            for path in local_states.paths_to_quiescence(state[local_states.index])
+        )
 
     def _property_violated_at_end(self, state: GlobalState, final_paths: _FinalPaths) -> str:
         """Return the name of the first property that a finished run violates, or ""."""
@@ -251,9 +263,7 @@ class StateChecker:
 
     def _hint_for_stuck_devices(self) -> str:
         """Return the most specific advice on why devices may be stuck."""
-        # State 0 is the first state that the search has seen of each device.
-        sample_devices = (automaton.inspect(0).device for automaton in self.system.automata)
-        if hint := hint_for_swallowed_error(sample_devices):
+        if hint := hint_for_swallowed_error(self.system.sample_devices()):
             return hint
         if todos := self.system.program.reached_todos:
             return f"write what is not implemented yet: {next(iter(todos))}"

@@ -292,7 +292,9 @@ class Stage:
         """Drop all matching messages from now on, and return the `Rule`. `what` describes them, as
         in `"the votes for server 2"`.
         """
-        return self._rule(which, what, "lost", self._runner.lose)
+        rule = self._rule(which, what, "lost", self._runner.lose)
+        self._runner.drop_filters[rule] = which
+        return rule
 
     def hold(self, which: Which, what: str) -> Rule:
         """Hold back all matching messages from now on, and return the `Rule`. The messages are
@@ -438,6 +440,7 @@ class Rule:
 
     def lift(self) -> None:
         """Spare all further messages, and let those that are held go on at the next moment."""
+        self._runner.drop_filters.pop(self, None)
         if self._apply not in self._active_rules:
             return
         self._active_rules.remove(self._apply)

@@ -24,6 +24,7 @@ from emulators.properties.mistakes import (
 )
 from emulators.properties.subjects import message
 from emulators.properties.violation import Violation
+from emulators.scenarios.takeover import MessageFilter
 from emulators.simulation.faults.adversary import Adversary
 
 STORY = "story"
@@ -59,6 +60,8 @@ class StoryRunner(Adversary):
         self.rules: list[MessageRule] = []
         self.latency_rules: list[MessageRule] = []
         self.loss_rules: list[MessageRule] = []
+        self.drop_filters: dict[object, MessageFilter] = {}
+        """What each rule that drops messages selects, for as long as the rule is in force."""
         self.illustration: Callable[[list[Device]], str] = lambda devices: ""
         self._shown = ""
         self._steps: list[tuple[int, str]] = []
@@ -206,6 +209,14 @@ class StoryRunner(Adversary):
             raise mistake_at_definition(
                 "the story is not over when its run reaches the time limit", story
             )
+
+    @property
+    def drops(self) -> MessageFilter | None:
+        """Selects the messages that the story was still dropping at its end. None if none."""
+        filters = list(self.drop_filters.values())
+        if not filters:
+            return None
+        return lambda sent: any(is_dropped(sent) for is_dropped in filters)
 
     def illustrated(self, violation: Violation) -> Violation:
         """Return a violation with what the story shows of the devices, unless it has a table."""

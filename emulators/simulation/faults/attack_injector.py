@@ -77,6 +77,7 @@ class AttackInjector:
         self._held = HeldMessages(network, self._enter_channel)
         self._planned_overrides: dict[MessageName, ChannelOverride] = {}
         self._applied_overrides: list[ChannelOverride] = []
+        self._is_lost: Callable[[RawEnvelope], bool] | None = None  # see `end_timed_faults`
 
         # Faults. The other collections refer to each by its number, which is its index in `faults`.
         self.faults: list[Fault] = []
@@ -240,6 +241,22 @@ class AttackInjector:
         # The reason for stopping is the same as when a replayed schedule has no moves left.
         stop = partial(self._scheduler.stop, reason="moves")
         self._scheduler.call_first_at(time + 1, _RANK_BEFORE_FAULTS, stop)
+
+    def end_timed_faults(self, is_lost: Callable[[RawEnvelope], bool]) -> None:
+        """Cancel the rest of the attack, because a schedule takes over the run.
+
+        From now on, `is_lost` says which messages are dropped. The caller cancels the timers, and
+        lets the fault injector release the messages that are held.
+        """
+        self._is_lost = is_lost
+        self._faults_by_message.clear()
+        self._planned_overrides.clear()
+        self._end_actions.clear()
+        self._held.queues.clear()
+        self._switches.planned.clear()
+        self._settings = self._settings._replace(stays_open=False, healed=None, end=None)
+        self._last_planned_time = 0
+        self._settled_at = 0
 
     # -- the beginning and the healing of the attack
 
@@ -438,6 +455,8 @@ class AttackInjector:
             self._fault_injector.override_channel(envelope, override)
         if name in self._faults_by_message and self._may_attack(name):
             self._apply_message_faults(name, envelope)
+        elif self._is_lost is not None and self._is_lost(envelope):
+            self._fault_injector.lose(envelope, "on its way")
         elif self._held.queues:  # it may have to wait behind a held message
             self._held.forward(envelope)
         else:

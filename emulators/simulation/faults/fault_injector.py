@@ -32,7 +32,7 @@ from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.config_table import DeviceChoice, TimeSpec, is_in_rounds, to_ticks
 from emulators.scenarios.faults import Corruption, Crash, Partition, Pause
 from emulators.scenarios.latency import Latency, LatencySampler
-from emulators.scenarios.network import Network
+from emulators.scenarios.network import Network, without_timing
 from emulators.scenarios.topology import TopologyGraph
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.observers import Observers
@@ -260,6 +260,8 @@ class FaultInjector:
         self.slowdowns: dict[int, float] = {}
         """By which factor the waits of each device are longer. The default is 1."""
         self.byzantine_behaviors: dict[int, Liar] = {}
+        self.byzantine_entries: dict[int, Byzantine] = {}
+        """The scenario's entry for each Byzantine device, by the index that this run has drawn."""
         self.class_overrides = simulation.lifecycle.class_overrides
         self._active_pauses: list[tuple[int, Pause]] = []
         self._down_until: dict[int, int] = {}  # the crashed devices that lose their messages
@@ -303,6 +305,7 @@ class FaultInjector:
         Either it gets a built-in behavior that alters its messages, or it runs another class.
         """
         index = self.resolve_device(byzantine.device)
+        self.byzantine_entries[index] = byzantine
         behavior = byzantine.create_liar(index, self.number_of_devices, self.choices)
         if behavior is not None:
             self.byzantine_behaviors[index] = behavior
@@ -387,6 +390,11 @@ class FaultInjector:
         else:
             self.simulation.timing.put(target, envelope)
 
+    def blocks(self, sender: int, destination: int) -> bool:
+        """Return whether a partition or a crash blocks the messages on a channel."""
+        is_separated = any(split.separates(sender, destination) for split in self._partitions)
+        return is_separated or destination in self._down_until
+
     def lose(self, envelope: RawEnvelope, reason: str) -> None:
         """Report that a message is lost, with the reason."""
         destination = as_envelope(envelope).destination
@@ -464,6 +472,31 @@ class FaultInjector:
     def has_pending_round_faults(self) -> bool:
         """Whether a fault is scheduled to begin or to end in a later round."""
         return bool(self._round_actions)
+
+    def end_timed_faults(self) -> None:
+        """End the faults that are random or only delay something, because a schedule takes over.
+
+        Crashes, and partitions that lose messages, now last forever. The caller cancels the timers.
+        """
+        self.network = without_timing(self.network) or Network()
+        self._behaviors.clear()
+        self._channels.clear()
+        self._round_actions.clear()
+        self._last_planned_time = -1
+        self._down_until = dict.fromkeys(self._down_until, NEVER)
+        for partition in list(self._partitions):
+            if partition.holds_messages:
+                self.heal(partition)
+        for serial in sorted(self.held_by_serial):
+            envelope = self.held_by_serial.pop(serial)
+            self.transmit(self.simulation.ports[as_envelope(envelope).destination], envelope)
+
+        paused = self.paused_by_user | {index for index, _ in self._active_pauses}
+        self.paused_by_user.clear()
+        self._active_pauses.clear()
+        for index in sorted(paused):
+            self._update_pause_and_slowdown(index)
+            self.simulation.observers.emit("resume", index)
 
     def convert_rounds_to_times(self) -> None:
         """Reschedule the actions of later rounds by time, because the run stops having rounds."""

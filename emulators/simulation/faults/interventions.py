@@ -178,17 +178,26 @@ class Interventions:
         self._intercept_messages()
         self._rules.append(rule)
 
-    def _apply_rules(self, target: Port, raw: RawEnvelope) -> None:
-        """Lose or hold a message if a rule says so, and otherwise pass it on to its channel."""
+    @property
+    def has_rules(self) -> bool:
+        """Whether any "lose" or "hold" rule is in force."""
+        return bool(self._rules)
+
+    def rules_for(self, raw: RawEnvelope) -> list[Action]:
+        """Return the "lose" and "hold" rules that match a message."""
         envelope = as_envelope(raw)
         # A rule that leaves out the sender, the destination or the message class matches any.
-        matching_rules = [
+        return [
             rule
             for rule in self._rules
             if rule.sender in (None, envelope.sender)
-            and rule.destination in (None, target.index)
+            and rule.destination in (None, envelope.destination)
             and rule.message in ("", envelope.cls.__name__)
         ]
+
+    def _apply_rules(self, target: Port, raw: RawEnvelope) -> None:
+        """Lose or hold a message if a rule says so, and otherwise pass it on to its channel."""
+        matching_rules = self.rules_for(raw)
         if any(rule.kind == "lose" for rule in matching_rules):
             self._injector.lose(raw, "on its way")
         elif matching_rules:  # all other rules are "hold" rules

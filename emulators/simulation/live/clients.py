@@ -277,6 +277,10 @@ class ClientController(Observer):
         if self._workload.finish is not None:
             self._workload.finish(port.device)
 
+    def cancel_pending_stops(self) -> None:
+        """Let automatic clients carry on that were to be switched off after their operation."""
+        self._clients_to_stop.clear()
+
     def prevent_ending(self) -> None:
         """Undo `allow_ending`, and revive the clients that have ended since."""
         self._may_end = False

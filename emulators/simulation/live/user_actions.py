@@ -101,6 +101,13 @@ class UserActions:
         self.clients.allow_ending()
         self.live_run.end()
 
+    def stop_waiting_for_user(self) -> None:
+        """Leave a live run to a schedule. Requests go on, and automatic clients stay off."""
+        self._run.awaits_start_request = False
+        self.clients.cancel_pending_stops()
+        if self.live_run is not None:
+            self.live_run.is_active = False
+
 
 class StartBarrier:
     """Holds back the devices of a live run until the user makes the request that starts it.

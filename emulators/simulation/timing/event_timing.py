@@ -82,6 +82,8 @@ class EventTiming(Timing):
             return heappop(inbox)
         if port.polled_at == now and self.scheduler.current_task() is not None:
             self.pause_between_polls(port)
+            if self.simulation.timing.is_scheduled:  # a schedule has taken over during the pause
+                return self.simulation.timing.take(port)
             now = self.scheduler.now
             if inbox and inbox[0][0] <= now:
                 return heappop(inbox)

@@ -53,6 +53,8 @@ class RoundTiming(Timing):
         self.deadlock_detector = simulation.deadlock_detector
         self.on_round_started: Callable[[], object] = lambda: None
         """A hook that is called at the start of each round. By default it does nothing."""
+        self.before_next_round: Callable[[], object] | None = None
+        """A hook that is called once, when all devices have finished the current round."""
         self.ports_with_mail: list[Port] = []
         """The ports that have messages in `arriving`."""
         self.waiting_tasks: list[Task] = []
@@ -259,7 +261,7 @@ class RoundTiming(Timing):
         the scheduler goes on with its next timer, if there is one.
         """
         if not self._living_devices and not self._has_pending_round_faults():
-            return False
+            return self._call_hook_before_next_round()
         if self.devices_still_working:
             # A round waits for the working devices, unless all of them are in a long sleep.
             late_devices = self.devices_still_working - self._count_devices_finished_by_thread()
@@ -270,7 +272,18 @@ class RoundTiming(Timing):
             earliest_due_time, _, _ = timers[0]
             if earliest_due_time < self.round_end:
                 return False  # that timer still belongs to this round
+        if self.before_next_round is not None:
+            return self._call_hook_before_next_round()
         return self._advance_to_next_round()
+
+    def _call_hook_before_next_round(self) -> bool:
+        """Call `before_next_round` and remove it. Return whether there was such a hook."""
+        hook = self.before_next_round
+        if hook is None:
+            return False
+        self.before_next_round = None
+        hook()
+        return True
 
     def _count_devices_finished_by_thread(self) -> int:
         """Count the devices whose main task is blocked while a thread awaits a round or a message.

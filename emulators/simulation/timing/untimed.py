@@ -11,14 +11,14 @@ and delays, and no probabilities.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable
 from itertools import count
 from typing import Any, NamedTuple
 
 from emulators.base.blame import calls_program
 from emulators.base.time_units import ROUND
 from emulators.Device import Device
-from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope, as_envelope
+from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, RawEnvelope, as_envelope
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.MessageStub import MessageStub
@@ -90,6 +90,10 @@ class UntimedScheduler(Scheduler):
     """
 
     def __init__(self, choices: DecisionSource) -> None:
+        self._create_tables()
+        super().__init__(choices)
+
+    def _create_tables(self) -> None:
         self.spawns_immediately = False
         """Whether a new task starts without waiting to be chosen."""
         self.local_times: dict[Any, int] = {}
@@ -101,7 +105,50 @@ class UntimedScheduler(Scheduler):
         """By owner, the thread that has just offered to let another run, and its next action."""
         self.alarms: list[_Alarm] = []
         """The timers of all owners, the earliest first."""
-        super().__init__(choices)
+        self.sleep_durations: dict[Task, int] = {}
+        """For each sleeping task, the ticks that pass for its owner when it continues."""
+
+    @classmethod
+    def convert(
+        cls, scheduler: Scheduler, owners: Iterable[Any], running: Collection[Task]
+    ) -> UntimedScheduler:
+        """Turn the scheduler of a run with a clock into an untimed one, and return it.
+
+        The `running` tasks continue at once, and all others wait to be chosen. Timers that belong
+        to none of the `owners` are dropped.
+        """
+        local_times = {}
+        for owner in owners:
+            with scheduler.on_behalf_of(owner):
+                local_times[owner] = scheduler.local_time()
+        queued = [(0, item) for item in scheduler.ready]
+        queued += [(time - scheduler.now, item) for time, _, item in sorted(scheduler.timers)]
+        scheduler.ready.clear()
+        scheduler.timers.clear()
+        scheduler.clocks.clear()
+        scheduler.on_switch_point = None
+
+        # Suspended functions all over the run refer to the scheduler, so it has to stay the same
+        # object. Only its behavior changes.
+        scheduler.__class__ = cls
+        assert isinstance(scheduler, cls)
+        scheduler._create_tables()
+        scheduler.local_times = local_times
+        for task in scheduler.tasks:
+            scheduler.tasks_by_owner.setdefault(task.owner, []).append(task)
+        for ticks_left, item in queued:
+            owner = getattr(item, "owner", None)
+            if item.is_done or item in running or owner not in local_times:
+                continue
+            if isinstance(item, Task):
+                scheduler.wait_reasons[item] = _READY_TO_CONTINUE
+                scheduler.sleep_durations[item] = ticks_left
+            elif isinstance(item, TimerHandle):
+                due_time = local_times[owner] + ticks_left
+                scheduler.alarms.append(_Alarm(due_time, scheduler.next_serial(), owner, item))
+        scheduler.alarms.sort()
+        scheduler.ready.extend(running)
+        return scheduler
 
     def local_time(self) -> int:
         """Return the time of the running device, which is the sum of its own waits."""
@@ -169,8 +216,17 @@ class UntimedScheduler(Scheduler):
 
     def pause(self, duration: int) -> None:
         """Suspend the running task until it is chosen. To its device, `duration` ticks pass."""
+        task = self.current
+        assert isinstance(task, Task)
+        self.sleep_durations[task] = duration
         self.wait_until_chosen(_READY_TO_CONTINUE)
-        self.advance_local_time(duration)
+
+    def continue_task(self, task: Task) -> None:
+        """Make a waiting task ready to run, after the rest of its sleep has passed."""
+        self.wait_reasons.pop(task, None)
+        duration = self.sleep_durations.pop(task, 0)
+        self.local_times[task.owner] = self.local_times.get(task.owner, 0) + duration
+        self.ready.append(task)
 
     def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
         """Set a timer of the running device. `time` is local, and a move decides when it fires."""
@@ -215,18 +271,11 @@ class UntimedTiming(EventTiming):
         super().__init__(simulation)
         self.latency = zero_latency
         self.ports = simulation.ports
-        self.options = plan
-        """The `plan`: the limits within which the schedule chooses."""
-        self.moves = 0
-        """The number of actions that the schedule has chosen so far."""
-        self.faults_left = {
-            "lose": plan.losses,
-            "duplicate": plan.duplicates,
-            "crash": plan.crashes,
-            "restart": plan.restarts,
-        }
-        self.work_counts: dict[int, int] = {}
-        """By device index, how often a `WorkerDevice` has asked for work and been given some."""
+        self._start_counting(plan)
+        self.earlier_messages: list[RawEnvelope] = []
+        """The messages that were gone when the schedule took over. Each can still be duplicated."""
+        self.before_next_move: Callable[[], object] | None = None
+        """A hook that is called once, when all devices wait."""
         self.awaited_sources: dict[Task, frozenset[int]] = {}
         """The accepted senders of each waiting task that does not accept all of them."""
         self.sends_in_move = 0
@@ -244,6 +293,27 @@ class UntimedTiming(EventTiming):
         self._thread_names = ThreadNames()
         self._pending_fault: EnabledAction | None = None  # chosen at a send, and not injected yet
         self._chosen_messages: dict[Port | Task, RawEnvelope] = {}  # by `_receiver_key`
+
+    def _start_counting(self, plan: ScheduleOptions) -> None:
+        """Set the limits of a schedule, none of which has been used yet."""
+        self.options = plan
+        """The `plan`: the limits within which the schedule chooses."""
+        self.moves = 0
+        """The number of actions that the schedule has chosen so far."""
+        self.faults_left = {
+            "lose": plan.losses,
+            "duplicate": plan.duplicates,
+            "crash": plan.crashes,
+            "restart": plan.restarts,
+        }
+        self.work_counts: dict[int, int] = {}
+        """By device index, how often a `WorkerDevice` has asked for work and been given some."""
+
+    def begin_schedule(self, plan: ScheduleOptions, earlier_messages: list[RawEnvelope]) -> None:
+        """Let a new schedule continue the run, which has already delivered or lost messages."""
+        self._start_counting(plan)
+        self.earlier_messages = earlier_messages
+        self.begin()
 
     def begin(self) -> None:
         """Arrange for a move to be made whenever all devices wait."""
@@ -280,16 +350,24 @@ class UntimedTiming(EventTiming):
 
     def take(self, port: Port) -> RawEnvelope | None:
         """Return any message of the inbox, or None. A move decides which."""
-        return self._wait_for_choice(port, _POLLING)
+        envelope = self._wait_for_choice(port, _POLLING)
+        if self._is_replaced:
+            return self.simulation.timing.take(port)
+        return envelope
 
     def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None:
         """Return any message from one of `sources`, or None. A move decides which."""
-        return self._wait_for_choice(port, _POLLING, sources)
+        envelope = self._wait_for_choice(port, _POLLING, sources)
+        if self._is_replaced:
+            return self.simulation.timing.take_from(port, sources)
+        return envelope
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
         """Wait for a message. With a `duration`, a move may let the wait time out instead."""
         wait_reason = _AWAITING_MESSAGE if duration is None else _AWAITING_MESSAGE_OR_TIMEOUT
         envelope = self._wait_for_choice(port, wait_reason)
+        if self._is_replaced:
+            return self.simulation.timing.await_message(port, duration)
         if envelope is not None:
             return port.deliver(envelope)
         self.scheduler.advance_local_time(duration or 0)
@@ -298,7 +376,14 @@ class UntimedTiming(EventTiming):
     def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
         """Wait for a message from one of `sources`."""
         envelope = self._wait_for_choice(port, _AWAITING_MESSAGE, sources)
+        if self._is_replaced:
+            return self.simulation.timing.await_from(port, sources)
         return None if envelope is None else port.deliver(envelope)
+
+    @property
+    def _is_replaced(self) -> bool:
+        """Whether a search has taken the devices out of the run. Their waits continue there."""
+        return self.simulation.timing is not self
 
     def _wait_for_choice(
         self, port: Port, wait_reason: str, sources: Collection[int] | None = None
@@ -345,7 +430,7 @@ class UntimedTiming(EventTiming):
         """
         actions = []
         for port in self.simulation.running_ports():
-            for task_number, task in self._numbered_tasks(port):
+            for task_number, task in self.numbered_tasks(port):
                 if self.scheduler.wait_reasons.get(task) == _AWAITING_MESSAGE_OR_TIMEOUT:
                     actions.append(EnabledAction("nothing", port.index, task_number))
             if any(alarm.owner is port for alarm in self.scheduler.alarms):
@@ -355,7 +440,7 @@ class UntimedTiming(EventTiming):
     def _task_actions(self, port: Port) -> list[EnabledAction]:
         """Return the ways in which the tasks of a device can continue, apart from timeouts."""
         actions = []
-        for task_number, task in self._numbered_tasks(port):
+        for task_number, task in self.numbered_tasks(port):
             wait_reason = self.scheduler.wait_reasons.get(task)
             if wait_reason == _READY_TO_CONTINUE:
                 actions.append(EnabledAction("go", port.index, task_number))
@@ -368,7 +453,7 @@ class UntimedTiming(EventTiming):
                 ]
         return actions
 
-    def _numbered_tasks(self, port: Port) -> list[tuple[int, Task]]:
+    def numbered_tasks(self, port: Port) -> list[tuple[int, Task]]:
         """Return the living tasks of a device as pairs of number and task, oldest first.
 
         The main task always has the number 0, and the threads are numbered from 1, as a search
@@ -409,10 +494,17 @@ class UntimedTiming(EventTiming):
             for port in self.simulation.running_ports():
                 faults += [
                     EnabledAction(kind, port.index, subject=envelope.serial)
-                    for envelope in map(as_envelope, port.inbox)
+                    for envelope in map(as_envelope, self._messages_exposed_to(kind, port))
                     if self.options.where.allows_on_channel(kind, envelope.sender, port.index)
                 ]
         return faults
+
+    def _messages_exposed_to(self, fault: str, port: Port) -> list[RawEnvelope]:
+        """Return the messages for a device that can be lost, or duplicated, as `fault` says."""
+        if fault == "lose":
+            return port.inbox
+        earlier = [sent for sent in self.earlier_messages if sent[DESTINATION] == port.index]
+        return port.inbox + earlier
 
     def _device_faults(self) -> list[EnabledAction]:
         """Return the crashes and restarts that the options still allow."""
@@ -443,6 +535,11 @@ class UntimedTiming(EventTiming):
             fault = self._pending_fault
             self._pending_fault = None
             self._carry_out(fault)
+            return True
+        if self.before_next_move is not None:
+            hook = self.before_next_move
+            self.before_next_move = None
+            hook()
             return True
 
         self.on_quiescent(self.surviving_devices)
@@ -513,14 +610,13 @@ class UntimedTiming(EventTiming):
     def _resume_task(self, action: EnabledAction) -> None:
         """Make the task of an action ready to run, and hand it the action's message, if any."""
         port = self.ports[action.device]
-        task_by_number = dict(self._numbered_tasks(port))
+        task_by_number = dict(self.numbered_tasks(port))
         task = task_by_number[action.task]
         if action.kind == "message":
             serials = [as_envelope(envelope).serial for envelope in port.inbox]
             envelope = port.inbox.pop(serials.index(action.subject))
             self._chosen_messages[self._receiver_key(port, task)] = envelope
-        self.scheduler.wait_reasons.pop(task, None)
-        self.scheduler.ready.append(task)
+        self.scheduler.continue_task(task)
         self._report_thread_switch(port, task)
 
     def _report_thread_switch(self, port: Port, task: Task) -> None:
@@ -556,7 +652,15 @@ class UntimedTiming(EventTiming):
         elif fault.kind == "lose":
             self.simulation.carry_out("drop", fault.subject)
         else:
-            self.simulation.carry_out("duplicate", fault.subject)
+            self._duplicate(self.ports[fault.device], fault.subject)
+
+    def _duplicate(self, port: Port, serial: int) -> None:
+        """Duplicate a message that is in transit, or one of the `earlier_messages`."""
+        for envelope in self.earlier_messages:
+            if envelope[SERIAL] == serial:
+                port.inbox.append(self.simulation.duplicate_message(port.index, envelope))
+                return
+        self.simulation.carry_out("duplicate", serial)
 
     def _crash_and_restart(self, port: Port) -> None:
         """Crash a device and start it again. It loses its timers, but keeps its inbox."""

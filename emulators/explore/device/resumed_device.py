@@ -1,0 +1,266 @@
+"""Takes the devices out of an ordinary run, so that a search can continue each one in isolation.
+
+A `ResumedDevice` adopts the suspended tasks and the timers of a device, and connects its medium to
+the search. But the functions in which those tasks are suspended still refer to the old run. So its
+scheduler and its timing model are replaced by stand-ins that forward to the isolated device.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Any, NamedTuple
+
+from emulators.base.time_units import ROUND, seconds
+from emulators.events.envelopes import SENDER, RawEnvelope, open_envelope
+from emulators.explore.device.fingerprint import ignore_content_of
+from emulators.explore.device.isolated_device import IsolatedDevice
+from emulators.explore.device.program_model import ProgramModel
+from emulators.explore.device.requests import (
+    BEGIN,
+    PARKED,
+    RECEIVE,
+    RECEIVE_FROM,
+    WAIT,
+    DeviceRequest,
+)
+from emulators.explore.transition import ScheduleStep, Unsupported
+from emulators.kernel.scheduler import Task, TimerHandle, active_scheduler
+from emulators.MessageStub import MessageStub
+from emulators.simulation.port import ControlledPort, Port
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.interface import Timing, zero_latency
+from emulators.simulation.timing.schedule_takeover import is_in_unfinished_call
+from emulators.simulation.timing.untimed import UntimedTiming
+
+
+class _SuspendedState(NamedTuple):
+    """What the scheduler of the old run knows about one device."""
+
+    time: int
+    """The time on its clock, in ticks."""
+    tasks: list[Task]
+    """Its living tasks, in the order in which a schedule numbers them."""
+    sleeps: dict[Task, int]
+    """The tasks that wait only to be chosen, each with the ticks that pass until then."""
+    timers: list[tuple[int, TimerHandle]]
+    """Its timers with their due times, in the order in which they fire."""
+
+
+def resume_devices(run: SteppingEmulator, program: ProgramModel) -> dict[int, ResumedDevice]:
+    """Dissolve a run that a schedule has just taken over, and return its devices by index.
+
+    Devices that are down are left out. The caller has to stop the others when it is done.
+    """
+    read_state = _state_between_rounds if run.in_rounds else _state_between_moves
+    ports = [port for port in run.ports.values() if port.main_task is not None]
+    states = [read_state(run, port) for port in ports]
+    devices = {
+        port.index: ResumedDevice(program, run, port, state)
+        for port, state in zip(ports, states, strict=True)
+    }
+
+    run.timing = _ForwardingTiming(run, devices)
+    for port in ports:
+        port.connect(run.timing, run.timing.put)
+    old_scheduler: object = run.scheduler
+    vars(old_scheduler).clear()
+    old_scheduler.__class__ = _ForwardingScheduler
+    for device in devices.values():
+        device.repeat_unfinished_calls()
+    return devices
+
+
+def check_resumable(run: SteppingEmulator) -> None:
+    """Raise `Unsupported` if a search cannot continue a run that a schedule has just taken over."""
+    if not run.in_rounds:
+        return
+    for task in run.scheduler.tasks:
+        if task.owner is not None and task is not task.owner.main_task:
+            raise Unsupported(f"device {task.owner.index} has a thread or a request, in rounds")
+
+
+def _state_between_moves(run: SteppingEmulator, port: Port) -> _SuspendedState:
+    timing = run.timing
+    assert isinstance(timing, UntimedTiming)
+    scheduler = timing.scheduler
+    numbered_tasks = sorted(timing.numbered_tasks(port), key=lambda pair: pair[0])
+    tasks = [task for _, task in numbered_tasks]
+    sleeps = {
+        task: scheduler.sleep_durations.get(task, 0)
+        for task in tasks
+        if task in scheduler.wait_reasons and not is_in_unfinished_call(task)
+    }
+    timers = [(alarm.time, alarm.timer) for alarm in scheduler.alarms if alarm.owner is port]
+    return _SuspendedState(scheduler.local_times.get(port, 0), tasks, sleeps, timers)
+
+
+def _state_between_rounds(run: SteppingEmulator, port: Port) -> _SuspendedState:
+    scheduler = run.scheduler
+    time = (run.number_of_rounds - 1) * ROUND + port.ticks_ahead  # The first round begins at 0.
+    tasks = [task for task in scheduler.tasks if task.owner is port]
+    sleeps = {task: ROUND for task in tasks if not is_in_unfinished_call(task)}
+    timers = [
+        (time + due_time - scheduler.now, item)
+        for due_time, _, item in sorted(scheduler.timers)
+        if isinstance(item, TimerHandle) and item.owner is port and not item.is_done
+    ]
+    return _SuspendedState(time, tasks, sleeps, timers)
+
+
+class ResumedDevice(IsolatedDevice):
+    """An isolated device that was not constructed by the search, but comes from an ordinary run."""
+
+    def __init__(
+        self, program: ProgramModel, run: SteppingEmulator, port: Port, state: _SuspendedState
+    ) -> None:
+        self.run_options = run.run_options  # Provided code reads the mix of the workload there.
+        self.seed = run.seed
+        self._run = run
+        self._port = port
+        self._state = state
+        self._unfinished_sleeps = dict(state.sleeps)
+        super().__init__(program, port.index)
+
+    def _start(self) -> None:
+        """Adopt the device, its tasks and its timers. None of its code runs yet."""
+        run = self._run
+        port = self._port
+        assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
+        assert port.main_task is not None
+        self.device = port.device
+        self.main_task = port.main_task
+        self.sent_count = run.sent  # so that new serial numbers differ from all earlier ones
+        self.in_critical_section = self.index in run.critical_section.inside
+        self._has_begun = True
+        port.connect_medium_to(self)
+
+        self.byzantine_behavior = port.byzantine_behavior
+        port.byzantine_behavior = None
+        if self.byzantine_behavior is not None:
+            self.byzantine_behavior.choices = self.scheduler.choices
+
+        self.scheduler.continue_from(run.scheduler, self._state.time, self._state.tasks)
+        if not port.ended:  # Otherwise its threads and timers have ended with it.
+            self._adopt_waits()
+        if self.reporter is not None:
+            self.reporter.outputs_before_event(self.device)  # Properties have seen it like this.
+
+    def _adopt_waits(self) -> None:
+        """Turn what the tasks wait for into requests, and set the timers again."""
+        for task in self._state.tasks:
+            if task in self._unfinished_sleeps:
+                self.requests[task] = WAIT if task.started else BEGIN
+                self._wait_durations[task] = self._unfinished_sleeps[task]
+            else:
+                self.requests[task] = PARKED
+
+        callbacks = self._run.lifecycle.timer_callbacks()
+        for due_time, timer in self._state.timers:
+            if timer in callbacks:  # The program has set it through its medium.
+                self._start_timer(due_time, callbacks[timer])
+            else:
+                self.scheduler.add_timer(due_time, timer)
+
+    def repeat_unfinished_calls(self) -> None:
+        """Resume the tasks that wait for a message, so that they ask the search for one instead."""
+        outputs = []
+        for number, task in enumerate(list(self.requests)):
+            if is_in_unfinished_call(task):
+                self.advance(ScheduleStep("go", self.index, number), response=None)
+                outputs += self.outputs
+        self.outputs = outputs
+
+    def _resume(self, task: Task) -> None:
+        """Run a task. If it fell asleep in the old run, first let the rest of its sleep pass."""
+        if task in self._unfinished_sleeps:
+            self.scheduler.time += self._unfinished_sleeps.pop(task)
+            del self._wait_durations[task]
+        super()._resume(task)
+
+    def continue_waiting(self, duration: int | None) -> MessageStub | None:
+        """Go on waiting for a message, for at most `duration` more ticks."""
+        if duration is None:
+            return self.await_message(self.index, timeout=None)
+        if not self.program.synchronous:
+            return self.await_message(self.index, seconds(duration))
+        # The device has already looked into its inbox in the round that has just ended.
+        self.rounds_left = duration // ROUND - 1
+        self.done(self.index)
+        return self._await_message_for_rounds(self.rounds_left)
+
+    def finds_work(self) -> bool:
+        """Return whether the device gets work. In a live run, only the user gives it any."""
+        section = self._run.critical_section
+        if section.take_manual_work(self._port):
+            return True
+        return not section.is_manual and super().finds_work()
+
+    def _emulator_state(self) -> tuple[Any, ...]:
+        has_manual_work = self.index in self._run.critical_section.manual_work
+        return (*super()._emulator_state(), has_manual_work)
+
+
+class _ForwardingScheduler:
+    """What the scheduler of a dissolved run becomes: an alias for that of the running device."""
+
+    @property
+    def now(self) -> int:
+        """The time for the old run's events. It does not count as a look at the clock."""
+        scheduler = active_scheduler()
+        assert scheduler is not None
+        return scheduler.time_stamp()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(active_scheduler(), name)
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        setattr(active_scheduler(), name, value)
+
+
+class _ForwardingTiming(Timing):
+    """The timing model of a dissolved run, which passes every call on to the isolated device.
+
+    Most calls come here only once, when a wait is repeated. But a program may have kept a method of
+    its medium in a variable, and that method still belongs to the port.
+    """
+
+    is_scheduled = True
+
+    def __init__(self, run: SteppingEmulator, devices: dict[int, ResumedDevice]) -> None:
+        super().__init__(run)
+        self.in_rounds = run.in_rounds
+        self.latency = zero_latency
+        self._devices = devices
+
+    def put(self, port: Port, envelope: RawEnvelope) -> None:
+        """Let the sender send the message in the search."""
+        message = open_envelope(envelope)
+        sender = self._devices[envelope[SENDER]]
+        sender.queue(sender.index, message)
+
+    def take(self, port: Port) -> RawEnvelope | None:
+        """Return the message that the search delivers, or None."""
+        envelope: RawEnvelope | None = self._devices[port.index].await_response(RECEIVE)
+        return envelope
+
+    def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None:
+        """Return a message from one of `sources` that the search delivers, or None."""
+        request = DeviceRequest(RECEIVE_FROM, senders=tuple(sources))
+        envelope: RawEnvelope | None = self._devices[port.index].await_response(request)
+        return envelope
+
+    def wait_for_round(self, port: Port, task: Task) -> None:
+        """Wait until the search lets the device continue."""
+        self._devices[port.index].done(port.index)
+
+    def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
+        """Wait for a message from the search, for at most `duration` ticks."""
+        return self._devices[port.index].continue_waiting(duration)
+
+    def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
+        """Wait until the search delivers a message from one of `sources`."""
+        return self._devices[port.index].await_from(port.index, sources)
+
+
+# A program can hold these only through its medium, its locks and its threads.
+ignore_content_of(ResumedDevice, _ForwardingScheduler, ControlledPort)

@@ -1,0 +1,72 @@
+"""Decides whether some schedule reaches a goal.
+
+A search for violations succeeds by finding nothing, which a program that does nothing achieves too.
+A goal demands progress. A few random runs usually reach it, even where a breadth-first search would
+never get that deep. Only a complete search can show that it is out of reach.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import NamedTuple
+
+from emulators.explore.answer import Counterexample, ExploreAnswer
+from emulators.explore.counterexample.schedule_replay import ScheduledRun, save_recording
+from emulators.explore.explorer import Explorer
+from emulators.explore.fault_model import Faults
+from emulators.explore.monitors.conditions import Predicate
+from emulators.explore.search_options import SearchOptions
+from emulators.properties.violation import Violation
+
+UNREACHABLE_GOAL = "goal"
+"""What an unreachable goal is called among the violations of a run."""
+_RANDOM_RUNS = 5
+
+
+class GoalAnswer(NamedTuple):
+    """Whether a goal is reachable. If neither field is set, the search has stopped too early."""
+
+    is_reached: bool = False
+    counterexample: Counterexample | None = None
+    """A run in which a device fails, or any run if none reaches the goal."""
+    search: ExploreAnswer | None = None
+    """The answer of the search, unless a random run has made it unnecessary."""
+
+
+def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer:
+    """Look for a schedule that reaches `goal`, within the bounds of `options`.
+
+    The checks of `options` are ignored. A counterexample is saved to `options.save`.
+    """
+    question = replace(options, checks=(), invariants=(), goals=(goal,), strategy="bfs", save=None)
+    [condition] = question.conditions()
+    if not question.prunes:  # A random run does not stop at a pruned state.
+        for run in Explorer(question).random_runs(_RANDOM_RUNS):
+            if run.has_triggered(condition.name):
+                return GoalAnswer(is_reached=True)
+
+    answer = Explorer(question).search()
+    example = answer.counterexample
+    if example is not None and example.is_goal:
+        return GoalAnswer(is_reached=True, search=answer)
+    if example is None and answer.is_complete and not answer.todos:
+        [run] = Explorer(replace(question, faults=Faults(), victims=())).random_runs(1)
+        example = run.to_counterexample(_describe_missed_goal(run, answer))
+    if example is not None and options.save is not None:
+        save_recording(example, (), options.save)
+    return GoalAnswer(counterexample=example, search=answer)
+
+
+def _describe_missed_goal(run: ScheduledRun, answer: ExploreAnswer) -> Violation:
+    """Return the violation of a goal that is out of reach, with one run as an example."""
+    [condition] = run.checks.conditions
+    final_state = run.describe_final_state(condition)
+    return Violation(
+        UNREACHABLE_GOAL,
+        f"Some order of messages reaches the goal: {condition.text}.",
+        f"no order of messages reaches the goal: {condition.text} (all {answer.states:,} states "
+        "were searched)",
+        hint="follow any one run: which message is never sent, or has no effect?",
+        at_end=True,
+        about=final_state.about,
+    )

@@ -1,0 +1,90 @@
+"""`Situation`: a point in a run from which a search starts, instead of from the beginning.
+
+A situation is not a snapshot, because suspended functions cannot be copied. It is a recipe: the
+configuration of a run, and the step or the time at which a schedule takes that run over.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from emulators.base.errors import UsageError
+from emulators.runs.config import RunConfig
+from emulators.scenarios.actions import Action
+from emulators.scenarios.schedule_options import ScheduleOptions
+from emulators.scenarios.takeover import TAKEOVER, MessageFilter, Takeover
+
+
+@dataclass(frozen=True)
+class Situation:
+    """Where a search starts. Create one with `at_step` or `after_story`."""
+
+    config: RunConfig
+    """The run in steps that leads there. Its last action is the takeover."""
+    description: str
+    """A phrase that can follow "from" or "at", such as ``step 12``."""
+    is_in_rounds: bool
+    """Whether the run is synchronous there, so that the search can be synchronous too."""
+
+    @classmethod
+    def at_step(cls, config: RunConfig, step: int) -> Situation:
+        """Return the situation after a step of a run, and after the user's actions at that step.
+
+        Raises `UsageError` for a run that no schedule can continue.
+        """
+        if config.real_run is not None:
+            raise UsageError("a search cannot continue a run in real processes")
+        if config.separate:
+            raise UsageError("a search cannot give each device its own copy of a variable")
+        actions = [action for action in config.actions if action.step <= step]
+        in_rounds = _is_in_rounds_after(config, actions)
+        actions.append(Action(step, TAKEOVER, takeover=Takeover()))
+        return cls(_with_actions(config, actions), f"step {step}", in_rounds)
+
+    @classmethod
+    def after_story(cls, config: RunConfig, drops: MessageFilter | None = None) -> Situation:
+        """Return the situation at the end of a run that a story has directed.
+
+        `drops` selects the messages that the story still drops there.
+        """
+        attack = config.attack
+        assert attack is not None
+        assert attack.end is not None
+        # The story has seen everything that was due at its last tick.
+        takeover = Takeover(time=attack.end + 1, story_drops=drops)
+        endless = replace(config, attack=attack._replace(end=None))
+        run = _with_actions(endless, [Action(0, TAKEOVER, takeover=takeover)])
+        return cls(run, "the end of the story", config.starts_in_rounds)
+
+    def run_config(self, plan: ScheduleOptions, in_rounds: bool) -> RunConfig:
+        """Return the configuration of a run that gets here, and then chooses within `plan`."""
+        return self.config.with_takeover(plan=plan, in_rounds=in_rounds)
+
+    def search_config(self, network_type: str) -> RunConfig:
+        """Return the configuration for the options of a search: the program and its network."""
+        return replace(
+            self.config, type=network_type, actions=(), attack=None, plan=None, decisions=()
+        )
+
+
+def _with_actions(config: RunConfig, actions: list[Action]) -> RunConfig:
+    """Return the same run in steps with these actions, and without what was found at its end."""
+    return replace(
+        config.for_stepping(),
+        actions=tuple(actions),
+        steps=None,
+        checks=(),
+        records_checks=False,
+        finding=None,
+    )
+
+
+def _is_in_rounds_after(config: RunConfig, actions: list[Action]) -> bool:
+    """Return whether a run is synchronous after these actions."""
+    in_rounds = config.starts_in_rounds
+    for action in actions:
+        if action.kind == "swap":
+            in_rounds = not in_rounds
+        elif action.takeover is not None:
+            in_rounds = action.takeover.in_rounds
+    return in_rounds

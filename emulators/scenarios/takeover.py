@@ -1,0 +1,63 @@
+"""`Takeover`: the point at which a search continues an ordinary run, and the schedule from there.
+
+A counterexample that starts from a situation is one run in two parts. The first part follows from
+its seed, its attack and the user's actions, like any run. The second follows from the decisions of
+the search. They are stored in an action, so that the counterexample is a branch of the first run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Any
+
+from emulators.scenarios.schedule_options import ScheduleOptions
+
+TAKEOVER = "takeover"
+"""The kind of the action that holds a `Takeover`."""
+MessageFilter = Callable[[Any], object]
+"""Receives a message, and returns whether it is meant."""
+
+
+@dataclass(frozen=True)
+class Takeover:
+    """When a schedule takes over a run, and what it decides from then on."""
+
+    plan: ScheduleOptions = field(default_factory=ScheduleOptions)
+    """What the schedule may choose. In rounds, `moves` is the number of further rounds."""
+    decisions: tuple[int | float, ...] = ()
+    time: int = 0
+    """The takeover waits for this time, in ticks, because a story need not end with a step."""
+    in_rounds: bool = False
+    """Whether the run stays synchronous. The schedule then begins with the next round."""
+    lost: tuple[int, ...] = ()
+    """The serial numbers of the messages that the rules of a story drop after the takeover."""
+    story_drops: MessageFilter | None = field(default=None, compare=False)
+    """Those rules. A recording cannot hold code, so it stores their effect in `lost` instead."""
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the details of the action, in the form in which a recording stores them."""
+        return {
+            "plan": self.plan.to_json(),
+            "decisions": list(self.decisions),
+            "time": self.time,
+            "in_rounds": self.in_rounds,
+            "lost": list(self.lost),
+        }
+
+    @classmethod
+    def parse(cls, stored: dict[str, Any]) -> Takeover:
+        """Create a takeover from the result of `to_json`. Raises `ValueError` if it is invalid."""
+        import msgspec
+
+        try:
+            plan = ScheduleOptions.parse(stored["plan"])
+            return cls(
+                plan=msgspec.convert(msgspec.to_builtins(plan), ScheduleOptions),
+                decisions=msgspec.convert(stored["decisions"], tuple[int | float, ...]),
+                time=msgspec.convert(stored["time"], int),
+                in_rounds=msgspec.convert(stored["in_rounds"], bool),
+                lost=msgspec.convert(stored["lost"], tuple[int, ...]),
+            )
+        except (KeyError, TypeError, msgspec.ValidationError) as error:
+            raise ValueError(str(error)) from None

@@ -1,0 +1,243 @@
+"""Lets a schedule take over a run that has so far followed a clock, rounds, or another schedule.
+
+The devices stay as they are, suspended wherever they happen to be. What changes is who decides:
+
+- Messages in transit, including those that were held back, may arrive in any order.
+- A timer or a timeout keeps the time that it has left, on the clock of its own device.
+- Partitions, rules that drop messages, and crashes stay in force for good.
+- Pauses end, because any device may be slow anyway. Faults that were planned for later never come.
+
+A search and the replay of its counterexample both begin with this, so they start in the same state.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from heapq import heapify
+from operator import itemgetter
+
+from emulators.base.time_units import NEVER, Limits
+from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, RawEnvelope, open_envelope
+from emulators.kernel.decisions import DecisionSource, PrescribedThenRandom
+from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle
+from emulators.scenarios.schedule_options import ScheduleOptions
+from emulators.scenarios.takeover import Takeover
+from emulators.simulation.faults.fault_injector import FaultInjector
+from emulators.simulation.port import ControlledPort, Port
+from emulators.simulation.simulation import Simulation
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.round_timing import RoundTiming
+from emulators.simulation.timing.untimed import UntimedScheduler, UntimedTiming
+from emulators.stand_ins.threads import is_thread
+
+_RANK_BEFORE_EVERYTHING = -2
+"""The timers of one tick fire by rank, and an attack uses the ranks from -1 upward."""
+_UNFINISHED_CALLS = frozenset(
+    function.__code__
+    for function in (
+        Scheduler.interrupt,
+        ControlledPort.send,
+        ControlledPort.receive,
+        Port.receive_from,
+        SteppingEmulator.await_message,
+        Simulation.await_from,
+        FaultInjector.wait_out_pause,
+    )
+)
+"""A task that is suspended in one of these has to go on, until it waits under the new rules."""
+
+
+def is_in_unfinished_call(task: Task) -> bool:
+    """Return whether a task is suspended in the middle of a step, or waits for a message."""
+    if not task.started or task.coroutine is None:
+        return False
+    return any(frame.f_code in _UNFINISHED_CALLS for frame in task.coroutine.frames())
+
+
+class ScheduleTakeover:
+    """Carries out a `Takeover` as soon as the run allows it, and then calls `run.on_takeover`."""
+
+    def __init__(self, run: SteppingEmulator, takeover: Takeover) -> None:
+        self.takeover = takeover
+        self.has_begun = False
+        """Whether the schedule decides by now."""
+        self.lost: list[int] = []
+        """The serial numbers of the messages that the rules of a story have dropped since."""
+        self._run = run
+        self._is_canceled = False
+
+        run.lifecycle.stays_open = True  # The schedule begins even if all devices end before that.
+        scheduler = run.scheduler
+        if takeover.time > scheduler.now:
+            scheduler.call_first_at(takeover.time, _RANK_BEFORE_EVERYTHING, self._try_to_switch)
+        else:
+            scheduler.ready.appendleft(TimerHandle(self._try_to_switch))
+
+    def cancel(self) -> None:
+        """Give up a takeover that has not happened yet, because an earlier one replaces it."""
+        self._is_canceled = True
+
+    def decide_by(self, source: DecisionSource) -> None:
+        """Take all further decisions from `source`, including those of Byzantine devices."""
+        self._run.scheduler.choices = source
+        for behavior in self._run.behaviours.values():
+            behavior.choices = source
+
+    def blocks(self, envelope: RawEnvelope) -> bool:
+        """Return whether a partition, a crash or a rule drops a message if it is sent now."""
+        return self._is_blocked_in_run(envelope) or self._is_dropped_by_story(envelope)
+
+    def _is_blocked_in_run(self, envelope: RawEnvelope) -> bool:
+        """Like `blocks`, but without the rules of a story, which a replay does not have."""
+        run = self._run
+        if run.ensure_fault_injector().blocks(envelope[SENDER], envelope[DESTINATION]):
+            return True
+        return run.has_rule_to_drop(envelope)
+
+    # -- the switch
+
+    def _try_to_switch(self) -> None:
+        """Switch now, unless an action of the user or a fault has yet to take effect."""
+        if self._is_canceled:
+            return
+        run = self._run
+        timing = run.timing
+        if any(map(_is_framework_callback, run.scheduler.ready)):
+            run.scheduler.call_soon(self._try_to_switch)
+        elif self.takeover.in_rounds and isinstance(timing, RoundTiming):
+            timing.before_next_round = self._take_over_rounds
+        elif isinstance(timing, UntimedTiming):
+            self._end_timed_faults()
+            timing.before_next_move = self._begin_moves
+        else:
+            self._stop_clock()
+
+    def _take_over_rounds(self) -> None:
+        """Let the schedule decide from the next round on. Every message arrives in that round."""
+        run = self._run
+        self._end_timed_faults()
+        run.transport.due_rounds.clear()
+        timers = run.scheduler.timers
+        timers[:] = [entry for entry in timers if _owner_of(entry[-1]) is not None]
+        heapify(timers)
+        further_rounds = self.takeover.plan.moves
+        last_round = None if further_rounds is None else run.number_of_rounds + further_rounds
+        run.limits = Limits(rounds=last_round, messages=run.limits.messages)
+        self._begin()
+
+    def _stop_clock(self) -> None:
+        """Replace the timing model and the scheduler by their untimed counterparts."""
+        run = self._run
+        self._end_timed_faults()
+        if run.in_rounds:
+            run.observers.emit("swap", device=None, subject="async")
+        run.timing.hand_over()
+        unfinished = [task for task in run.scheduler.tasks if is_in_unfinished_call(task)]
+        scheduler = UntimedScheduler.convert(run.scheduler, run.ports.values(), unfinished)
+        for port in run.ports.values():
+            # A FIFO channel offers the first of its messages in the inbox.
+            port.inbox[:] = sorted(port.inbox + port.arriving, key=itemgetter(SERIAL))
+            port.arriving.clear()
+            _keep_running_for_requests(port, scheduler)
+
+        # The unfinished calls still draw from the seed, and cannot be hit by a new fault.
+        timing = UntimedTiming(run, ScheduleOptions())
+        run.replace_timing(timing)
+        run.limits = Limits(messages=run.limits.messages)
+        timing.before_next_move = self._begin_moves
+        timing.begin()
+
+    def _end_timed_faults(self) -> None:
+        """Release all held messages, end all pauses, and cancel the faults that were to come."""
+        run = self._run
+        run.end_holds_and_pick()
+        if run.attack_injector is not None:
+            run.attack_injector.end_timed_faults(self._record_if_lost)
+        run.ensure_fault_injector().end_timed_faults()
+        for port in run.ports.values():
+            assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
+            port.pause_injector = None
+        run.connect_ports()
+        run.scheduler.deadline = NEVER
+        run.max_messages += run.sent
+
+    def _begin_moves(self) -> None:
+        """Let the schedule choose the first move, now that all devices wait."""
+        run = self._run
+        assert isinstance(run.timing, UntimedTiming)
+        in_transit = {envelope[SERIAL] for envelope in run.raw_in_transit()}
+        earlier_messages = [
+            envelope
+            for envelope in run.sent_messages()
+            if envelope[SERIAL] not in in_transit and not self._is_blocked_in_run(envelope)
+        ]
+        run.timing.begin_schedule(self.takeover.plan, earlier_messages)
+        run.detects_deadlock = False
+        self._begin()
+
+    def _begin(self) -> None:
+        """Switch to the decisions of the schedule, and let the run end as any other does."""
+        run = self._run
+        self.has_begun = True
+        run.critical_section.is_low_load = False  # A search cannot model work that waits for quiet.
+        self.decide_by(PrescribedThenRandom(self.takeover.decisions, run.scheduler.choices))
+        run.on_takeover(self)
+        run.lifecycle.expect_no_restarts()
+        run.lifecycle.stays_open = False
+        run.lifecycle.stop_if_all_ended()
+
+    # -- the rules of a story
+
+    def _is_dropped_by_story(self, envelope: RawEnvelope) -> bool:
+        story_drops = self.takeover.story_drops
+        return story_drops is not None and bool(story_drops(open_envelope(envelope)))
+
+    def _record_if_lost(self, envelope: RawEnvelope) -> bool:
+        """Return whether the story drops a message that is being sent, and if so, note that."""
+        serial = envelope[SERIAL]
+        if self.takeover.story_drops is None:  # This is a replay.
+            is_lost = serial in self.takeover.lost
+        else:
+            is_lost = self._is_dropped_by_story(envelope)
+        if is_lost:
+            self.lost.append(serial)
+        return is_lost
+
+
+def _owner_of(item: Resumable) -> Port | None:
+    """Return the port of the device to which a task or timer belongs, or None."""
+    return getattr(item, "owner", None)
+
+
+def _is_framework_callback(item: Resumable) -> bool:
+    return isinstance(item, TimerHandle) and _owner_of(item) is None
+
+
+def _keep_running_for_requests(port: Port, scheduler: UntimedScheduler) -> None:
+    """Let a device whose `run` has returned count as running while it works on cues or requests.
+
+    In an untimed run, nothing of a device outlives its main task. But a story often gives work to a
+    client that has finished its own.
+    """
+    if not port.ended or port.main_task is None:
+        return
+    tasks = [task for task in scheduler.tasks_by_owner.get(port, ()) if not is_thread(task)]
+    if not tasks:
+        return
+    port.ended = False
+    if len(tasks) == 1:
+        port.main_task = tasks[0]
+    else:
+        scheduler.spawns_immediately = True
+        port.main_task = scheduler.spawn(lambda: _join(tasks, scheduler), "requests", port)
+        scheduler.spawns_immediately = False
+
+
+def _join(tasks: Iterable[Task], scheduler: Scheduler) -> None:
+    """Suspend the running task until all these tasks have ended."""
+    waiting_task = scheduler.current_task()
+    assert waiting_task is not None
+    for task in tasks:
+        if task.alive:
+            task.end_callbacks.append(lambda: scheduler.wake(waiting_task))
+            scheduler.park("its requests")
