@@ -8,9 +8,11 @@ scheduler and its timing model are replaced by stand-ins that forward to the iso
 from __future__ import annotations
 
 from collections.abc import Collection
+from functools import partial
 from typing import Any, NamedTuple
 
 from emulators.base.time_units import ROUND, seconds
+from emulators.EmulatorStub import active_emulator
 from emulators.events.envelopes import SENDER, RawEnvelope, open_envelope
 from emulators.explore.device.fingerprint import ignore_content_of
 from emulators.explore.device.isolated_device import IsolatedDevice
@@ -31,6 +33,9 @@ from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.interface import Timing, zero_latency
 from emulators.simulation.timing.schedule_takeover import is_in_unfinished_call
 from emulators.simulation.timing.untimed import UntimedTiming
+
+_CALLS_AFTER_A_WAIT = ("leave", "report_call", "log")
+"""What the framework calls on an emulator that it has kept in a variable while the task waited."""
 
 
 class _SuspendedState(NamedTuple):
@@ -62,12 +67,18 @@ def resume_devices(run: SteppingEmulator, program: ProgramModel) -> dict[int, Re
     run.timing = _ForwardingTiming(run, devices)
     for port in ports:
         port.connect(run.timing, run.timing.put)
+    for name in _CALLS_AFTER_A_WAIT:
+        setattr(run, name, partial(_call_running_device, name))
     old_scheduler: object = run.scheduler
     vars(old_scheduler).clear()
     old_scheduler.__class__ = _ForwardingScheduler
     for device in devices.values():
         device.repeat_unfinished_calls()
     return devices
+
+
+def _call_running_device(name: str, *arguments: Any) -> None:
+    getattr(active_emulator(), name)(*arguments)
 
 
 def check_resumable(run: SteppingEmulator) -> None:
@@ -263,4 +274,4 @@ class _ForwardingTiming(Timing):
 
 
 # A program can hold these only through its medium, its locks and its threads.
-ignore_content_of(ResumedDevice, _ForwardingScheduler, ControlledPort)
+ignore_content_of(ResumedDevice, _ForwardingScheduler, ControlledPort, SteppingEmulator)

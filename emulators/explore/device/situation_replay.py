@@ -135,6 +135,9 @@ class SituationReplay:
 
     def take_device(self, index: int, program: ProgramModel) -> ResumedDevice:
         """Return a device as it is in the situation. The caller has to stop it when it is done."""
+        if program.faults.restarts and (self._config.is_live or self._config.mix):
+            # The search would construct the device anew, and give it the usual workload.
+            raise Unsupported("a device restarts in a live run, or in one with a mix")
         if not self._spares[index]:
             self._variables_at_start.reset()
             devices = resume_devices(self._run_to_situation(), program)
