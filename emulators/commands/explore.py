@@ -87,8 +87,8 @@ class ExploreRequest(ProgramRequest):
         "auto",
         "how to search: bfs (breadth first, which finds a shortest counterexample), dfs (depth "
         "first, which reaches long runs sooner), random or pct (random runs, which find most bugs "
-        "quickly but prove nothing), or auto (the default: bfs up to 5,000 states, then random "
-        "runs, then bfs to the end)",
+        "quickly but prove nothing), or auto (the default: bfs and random runs take turns, then "
+        "bfs goes on to the end)",
         metavar="NAME",
     )
     depth: int | None = option(

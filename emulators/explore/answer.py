@@ -123,6 +123,8 @@ class ExploreAnswer:
     """Whether the search has visited every state within the bounds that it was given."""
     completed_runs: int = 0
     """How often the search has seen the end of a run."""
+    has_doubts: bool = False
+    """Whether the search could not check some property fully, such as one that reads the time."""
     end_properties: list[str] = field(default_factory=list)
     """The properties that only the end of a run can violate."""
     unchecked_end_properties: list[str] = field(default_factory=list)

@@ -133,6 +133,7 @@ class Explorer:
         """The faults to try. Those of the scenario are added when the program is loaded."""
         self.system: TransitionSystem | None = None
         """The transition system of the latest search."""
+        self._continuable_search: BreadthFirst | None = None
 
     def search(self) -> ExploreAnswer:
         """Search all schedules with the chosen strategy, and return the answer."""
@@ -344,16 +345,28 @@ class Explorer:
 
     def _search_once(self, options: SearchOptions) -> tuple[SearchStrategy, ExploreAnswer]:
         """Search under the current abstraction, and return the finished search and its answer."""
-        strategy = ParallelSearch if options.jobs > 1 else _STRATEGIES[options.strategy]
-        system = self._build_system(options)
+        search = self._prepare_search(options)
+        system = search.system
         self.system = system
         with contextlib.closing(system), suppress_output(), watchdog.Watchdog(self):
-            checker = StateChecker(system, self._quiescent_checks)
-            search = strategy(checker, options, self.on_progress)
             with rare_garbage_collection():
                 search.run()
             system.monitors.caller.reject_external_state()
-            return search, self._answer_of(search)
+            answer = self._answer_of(search)
+        if isinstance(search, BreadthFirst) and search.result.stop_reason == "states":
+            self._continuable_search = search
+        return search, answer
+
+    def _prepare_search(self, options: SearchOptions) -> SearchStrategy:
+        """Return a search that is ready to run: the previous one if it can go on, or a new one."""
+        previous = self._continuable_search
+        self._continuable_search = None
+        if previous is not None and previous.can_continue_with(options):
+            previous.extend_limits(options)
+            return previous
+        strategy = ParallelSearch if options.jobs > 1 else _STRATEGIES[options.strategy]
+        checker = StateChecker(self._build_system(options), self._quiescent_checks)
+        return strategy(checker, options, self.on_progress)
 
     def _answer_of(self, search: SearchStrategy) -> ExploreAnswer:
         """Return the answer of a finished search, after looking for a livelock if requested."""
@@ -577,6 +590,7 @@ def _copy_statistics(search: SearchStrategy, answer: ExploreAnswer) -> None:
     is_systematic = search.options.strategy in ("bfs", "dfs") and not search.options.stages
     has_finished = not (result.stop_reason or result.violated_property or search.checker.doubt)
     answer.is_complete = is_systematic and has_finished and not has_gaps(search.system)
+    answer.has_doubts = bool(search.system.monitors.doubts())
     answer.steps = _count_executed_steps(search.system)
 
 

@@ -1,9 +1,12 @@
-"""The default strategy: a short breadth-first search, random runs, then a full breadth-first one.
+"""The default strategy: a breadth-first search and random runs take turns.
 
-The first search finds a bug in a small program, with the shortest schedule there is. Random runs in
-the ordinary simulator find bugs that lie deep in a large program, and their schedules are shrunk
-afterward. All limits count states and moves rather than seconds, so the answer is the same on every
-machine, unless the time budget ends the search.
+The search finds a bug in a small program, with the shortest schedule there is, or proves that there
+is none. Random runs in the ordinary simulator find bugs that lie deep in a large program, and their
+schedules are shrunk afterward. Nobody knows in advance which of the two will answer first, so both
+get about the same amount of work. Once the random runs are used up, the search goes on alone.
+
+All limits count states and moves rather than seconds, so the answer is the same on every machine,
+unless the time budget ends the search.
 """
 
 from __future__ import annotations
@@ -13,11 +16,12 @@ import time
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import replace
+from math import inf
 from typing import Any
 
 from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope
 from emulators.explore import budget
-from emulators.explore.answer import BOUNDED, UNKNOWN, VIOLATED, ExploreAnswer
+from emulators.explore.answer import BOUNDED, HOLDS, UNKNOWN, VIOLATED, ExploreAnswer
 from emulators.explore.counterexample.policies import EndOfSchedule, SchedulingPolicy
 from emulators.explore.counterexample.schedule_replay import ScheduledRun
 from emulators.explore.counterexample.shrink import shortest_counterexample, shrink_random_run
@@ -25,11 +29,14 @@ from emulators.explore.search.strategies import ProgressCallback
 from emulators.explore.search_options import SearchOptions
 from emulators.explore.transition import FAULT_STEP_KINDS
 from emulators.runs.config import RunConfig
+from emulators.runs.many_runs import collect_garbage_between_runs, optimized_for_many_runs
 from emulators.simulation.timing.untimed import EnabledAction
 from emulators.stand_ins.loader import ProgramCode
 
 FIRST_SEARCH_STATES = 5_000
-"""The limit on states in the first search."""
+"""The limit on states in the first turn of the search. Each later turn doubles it."""
+FIRST_RANDOM_MOVES = 5_000
+"""The least number of moves in the first turn of the random runs, which finds most bugs."""
 RANDOM_MOVES = 200_000
 """The limit on moves in all random runs together."""
 FALLBACK_RANDOM_MOVES = 10_000
@@ -39,7 +46,9 @@ SHORTENING_STATES = 30_000
 RANDOM_RUN_LENGTHS = (100, 200, 400, 800)
 """The limits on moves from which each random run draws its own."""
 _PHASE_TIME_SHARE = 0.3
-"""The share of the time budget for the first search, and again for the random runs."""
+"""The share of the time budget for a turn of the search, and for all random runs together."""
+_TRANSITIONS_PER_MOVE = 60
+"""A search looks up about this many transitions in the time that a run takes for one move."""
 _RUN_START_COST = 50
 """Starting a run takes about as long as this many moves."""
 _SYNCHRONOUS_RUN_COST = 200
@@ -58,10 +67,11 @@ def run_default_search(
     run_config: Callable[[], RunConfig],
     progress: ProgressCallback,
 ) -> ExploreAnswer:
-    """Search the short paths first, then try random runs, then search all states.
+    """Search the short paths first, then alternate with random runs, then search all states.
 
-    `search` runs one search with the given options. `run_config` returns the configuration for
-    random runs, which is known only after the first search has loaded the program.
+    `search` runs a search with the given options, and continues the previous one if it can.
+    `run_config` returns the configuration for random runs, which is known only after the first
+    search has loaded the program.
 
     With goals, prunes or stages, there is just one breadth-first search. With a limit on the depth,
     the first search is the only one.
@@ -70,42 +80,81 @@ def run_default_search(
     if options.goals or options.guiding_conditions():
         return search(options)
 
-    first_limit = FIRST_SEARCH_STATES
-    if options.states is not None:
-        first_limit = min(first_limit, options.states)
-    first = search(replace(options, states=first_limit, jobs=1, seconds=_phase_seconds(options)))
+    first = search(_options_for_turn(options, FIRST_SEARCH_STATES))
     is_unfinished = first.verdict == UNKNOWN or first.stop_reason in ("states", "time")
     has_depth_limit = options.depth is not None
     if first.interrupted or has_depth_limit or not is_unfinished:
         return first
 
-    violating_run = _try_random_runs(options, run_config(), first, progress)
-    if violating_run is not None:
-        return _answer_for_random_run(violating_run, first, options, search)
+    runs = _RandomRuns(options, run_config(), progress, is_last_resort=first.verdict == UNKNOWN)
+    answer = first
+    while _deserves_another_turn(answer, options):
+        runs.try_up_to(max(FIRST_RANDOM_MOVES, _work_in_moves(answer)), answer.states)
+        if runs.are_finished:
+            break
+        answer = search(_options_for_turn(options, 2 * answer.states))
+    is_proof = answer.verdict == HOLDS and not answer.has_doubts
+    if not (is_proof or answer.verdict == VIOLATED or answer.interrupted):
+        runs.try_up_to(inf, answer.states)
 
-    has_reached_state_limit = options.states == first_limit
-    can_search_further = first.verdict == BOUNDED and not has_reached_state_limit
-    # The random runs record an interrupt in `first`, too.
-    if first.stop_reason == "interrupted" or not can_search_further:
-        return first
-    return _combine_answers(first, search(options))
+    if runs.violating_run is not None:
+        answer = _answer_for_random_run(runs.violating_run, answer, options, search)
+    elif runs.were_interrupted:
+        answer = replace(
+            answer, stop_reason="interrupted", because=["interrupted", *answer.because]
+        )
+    elif first.verdict == BOUNDED and _can_search_further(answer, options):
+        full = search(options)
+        # A turn that ran out of time cannot be continued, so this search may have got less far.
+        if full.stop_reason != "time" or full.states >= answer.states:
+            answer = full
+    return runs.with_statistics(answer)
+
+
+def _options_for_turn(options: SearchOptions, states: int) -> SearchOptions:
+    """Return the options for a turn of the search that ends at a total of `states` states."""
+    if options.states is not None:
+        states = min(states, options.states)
+    return replace(options, states=states, jobs=1, seconds=_phase_seconds(options))
+
+
+def _can_search_further(answer: ExploreAnswer, options: SearchOptions) -> bool:
+    """Return whether a search has stopped at the limit of its turn, and not at the user's."""
+    has_states_left = options.states is None or answer.states < options.states
+    return answer.stop_reason in ("states", "time") and has_states_left
+
+
+def _deserves_another_turn(answer: ExploreAnswer, options: SearchOptions) -> bool:
+    """Return whether the search should continue before the random runs are used up.
+
+    A search in several processes starts from the beginning, so more turns would be wasted on it.
+    """
+    is_paused = answer.verdict == BOUNDED and answer.stop_reason == "states"
+    return is_paused and options.jobs == 1 and _can_search_further(answer, options)
+
+
+def _work_in_moves(answer: ExploreAnswer) -> int:
+    """Estimate how many moves of random runs take as long as a search has taken so far."""
+    # A step of a device costs about the same in a search as in a run. What the answer calls its
+    # moves are transitions, which are only looked up in a table.
+    return answer.steps + answer.moves // _TRANSITIONS_PER_MOVE
 
 
 def _phase_seconds(options: SearchOptions) -> float | None:
-    """Return the time limit for the first search or for the random runs, or None for no limit."""
+    """Return the time limit for a turn of the search or for the random runs, if there is one."""
     return None if options.seconds is None else _PHASE_TIME_SHARE * options.seconds
 
 
 def _answer_for_random_run(
     run: ScheduledRun,
-    first: ExploreAnswer,
+    answer: ExploreAnswer,
     options: SearchOptions,
     search: Callable[[SearchOptions], ExploreAnswer],
 ) -> ExploreAnswer:
     """Return the answer for a random run with a violation, with as short a schedule as possible.
 
     The run is shrunk, and in an asynchronous network a limited search tries to beat the result.
-    `first` is the answer of the first search, in which the random runs have been counted.
+    `answer` is that of the search so far.
     """
     name = run.violations[0].property
     run = shrink_random_run(run)
@@ -113,9 +162,8 @@ def _answer_for_random_run(
     if violation is None:
         return ExploreAnswer(UNKNOWN, ["what a random run found cannot be reproduced"])
     counterexample = run.to_counterexample(violation)
-    answer = first
-    if not options.in_rounds:
-        state_limit = min(SHORTENING_STATES, options.states or SHORTENING_STATES)
+    state_limit = min(SHORTENING_STATES, options.states or SHORTENING_STATES)
+    if not options.in_rounds and answer.states < state_limit:
         answer = search(replace(options, states=state_limit, jobs=1))
     return replace(
         answer,
@@ -123,65 +171,87 @@ def _answer_for_random_run(
         because=[],
         counterexample=shortest_counterexample(name, answer.counterexample, counterexample),
         strategy="bfs and walks",
-        walks=first.walks,
     )
 
 
-def _combine_answers(first: ExploreAnswer, full: ExploreAnswer) -> ExploreAnswer:
-    """Return the answer of the full search, with the counts of the earlier phases added.
+class _RandomRuns:
+    """The random runs of one answer. They are the same however they are divided into turns."""
 
-    If the time ran out before the full search got as far as the first, return the first answer.
-    """
-    if full.stop_reason == "time" and full.states < first.states:
-        return first
-    return replace(
-        full,
-        walks=first.walks,
-        completed_runs=full.completed_runs + first.completed_runs,
-        checked_in_walks=first.checked_in_walks,
-    )
+    def __init__(
+        self,
+        options: SearchOptions,
+        config: RunConfig,
+        progress: ProgressCallback,
+        is_last_resort: bool,
+    ) -> None:
+        self.violating_run: ScheduledRun | None = None
+        self.were_interrupted = False
+        self._options = options
+        self._config = config
+        self._checks = options.random_run_checks
+        self._report_progress = progress
+        self._program = ProgramCode()
+        self._max_moves = RANDOM_MOVES if options.moves is None else options.moves
+        if is_last_resort:
+            self._max_moves = min(self._max_moves, FALLBACK_RANDOM_MOVES)
+        phase_seconds = _phase_seconds(options)
+        self._seconds_left = inf if phase_seconds is None else phase_seconds
+        self._moves_spent = 0
+        self._run_count = 0
+        self._completed_runs = 0
+        self._checked_properties: set[str] = set()
 
+    @property
+    def are_finished(self) -> bool:
+        """Whether there will be no more runs, because of a violation, an interrupt or a limit."""
+        if self.violating_run is not None or self.were_interrupted:
+            return True
+        return self._moves_spent >= self._max_moves or self._seconds_left <= 0
 
-def _try_random_runs(
-    options: SearchOptions, config: RunConfig, answer: ExploreAnswer, progress: ProgressCallback
-) -> ScheduledRun | None:
-    """Run random schedules up to a limit, and return the first run with a violation, or None.
+    def try_up_to(self, total_moves: float, states: int) -> None:
+        """Try more runs, until all of them together have `total_moves` moves or `are_finished`.
 
-    This updates the statistics in `answer`, which calls a random run a *walk*: `walks` counts all
-    of them, and `completed_runs` those that reached their end. An interrupt is recorded there too.
-    """
-    max_moves = RANDOM_MOVES if options.moves is None else options.moves
-    if answer.verdict == UNKNOWN:
-        max_moves = min(max_moves, FALLBACK_RANDOM_MOVES)
-    deadline = budget.deadline(_phase_seconds(options))
-    checks = options.random_run_checks
-    program = ProgramCode()
-    moves_spent = 0
-    try:
-        while moves_spent < max_moves and time.monotonic() < deadline:
-            run_index = answer.walks
-            policy = RandomPolicy(config, run_index, options.timeouts, options.timers)
-            run = ScheduledRun(config, checks, policy, program=program)
-            if budget.is_exhausted() and not run.violations:
-                break  # the run may have been cut off, so it does not count
-            answer.walks += 1
-            if run.reached_end:
-                answer.completed_runs += 1
-            answer.checked_in_walks |= run.newly_checked_properties(answer.checked_in_walks)
-            cost = _SYNCHRONOUS_RUN_COST if options.in_rounds else policy.moves + _RUN_START_COST
-            moves_spent += cost
-            run_count = answer.walks
-            moves_per_run = moves_spent // run_count
-            # These two stand in for the depth and the frontier size, which random runs do not have.
-            progress(answer.states, moves_per_run, run_count)
-            if run.violations:
-                return run
-    except EndOfSchedule:  # the budget ran out while the devices were being constructed
-        pass
-    except KeyboardInterrupt:
-        answer.stop_reason = "interrupted"
-        answer.because.insert(0, "interrupted")
-    return None
+        `states` is how far the search has got, and is only passed on to the progress callback.
+        """
+        deadline = budget.deadline(self._seconds_left)
+        self._seconds_left = deadline - time.monotonic()  # The overall budget may end sooner.
+        try:
+            with optimized_for_many_runs():
+                while self._moves_spent < total_moves and not self.are_finished:
+                    self._try_one(states)
+                    collect_garbage_between_runs()
+                    self._seconds_left = deadline - time.monotonic()
+        except EndOfSchedule:  # the budget ran out while the devices were being constructed
+            self._seconds_left = 0
+        except KeyboardInterrupt:
+            self.were_interrupted = True
+
+    def _try_one(self, states: int) -> None:
+        options = self._options
+        policy = RandomPolicy(self._config, self._run_count, options.timeouts, options.timers)
+        run = ScheduledRun(self._config, self._checks, policy, program=self._program)
+        if run.violations:
+            self.violating_run = run
+        elif budget.is_exhausted():
+            return  # The run may have been cut off, so it does not count.
+        self._run_count += 1
+        if run.reached_end:
+            self._completed_runs += 1
+        self._checked_properties |= run.newly_checked_properties(self._checked_properties)
+        cost = _SYNCHRONOUS_RUN_COST if options.in_rounds else policy.moves + _RUN_START_COST
+        self._moves_spent += cost
+        moves_per_run = self._moves_spent // self._run_count
+        # These two stand in for the depth and the frontier size, which random runs do not have.
+        self._report_progress(states, moves_per_run, self._run_count)
+
+    def with_statistics(self, answer: ExploreAnswer) -> ExploreAnswer:
+        """Return the answer of a search with the counts of these runs, which it calls *walks*."""
+        return replace(
+            answer,
+            walks=self._run_count,
+            completed_runs=answer.completed_runs + self._completed_runs,
+            checked_in_walks=self._checked_properties,
+        )
 
 
 class RandomPolicy(SchedulingPolicy):

@@ -17,8 +17,9 @@ from __future__ import annotations
 
 import random
 import time
+from collections import deque
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from math import inf
 
 from emulators.explore import budget
@@ -168,14 +169,34 @@ class BreadthFirst(SearchStrategy):
     order of those devices.
     """
 
-    parents: dict[int, int]
-    """Every state that was reached, with the state from which it was reached first."""
+    def __init__(
+        self, judge: StateChecker, options: SearchOptions, progress: ProgressCallback
+    ) -> None:
+        super().__init__(judge, options, progress)
+        self.parents: dict[int, int] = {}
+        """Every state that was reached, with the state from which it was reached first."""
+        self._frontier: deque[int] = deque()
+        """The states of the current level that are not expanded yet."""
+        self._next_frontier: list[int] = []
+
+    def can_continue_with(self, options: SearchOptions) -> bool:
+        """Return whether a search with `options` would first repeat all that this one has done.
+
+        This one must have stopped at its limit on states. Other limits can strike at any point.
+        """
+        if options.states is not None and options.states <= self.result.states:
+            return False
+        return options == replace(self.options, states=options.states, seconds=options.seconds)
+
+    def extend_limits(self, options: SearchOptions) -> None:
+        """Let the next call of `run` continue this search, up to the limits of `options`."""
+        self.options = options
+        self.result.stop_reason = ""
+        self._deadline = budget.deadline(options.seconds)
+        self._schedule_next_check(self.result.states)
 
     def search(self) -> None:
         """Visit all states level by level, and store the path to the first violation."""
-        if self.options.symmetric and self.system.program.abstraction.symmetric:
-            self.symmetry = SymmetryReduction(self.system, self.options.symmetric)
-        self.parents = {}
         violating_state = self._visit_reachable_states()
         if violating_state is None and CAN_FINISH in self.options.checks:
             violating_state = self.checker.first_state_unable_to_finish(self.parents)
@@ -186,23 +207,36 @@ class BreadthFirst(SearchStrategy):
 
     def _visit_reachable_states(self) -> int | None:
         """Fill `parents`, up to the first state that violates a property. Return it, or None."""
-        frontier = []
+        if not self.parents:  # Otherwise the search continues where it has stopped.
+            violating_state = self._visit_initial_states()
+            if violating_state is not None:
+                return violating_state
+        while self._frontier or self._next_frontier:
+            self._raise_if_at_max_depth()
+            violating_state = self._expand_level()
+            if violating_state is not None:
+                return violating_state
+            if self._next_frontier:
+                self.result.depth += 1
+            self._begin_level()
+        return None
+
+    def _visit_initial_states(self) -> int | None:
+        """Begin the search with the initial states. Return one that is violating, or None."""
+        if self.options.symmetric and self.system.program.abstraction.symmetric:
+            self.symmetry = SymmetryReduction(self.system, self.options.symmetric)
         for state in self.system.initial_states():
             packed = pack_state(state)
             self.parents[packed] = NO_PARENT
-            frontier.append(packed)
+            self._next_frontier.append(packed)
             if self.violates(state, quiescent=False):
                 return packed
-        frontier = self._narrow_frontier(frontier)
-        while frontier:
-            self._raise_if_at_max_depth()
-            violating_state, frontier = self._expand_level(frontier)
-            if violating_state is not None:
-                return violating_state
-            if frontier:
-                self.result.depth += 1
-            frontier = self._narrow_frontier(frontier)
+        self._begin_level()
         return None
+
+    def _begin_level(self) -> None:
+        self._frontier = deque(self._narrow_frontier(self._next_frontier))
+        self._next_frontier = []
 
     def _narrow_frontier(self, frontier: list[int]) -> list[int]:
         """Apply ``--prune`` and ``--stage`` to a level of the search.
@@ -225,10 +259,10 @@ class BreadthFirst(SearchStrategy):
         self.result.stage = highest
         return [state for state, stage in zip(frontier, stages, strict=True) if stage == highest]
 
-    def _expand_level(self, frontier: list[int]) -> tuple[int | None, list[int]]:
-        """Add the unvisited successors of `frontier` to `parents`, up to the first violation.
+    def _expand_level(self) -> int | None:
+        """Add the unvisited successors of the frontier to `parents` and to the next frontier.
 
-        Returns the violating state (None if there is none) and the states of the next level.
+        Stops at the first state that violates a property, and returns it.
         """
         # This is the hot path, so attributes are looked up once.
         parents = self.parents
@@ -237,12 +271,14 @@ class BreadthFirst(SearchStrategy):
         symmetry = self.symmetry
         monitor_shift = table.monitor_shift
         violations = self.system.monitors.violations  # by monitor state; grows during the loop
+        frontier = self._frontier
+        next_frontier = self._next_frontier
 
-        next_frontier: list[int] = []
-        for state in frontier:
+        while frontier:
+            state = frontier.popleft()
             successors = table.successors(state)
             if table.was_quiescent and self.violates(self.system.unpack(state), quiescent=True):
-                return state, next_frontier
+                return state
             result.transitions += len(successors)
             for successor in successors:
                 if successor in parents:
@@ -255,10 +291,10 @@ class BreadthFirst(SearchStrategy):
                 next_frontier.append(successor)
                 if violations and (successor >> monitor_shift) & FIELD_MASK in violations:
                     self.violates(self.system.unpack(successor), quiescent=False)  # stores the name
-                    return successor, next_frontier
+                    return successor
             result.states = len(parents)
             self.check_limits(result.states, len(next_frontier))
-        return None, next_frontier
+        return None
 
     def _store_path_to(self, state: int) -> None:
         """Store in the result the path to a packed state, and the final number of states."""

@@ -1,8 +1,12 @@
-"""The usual way to search: breadth first, walks, breadth first."""
+"""The usual way to search: a breadth-first search and random runs take turns."""
+
+from unittest.mock import Mock
 
 import pytest
 
+from emulators.explore import explorer
 from emulators.explore.answer import BOUNDED, HOLDS, VIOLATED
+from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.search import default_search as turns
 from tests.framework.explore.asking import ONCE, ask
 from tests.framework.explore.programs import mutant
@@ -33,6 +37,45 @@ def test_after_the_walks_the_search_goes_on_to_the_end_or_the_bound(early, monke
     answer = ask("SuzukiKasami", bounds=ONCE, states=150)
     assert answer.verdict == BOUNDED
     assert answer.states < 300
+
+
+@pytest.fixture
+def short_turns(early, monkeypatch):
+    """Let the search continue after a single random run."""
+    monkeypatch.setattr(turns, "FIRST_RANDOM_MOVES", 1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("states", [None, 150])
+def test_a_search_in_turns_visits_each_state_once_like_a_single_search(short_turns, states):
+    in_turns = ask("SuzukiKasami", bounds=ONCE, states=states, moves=500)
+    at_once = ask("SuzukiKasami", bounds=ONCE, states=states, strategy="bfs")
+    assert in_turns.walks > 0
+    assert (in_turns.verdict, in_turns.because) == (at_once.verdict, at_once.because)
+    assert (in_turns.states, in_turns.moves) == (at_once.states, at_once.moves)
+
+
+def test_a_later_turn_continues_without_loading_the_program_again(short_turns, monkeypatch):
+    load_program = Mock(wraps=explorer._load_program)
+    monkeypatch.setattr(explorer, "_load_program", load_program)
+    assert ask("SuzukiKasami", bounds=ONCE, states=100, moves=1).states >= 100
+    assert load_program.call_count == 1
+
+
+@pytest.mark.slow
+def test_a_proof_ends_the_random_runs_unless_a_property_is_in_doubt(short_turns, monkeypatch):
+    proof = ask("SuzukiKasami", bounds=ONCE, moves=4_000)
+    monkeypatch.setattr(PropertyMonitors, "doubts", lambda self: ["it reads the time"])
+    in_doubt = ask("SuzukiKasami", bounds=ONCE, moves=4_000)
+    assert proof.verdict == HOLDS
+    assert 0 < proof.walks < in_doubt.walks
+
+
+@pytest.mark.slow
+def test_an_incomplete_search_gets_the_same_random_runs_with_turns_or_without(short_turns):
+    in_turns = ask("SuzukiKasami", states=150, moves=2_000)
+    at_once = ask("SuzukiKasami", states=turns.FIRST_SEARCH_STATES, moves=2_000)
+    assert in_turns.walks == at_once.walks
 
 
 def test_the_first_interrupt_ends_the_walks_and_gives_what_is_known(early, monkeypatch):
