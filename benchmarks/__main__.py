@@ -40,6 +40,7 @@ NAMES = (
     "transports",
     "explore",
     "explore_planted",
+    "spin",
     "stress_raft",
     "false_alarms",
     "laws",

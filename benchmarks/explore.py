@@ -3,7 +3,7 @@
     python3 benchmarks explore
 
 The transition tables are filled by running the devices, so the first few thousand states are slow.
-There is no comparison with other model checkers, because they cannot run blocking Python code.
+The benchmark `spin` compares the search with another model checker.
 """
 
 from __future__ import annotations

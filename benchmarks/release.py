@@ -71,10 +71,10 @@ class Side:
 
     def seconds(self, *arguments: object) -> float:
         """Run Python in the folder; return its processor time, with that of its workers."""
-        return _seconds_of(self.start(*arguments))
+        return seconds_of(self.start(*arguments))
 
 
-def _seconds_of(process: subprocess.Popen[str]) -> float:
+def seconds_of(process: subprocess.Popen[str]) -> float:
     """Wait for a process, and return its processor time. Raises an error if it fails."""
     _, status, used = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)
@@ -89,7 +89,7 @@ def side_by_side(sides: Sequence[Side], *command: object) -> list[float]:
     if sys.platform == "linux":
         for process in processes:
             os.sched_setaffinity(process.pid, {max(os.sched_getaffinity(0))})
-    return [*map(_seconds_of, processes)]
+    return [*map(seconds_of, processes)]
 
 
 def measure_stress(release: Side, today: Side, runs: int, folder: Path) -> None:

@@ -2,7 +2,17 @@
 
 import pytest
 
-from benchmarks import grading, jump, lectures, monitor, network, recording, throughput, unasked
+from benchmarks import (
+    grading,
+    jump,
+    lectures,
+    monitor,
+    network,
+    recording,
+    spin,
+    throughput,
+    unasked,
+)
 from benchmarks.measuring import ROOT, rates
 from benchmarks.release import Side
 from emulators.AsyncEmulator import AsyncEmulator
@@ -62,3 +72,10 @@ def test_entries_into_a_monitor_and_hops_of_a_bare_token_are_measured():
 def test_a_jump_and_single_steps_in_the_window_are_measured(tmp_path):
     [seconds] = jump.measure([Side(ROOT, tmp_path)], messages=100, runs=1)
     assert list(seconds) == list(jump.GOALS)
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not spin.is_installed(), reason="needs spin and gcc")
+def test_spin_and_a_search_without_reductions_count_the_same_states_of_paxos(tmp_path):
+    states_in_spin = spin.run_spin(acceptors=3, optimization="-O0", folder=tmp_path).states
+    assert spin.search_without_reductions(acceptors=3).states == states_in_spin == 39_097
