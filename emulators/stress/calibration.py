@@ -10,7 +10,7 @@ or follower, if that attribute takes only a few string or Boolean values.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from statistics import median
@@ -26,7 +26,8 @@ from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.byzantine.message_catalog import MessageCatalog
 from emulators.stress.byzantine.message_tampering import ObservedValues
-from emulators.stress.device_changes import snapshot_attributes
+from emulators.stress.client_operations import OpenOperations
+from emulators.stress.device_changes import message_kind, snapshot_attributes
 from emulators.stress.trial import Trial
 
 _MAX_MESSAGES = 1_000
@@ -75,6 +76,12 @@ class Calibration:
     """How often a thread could have let another one run, in the run without faults."""
     tolerates_early_timeouts: bool = False
     """Whether all properties allow for a timeout that fires early."""
+    answer_kinds: frozenset[Hashable] = frozenset()
+    """The kinds of messages that complete an operation of a client."""
+    client_classes: frozenset[str] = frozenset()
+    """The names of the classes whose devices have had an operation answered."""
+    servers: int = 0
+    """How many devices have had none."""
 
     @property
     def longest_timeout(self) -> float:
@@ -133,6 +140,9 @@ def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
         message_catalog=probe.catalog,
         switch_points=ThreadSwitches.of(run).contested_points,
         tolerates_early_timeouts=checked_trial.tolerates_early_timeouts,
+        answer_kinds=frozenset(probe.answer_kinds),
+        client_classes=frozenset(type(run.device_at(client)).__name__ for client in probe.clients),
+        servers=len(run.ids) - len(probe.clients),
     )
 
 
@@ -174,6 +184,9 @@ class _FaultFreeProbe(Adversary):
     def __init__(self, builds_catalog: bool) -> None:
         self._builds_catalog = builds_catalog
         self._attribute_values: dict[str, set[Any]] = defaultdict(set)
+        self._operations = OpenOperations()
+        self.answer_kinds: set[Hashable] = set()
+        self.clients: set[int] = set()
         self.catalog = MessageCatalog()
         self.last_send_time = 0
         self.latencies: list[int] = []
@@ -195,6 +208,19 @@ class _FaultFreeProbe(Adversary):
         _, _, _, raw_envelope = event
         envelope = as_envelope(raw_envelope)
         self.latencies.append(envelope.arrives - envelope.sent)
+        self._operations.note_receive(event)
+
+    def on_invoke(self, event: RawEvent) -> None:
+        """Wait for the answer to an operation."""
+        self._operations.note_invoke(event)
+
+    def on_respond(self, event: RawEvent) -> None:
+        """Learn what an answer looks like, and that this device is a client."""
+        _, _, client, _ = event
+        answer = self._operations.close(client)
+        if answer is not None:
+            self.answer_kinds.add(message_kind(answer))
+            self.clients.add(client)
 
     def role_attributes(self) -> frozenset[str]:
         """Return the names of the attributes that have had several values, but only a few."""

@@ -31,6 +31,7 @@ _FEATURE_PROBABILITIES = {
     "cut clients": 0.3,
     "random walk": 0.15,
     "full length": 0.1,
+    "deposed server": 0.15,
 }
 """The share of runs that have each feature, if their model allows it. The keys seed generators."""
 _RECENT_REPLIES = 20
@@ -40,7 +41,7 @@ _MAX_MESSAGES_FOR_TIMEOUTS = 200
 _CLOCK_GAIN_IN_TIMEOUTS = 4
 
 
-def feature_rng(feature: str, seed: int, weight: float = 1) -> Random | None:
+def feature_rng(feature: str, seed: int | str, weight: float = 1) -> Random | None:
     """Return the generator of a feature in the run with this seed, or None if the run lacks it.
 
     `weight` multiplies the probability of the feature.

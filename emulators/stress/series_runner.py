@@ -22,10 +22,11 @@ from emulators.scenarios.attack import AttackStep
 from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.calibration import Calibration, calibrate
+from emulators.stress.deposed_server import DeposedServerAdversary, can_depose_server
 from emulators.stress.fault_throttle import FaultThrottle, ThrottleLevel
 from emulators.stress.list_comparisons import ListComparisons
 from emulators.stress.long_outage import create_timed_adversary
-from emulators.stress.run_features import uses_random_walk
+from emulators.stress.run_features import feature_rng, uses_random_walk
 from emulators.stress.series import (
     RUNS_BEFORE_RESUMING,
     FoundFailure,
@@ -50,6 +51,8 @@ _VISITS_BEFORE_RESUMING = 150
 _MIN_FRESH_START_RATE = 0.2
 _CONFLICT_WEIGHT_BASE = 3
 """Each point of its conflict score makes a state this many times as likely to be chosen."""
+_LATE_DEPOSING_WEIGHT = 0.2
+"""Deposing a server finds its bugs within a few attempts, so long series seldom try it."""
 _RUNS_PER_MINOR_COLLECTION = 8
 _RUNS_PER_FULL_COLLECTION = 128
 
@@ -112,15 +115,20 @@ class SeriesRunner:
             model_index = _draw_model_index(rng, len(series.models))
             model = series.models[model_index]
             calibration = self.calibration_for(model)
-            level = throttle.begin_run(run_seed)
+            is_first = number == 1
+            deposes_server = _deposes_server(model, calibration, series.seed, number)
+            # Such a run is calm but for one attack, so it says nothing about the need to throttle.
+            level = ThrottleLevel.NONE if deposes_server else throttle.begin_run(run_seed)
 
             timed_adversary = None
-            is_first = number == 1
-            if not is_first and rng.random() < _step_adversary_probability(model, calibration):
+            must_be_timed = is_first or deposes_server
+            if not must_be_timed and rng.random() < _step_adversary_probability(model, calibration):
                 archive = archives[model_index] if series.offset >= RUNS_BEFORE_RESUMING else None
                 model, trial = self._build_step_trial(model, rng, archive, level, throttle)
             else:
-                model, timed_adversary = self._draw_timed_adversary(model, rng, level, is_first)
+                model, timed_adversary = self._draw_timed_adversary(
+                    model, rng, level, is_first, deposes_server
+                )
                 trial = Trial(
                     timed_adversary.config,
                     self.program,
@@ -136,7 +144,7 @@ class SeriesRunner:
                 tally.eased += 1
             # A step adversary checks only safety. If there is none, throttling would not help.
             could_check = timed_adversary is not None or calibration.checks_safety
-            if trial.emulator.properties and could_check:
+            if trial.emulator.properties and could_check and not deposes_server:
                 throttle.end_run(is_checked=tally.judged.total() > checks_before)
 
             yield number, model, trial, defect
@@ -156,12 +164,20 @@ class SeriesRunner:
             seed = rng.getrandbits(32)
             calibration = replace(self.calibration_for(model), tolerates_early_timeouts=False)
             model = model.with_drawn_mix(seed)
-            yield partial(create_timed_adversary, model, calibration, seed, to_the_end=True)
+            if _deposes_server(model, calibration, series.seed, number):
+                yield partial(DeposedServerAdversary, model, calibration, seed, to_the_end=True)
+            else:
+                yield partial(create_timed_adversary, model, calibration, seed, to_the_end=True)
 
     storms = timed_adversaries  # its name in earlier releases
 
     def _draw_timed_adversary(
-        self, model: FailureModel, rng: Random, level: ThrottleLevel, is_first_run: bool
+        self,
+        model: FailureModel,
+        rng: Random,
+        level: ThrottleLevel,
+        is_first_run: bool,
+        deposes_server: bool,
     ) -> tuple[FailureModel, TimedAdversary]:
         """Return the model with a random workload, and a timed adversary for it.
 
@@ -171,14 +187,14 @@ class SeriesRunner:
         seed = rng.getrandbits(32)
         if not is_first_run:
             model = model.with_drawn_mix(seed)
-        adversary = create_timed_adversary(
-            model,
-            calibration,
-            seed,
-            to_the_end=calibration.checks_liveness,
-            calm=is_first_run,
-            throttle_level=level,
-        )
+        to_the_end = calibration.checks_liveness
+        adversary: TimedAdversary
+        if deposes_server:
+            adversary = DeposedServerAdversary(model, calibration, seed, to_the_end)
+        else:
+            adversary = create_timed_adversary(
+                model, calibration, seed, to_the_end, calm=is_first_run, throttle_level=level
+            )
         if not is_first_run and not self._full_length:
             adversary.stop_when_idle()
         return model, adversary
@@ -239,6 +255,14 @@ def _draw_model_index(rng: Random, model_count: int) -> int:
     """Draw the index of a run's model, with a bias toward the first ones, whose runs are short."""
     draws = rng.choice((1, 1, 2))
     return min(rng.randrange(model_count) for _ in range(draws))
+
+
+def _deposes_server(model: FailureModel, calibration: Calibration, seed: int, number: int) -> bool:
+    """Return whether the run with this number, in the search with this seed, deposes a server."""
+    if number == 1 or not can_depose_server(model, calibration):
+        return False
+    weight = 1 if number <= RUNS_BEFORE_RESUMING else _LATE_DEPOSING_WEIGHT
+    return feature_rng("deposed server", f"{seed} {number}", weight) is not None
 
 
 def _step_adversary_probability(model: FailureModel, calibration: Calibration) -> float:
