@@ -10,6 +10,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import NamedTuple
 
+from emulators.base.phrases import plural
 from emulators.explore.answer import Counterexample, ExploreAnswer
 from emulators.explore.counterexample.schedule_replay import ScheduledRun, save_recording
 from emulators.explore.explorer import Explorer
@@ -24,13 +25,15 @@ _RANDOM_RUNS = 5
 
 
 class GoalAnswer(NamedTuple):
-    """Whether a goal is reachable. If neither field is set, the search has stopped too early."""
+    """Whether a goal is reached. If not, and without a counterexample, that is left open."""
 
+    goal: str
+    """The goal in words."""
     is_reached: bool = False
     counterexample: Counterexample | None = None
     """A run in which a device fails, or any run if none reaches the goal."""
-    search: ExploreAnswer | None = None
-    """The answer of the search, unless a random run has made it unnecessary."""
+    stop_reason: str = ""
+    """The limit that has stopped the search, as in `ExploreAnswer`."""
 
 
 def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer:
@@ -43,30 +46,30 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
     if not question.prunes:  # A random run does not stop at a pruned state.
         for run in Explorer(question).random_runs(_RANDOM_RUNS):
             if run.has_triggered(condition.name):
-                return GoalAnswer(is_reached=True)
+                return GoalAnswer(condition.text, is_reached=True)
 
     answer = Explorer(question).search()
     example = answer.counterexample
     if example is not None and example.is_goal:
-        return GoalAnswer(is_reached=True, search=answer)
+        return GoalAnswer(condition.text, is_reached=True)
     if example is None and answer.is_complete and not answer.todos:
         [run] = Explorer(replace(question, faults=Faults(), victims=())).random_runs(1)
         example = run.to_counterexample(_describe_missed_goal(run, answer))
     if example is not None and options.save is not None:
         save_recording(example, (), options.save)
-    return GoalAnswer(counterexample=example, search=answer)
+    return GoalAnswer(condition.text, counterexample=example, stop_reason=answer.stop_reason)
 
 
 def _describe_missed_goal(run: ScheduledRun, answer: ExploreAnswer) -> Violation:
     """Return the violation of a goal that is out of reach, with one run as an example."""
     [condition] = run.checks.conditions
     final_state = run.describe_final_state(condition)
+    states = plural(answer.states, "state")
     return Violation(
         UNREACHABLE_GOAL,
         f"Some order of messages reaches the goal: {condition.text}.",
-        f"no order of messages reaches the goal: {condition.text} (all {answer.states:,} states "
-        "were searched)",
-        hint="follow any one run: which message is never sent, or has no effect?",
+        f"no order of messages reaches the goal: {condition.text} (a complete search of {states})",
+        hint="one of the runs is shown; which message is never sent, or has no effect?",
         at_end=True,
         about=final_state.about,
     )

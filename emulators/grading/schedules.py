@@ -11,13 +11,12 @@ from typing import Any
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import plural
-from emulators.base.source_locations import location_of_function
 from emulators.base.usage_error import closest_match
 from emulators.explanation.answer import Why
 from emulators.explore.answer import HOLDS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
-from emulators.explore.goals import search_for_goal
-from emulators.explore.monitors.conditions import Predicate
+from emulators.explore.goals import GoalAnswer, search_for_goal
+from emulators.explore.monitors.conditions import ConditionError, Predicate
 from emulators.explore.report import format_state_count
 from emulators.explore.run_search import run_search
 from emulators.explore.search_options import SearchOptions
@@ -108,12 +107,7 @@ class Schedules:
                 goal_answer = search_for_goal(options, goal)
             if goal_answer.counterexample is not None:
                 raise _failure(goal_answer.counterexample, ending)
-            [condition] = replace(options, checks=(), invariants=(), goals=(goal,)).conditions()
-            if goal_answer.is_reached:
-                self.coverage.note(f"some schedule reaches the goal: {condition.text}")
-            else:
-                reason = _why_undecided(goal_answer.search)
-                self.coverage.note(f"{reason} before it found the goal: {condition.text}")
+            self.coverage.note(_describe_goal(goal_answer))
 
     def _options(self, checks: tuple[str, ...], ending: StoryEnding | None) -> SearchOptions:
         if self.recording is not None:
@@ -166,11 +160,11 @@ def named_goals(goals: Sequence[Goal] | Mapping[str, Predicate]) -> list[Goal]:
     if isinstance(goals, str) or callable(goals):
         raise TypeError("goals takes a list of conditions, or a dictionary that describes each")
     named: list[Goal] = []
-    for goal in goals:
+    for number, goal in enumerate(goals, start=1):
         if isinstance(goal, str) or getattr(goal, "__name__", "") not in ("", "<lambda>"):
             named.append(goal)
         else:
-            named.append(_with_description(goal, f"the condition at {location_of_function(goal)}"))
+            named.append(_with_description(goal, f"condition {number} of the case is true"))
     return named
 
 
@@ -190,6 +184,9 @@ def _as_verdict() -> Iterator[None]:
             yield
     except PropertyMistake:
         raise
+    except ConditionError as error:
+        # As for any code of a suite, the grader works out whether the program is to blame.
+        raise error.__cause__ or error from None
     except UsageError as error:
         raise CouldNotRun(str(error)) from None
 
@@ -201,22 +198,23 @@ def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
         schedules += " after the story"
     if not answer.holds:
         return f"a search of the {schedules} was inconclusive"
-    states = format_state_count(answer.states)
     if answer.stop_reason == "states":
-        return f"some {schedules} (the search ran out of states after {states})"
+        return f"some {schedules} (the search ran out of states after {answer.states:,})"
     is_all = answer.verdict == HOLDS or (options.situation is not None and answer.is_complete)
     if not is_all:
-        return f"some {schedules} ({states})"
+        return f"some {schedules} ({format_state_count(answer.states)})"
     if options.timers is None:
         return f"all {schedules}"
     return f"all {schedules} with at most {plural(options.timers, 'timeout')} per device"
 
 
-def _why_undecided(answer: ExploreAnswer | None) -> str:
-    """Return why a search could neither reach a goal nor rule it out."""
-    if answer is not None and answer.stop_reason == "states":
-        return "the search ran out of states"
-    return "the search reached a limit"
+def _describe_goal(answer: GoalAnswer) -> str:
+    """Return that a goal was reached, or why the search could not tell."""
+    if answer.is_reached:
+        return f"some schedule reaches the goal: {answer.goal}"
+    if answer.stop_reason == "states":
+        return f"the search ran out of states before it reached the goal: {answer.goal}"
+    return f"an incomplete search did not reach the goal: {answer.goal}"
 
 
 def _failure(example: Counterexample, ending: StoryEnding | None) -> Failed:

@@ -113,7 +113,9 @@ def _state_between_rounds(run: SteppingEmulator, port: Port) -> _SuspendedState:
     timers = [
         (time + due_time - scheduler.now, item)
         for due_time, _, item in sorted(scheduler.timers)
-        if isinstance(item, TimerHandle) and item.owner is port and not item.is_done
+        if isinstance(item, TimerHandle)
+        and getattr(item, "owner", None) is port
+        and not item.is_done
     ]
     return _SuspendedState(time, tasks, sleeps, timers)
 

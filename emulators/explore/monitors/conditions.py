@@ -43,6 +43,10 @@ _MAX_VALUE_LENGTH = 60
 """How many characters of an attribute's value a violation shows."""
 
 
+class ConditionError(UsageError):
+    """Raised if a condition that is a function fails. Its `__cause__` is what that has raised."""
+
+
 def is_property_name(text: str) -> bool:
     """Return whether a check names one property, as ``fairness=2`` and ``safety.py:safe`` do."""
     return _PROPERTY_NAME_PATTERN.fullmatch(text) is not None and text not in _VARIABLE_NAMES
@@ -104,7 +108,7 @@ class StateCondition:
             try:
                 return bool(self._function(list(devices.values())))
             except (Exception, SystemExit, Unresponsive) as error:
-                raise UsageError(f"the invariant {self.text}: {describe(error)}") from None
+                raise ConditionError(f"the invariant {self.text}: {describe(error)}") from error
         assert self._expression is not None
         variables: dict[str, Callable[[], Any]] = {
             "device": lambda: dict(devices),

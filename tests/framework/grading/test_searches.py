@@ -1,0 +1,208 @@
+"""A case searches every order of messages, from the start or after a story, and demands goals."""
+
+import pytest
+
+from emulators.api.suites import Faults, case
+from emulators.grading.grader import judged
+from emulators.grading.outcome import Outcome
+from emulators.grading.submission import Submission
+from emulators.grading.suites import cases_of
+from emulators.runs.stepping.run_in_steps import open_recording
+
+PROGRAM = """
+import random
+from dataclasses import dataclass
+from emulators.api.students import Device, MessageStub
+
+@dataclass
+class Word(MessageStub):
+    text: str
+
+class Chat(Device):
+    serves = True
+    time_unit = "seconds"
+
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self.heard = ""
+
+    def run(self):
+        while True:
+            text = self.medium.wait_for_message().text
+            self.heard += text
+            if text == "?":
+                self.say(2, "!")
+            if text == "#":
+                self.heard += str(random.randrange(10))
+
+    def say(self, destination, texts):
+        for text in texts:
+            self.medium.send(Word(self.index, destination, text))
+
+    def say_later(self, destination, text):
+        self.medium.set_timer(60, lambda: self.say(destination, text))
+"""
+BOTH_TYPES = pytest.mark.parametrize("kind", ["sync", "async"])
+
+
+@pytest.fixture
+def search(tmp_path):
+    """Return a function that grades a case with one search."""
+    (tmp_path / "exercise1.py").write_text(PROGRAM)
+
+    def grade(story, *checks, **options):
+        def test_it(submission):
+            """It holds."""
+            submission.schedules(devices=3, story=story, **options).satisfy(*checks)
+
+        (only_case,) = cases_of(case("Chat")(test_it))
+        return judged(only_case, Submission(1, tmp_path, out=tmp_path / "out", pages=False))
+
+    return grade
+
+
+def held(texts):
+    """Return a story at whose end these words are on their way to device 1."""
+
+    def story(stage):
+        stage.hold(lambda message: True, "all messages")
+        stage.cue(0, "say", 1, texts)
+        stage.wait(1)
+
+    return story
+
+
+def heard(index, text):
+    return lambda devices: any(device.index == index and device.heard == text for device in devices)
+
+
+def never_heard(index, text):
+    return [lambda devices: not heard(index, text)(devices)]
+
+
+@BOTH_TYPES
+def test_each_goal_may_need_a_schedule_of_its_own(search, kind):
+    goals = {"a comes first": heard(1, "ab"), "b comes first": heard(1, "ba")}
+    verdict = search(held("ab"), goals=goals, type=kind)
+    assert verdict.outcome is Outcome.PASSED
+    assert "some schedule reaches the goal: b comes first" in verdict.looked_at
+
+
+@BOTH_TYPES
+def test_a_goal_that_a_complete_search_misses_fails(search, kind):
+    goals = {"a comes first": heard(1, "ab"), "c arrives": heard(1, "c")}
+    verdict = search(held("ab"), goals=goals, type=kind)
+    assert verdict.outcome is Outcome.FAILED
+    assert "no order of messages reaches the goal: c arrives" in verdict.happened
+
+
+@pytest.mark.parametrize(
+    ("goal", "outcome"),
+    [("devices[0].heard == ''", Outcome.PASSED), ("devices[0].heard == 'a'", Outcome.FAILED)],
+)
+def test_a_goal_needs_no_story_and_may_be_a_text(search, goal, outcome):
+    assert search(None, goals=[goal]).outcome is outcome
+
+
+def test_a_reached_goal_does_not_end_the_search_for_violations(search):
+    verdict = search(held("ab"), goals=[heard(1, "a")], invariants=never_heard(1, "ba"))
+    assert verdict.outcome is Outcome.FAILED
+
+
+def test_a_search_that_runs_out_of_states_says_so_and_passes(search):
+    verdict = search(held("abcdef"), goals={"x arrives": heard(1, "x")}, states=20)
+    assert verdict.outcome is Outcome.PASSED
+    assert "ran out of states before it reached the goal: x arrives" in verdict.looked_at
+
+
+def test_a_goal_is_left_open_if_it_may_depend_on_an_untried_draw(search):
+    verdict = search(held("#"), goals=[heard(1, "#5")])
+    assert verdict.outcome is Outcome.PASSED
+    assert "an incomplete search did not reach the goal" in verdict.looked_at
+
+
+@BOTH_TYPES
+def test_a_counterexample_is_one_run_that_replays_from_its_beginning(search, tmp_path, kind):
+    def story(stage):
+        stage.cue(0, "say", 1, "x")
+        stage.wait(1)
+        stage.lose(lambda message: message.text == "!", "the answers")
+        held("a?")(stage)
+
+    verdict = search(story, invariants=never_heard(1, "x?a"), type=kind)
+    _, stepper = open_recording(verdict.evidence.recording, tmp_path)
+    assert [device.heard for device in stepper.emulator.devices] == ["", "x?a", ""]
+    assert [event.message.text for event in stepper.trace.of("lose")] == ["!"]
+    stepper.close()
+
+
+@pytest.mark.parametrize(
+    ("fault", "outcome"),
+    [
+        (lambda stage: None, Outcome.PASSED),
+        (lambda stage: stage.lose(lambda sent: sent.text == "!", "answers").end(), Outcome.PASSED),
+        (lambda stage: stage.lose(lambda sent: sent.text == "!", "answers"), Outcome.FAILED),
+        (lambda stage: stage.cut([2]), Outcome.FAILED),
+        (lambda stage: stage.crash(2), Outcome.FAILED),
+    ],
+)
+def test_the_faults_at_the_end_of_a_story_stay_in_force(search, fault, outcome):
+    def story(stage):
+        held("?")(stage)
+        fault(stage)
+
+    assert search(story, goals=[heard(2, "!")]).outcome is outcome
+
+
+@pytest.mark.parametrize(("timers", "outcome"), [(1, Outcome.PASSED), (0, Outcome.FAILED)])
+def test_a_running_timer_fires_unless_timers_are_ruled_out(search, timers, outcome):
+    def story(stage):
+        stage.cue(2, "say_later", 1, "t")
+        held("a")(stage)
+
+    assert search(story, goals=[heard(1, "ta")], timers=timers).outcome is outcome
+
+
+def test_a_message_from_before_the_search_can_be_duplicated(search):
+    def story(stage):
+        stage.cue(0, "say", 1, "a")
+        stage.wait(1)
+
+    verdict = search(story, invariants=never_heard(1, "aa"), faults=Faults(duplicates=1))
+    assert verdict.outcome is Outcome.FAILED
+
+
+def test_an_expectation_of_the_story_still_counts(search):
+    verdict = search(lambda stage: stage.expect(False, "the moon is green"))
+    assert verdict.outcome is Outcome.FAILED
+    assert "the moon is green" in verdict.happened
+
+
+def test_nothing_is_demanded_if_the_story_misses_its_situation(search):
+    verdict = search(
+        lambda stage: stage.reach(heard(1, "a"), 1, "a arrives"), goals=[heard(1, "b")]
+    )
+    assert verdict.outcome is Outcome.PASSED
+    assert "nothing was searched" in verdict.looked_at
+
+
+def test_an_unknown_keyword_is_a_suite_error_with_a_suggestion(search):
+    verdict = search(None, goal=[heard(1, "a")])
+    assert verdict.outcome is Outcome.SUITE_ERROR
+    assert "schedules has no keyword 'goal'; did you mean goals?" in verdict.happened
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"goals": heard(1, "a")},
+        {"goals": [3]},
+        {"goals": ["device[7].heard"]},
+        {"goals": [lambda devices: 1 / 0]},
+        {"timers": -1},
+        {"type": "sync", "timers": 1},
+        {"symmetric": (1, 2)},
+    ],
+)
+def test_options_that_make_no_sense_are_a_suite_error(search, options):
+    assert search(held("a"), **options).outcome is Outcome.SUITE_ERROR
