@@ -18,7 +18,8 @@ from emulators.commands.example_commands import used_up
 from emulators.commands.listener import Listener
 from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult, RecordedRun
-from emulators.commands.run_request import RunRequest, record_of_find
+from emulators.commands.run_request import OUTPUT, RunRequest, record_of_find
+from emulators.commands.situations import recorded_situation
 from emulators.explore import budget
 from emulators.explore.answer import UNKNOWN, VIOLATED, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
@@ -30,9 +31,10 @@ from emulators.explore.promised_checks import with_promised_checks
 from emulators.explore.report import answer_to_json, format_report, format_verdict
 from emulators.explore.run_search import run_search
 from emulators.explore.search_options import GRAPH_CHECKS, STRATEGIES, SearchOptions, split_checks
+from emulators.explore.situation import Situation
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
-from emulators.runs.config import NO_CHECKS, RunConfig
+from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, RunConfig
 from emulators.runs.signal_handlers import handle_signals
 from emulators.runs.stuck_code import (
     ENDLESS_LOOP_HINT,
@@ -161,6 +163,27 @@ class ExploreRequest(ProgramRequest):
         "may be repeated",
     )
     timeouts: bool = option(False, "let a timeout expire while a message is still in transit")
+    timers: int | None = option(
+        None,
+        "let the timers and timeouts of each device expire at most N times, which keeps the search "
+        "small for a program with heartbeats (default: no limit)",
+        values.natural_number,
+        "N",
+    )
+    replay: PathOption = option(
+        None,
+        "start from a step of this recording instead of from the beginning",
+        values.path,
+        "FILE",
+        group=OUTPUT,
+    )
+    step: int | None = option(
+        None,
+        "the step of the --replay recording at which to start, as the window and the terminal "
+        "number it (default: where the recording stops)",
+        values.natural_number,
+        "N",
+    )
     schedule: str | None = option(
         None, "run only this schedule, in the notation that a search prints", metavar="STEPS"
     )
@@ -176,6 +199,13 @@ class ExploreRequest(ProgramRequest):
                 "--max-time limits the clock of a single run; use --budget to limit a search"
             )
         super().__post_init__()
+        if self.step is not None and self.replay is None:
+            raise UsageError("--step is a step of a recording: name that with --replay FILE")
+        if self.byzantine and self.replay is not None:
+            raise UsageError(
+                "--byzantine cannot be combined with --replay: the recording says which devices "
+                "are Byzantine"
+            )
         if self.strategy not in STRATEGIES:
             hint = closest_match(self.strategy, STRATEGIES)
             raise UsageError(
@@ -222,13 +252,19 @@ class ExploreResult(CommandResult):
         """Return the run that was found or the bounds of the search, and how to see more."""
         example, request = self.counterexample, self._request
         yield from format_report(self.answer, with_run, in_full)
+        if request.replay is None and request.timers is None:
+            yield from self._lines_on_ordinary_run()
+        if example and _is_one_run(example) and example.schedule and request.schedule is None:
+            again = request.without(*_OF_A_SEARCH, "record").command_line()
+            yield f'To run exactly this order again:\n  {again} --schedule "{example.schedule}"'
+
+    def _lines_on_ordinary_run(self) -> Iterator[str]:
+        """Yield how to repeat the run that has checked what an unrestricted search left open."""
+        example = self.counterexample
         if example is not None and not example.lines and example.recording is None:
             yield f"See it:\n  {self._one_run(example.config)}"
         elif self.answer.unchecked_end_properties:
             yield f"  a single run was correct: {self._one_run(self._question.config)}"
-        if example and _is_one_run(example) and example.schedule and request.schedule is None:
-            again = request.without(*_OF_A_SEARCH, "record").command_line()
-            yield f'To run exactly this order again:\n  {again} --schedule "{example.schedule}"'
 
     def _one_run(self, config: RunConfig) -> str:
         """Return the command line of the ordinary run that has judged the end."""
@@ -256,13 +292,7 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
         on_stuck_code(print_stuck_code),
     ):
         question = _question(request, request.record or listener.scratch)
-        config = question.config
-        needed = " (--type async searches without rounds)" if request.type is None else ""
-        rounds = f" in rounds{needed}" if question.in_rounds else ""
-        listener.announce(
-            f"{config.heading}: searching all orders of messages "
-            f"of {config.devices} devices{rounds}"
-        )
+        listener.announce(_announcement(request, question))
         with on_stuck_code(partial(_give_up, request, question, listener)):
             question, answer = _searched(question, request.schedule, seconds)
         example, recorded = answer.counterexample, None
@@ -280,6 +310,19 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
         result = ExploreResult(request, question, answer)
         result.recorded = recorded
         return result
+
+
+def _announcement(request: ExploreRequest, question: SearchOptions) -> str:
+    """Return the line that says what is going to be searched."""
+    config = question.config
+    line = f"{config.heading}: searching all orders of messages of {config.devices} devices"
+    if question.situation is not None:
+        line += f" from {question.situation.description} of {request.replay}"
+    if question.in_rounds:
+        line += " in rounds"
+        if request.type is None:
+            line += " (--type async searches without rounds)"
+    return line
 
 
 def _give_up(
@@ -343,13 +386,32 @@ def _question(request: ExploreRequest, record: Path | None) -> SearchOptions:
         request.warn_of(_OF_A_SEARCH, "with --schedule")
     if record is not None and not record.parent.is_dir():
         raise UsageError(f"cannot write {record}: there is no folder {record.parent}")
-    config = config_for(request)
-    checks = tuple(name for text in config.checks for name in split_checks(text))
+    if request.replay is None:
+        return replace(search_options_for(request), save=record)
+    situation, recorded_checks = recorded_situation(request, request.replay, request.step)
+    if record is not None and record.exists() and record.samefile(request.replay):
+        raise UsageError(f"{record} cannot be both replayed and recorded to")
+    return replace(search_options_for(request, situation, recorded_checks), save=record)
+
+
+def search_options_for(
+    request: ExploreRequest, situation: Situation | None = None, run_checks: Sequence[str] = ()
+) -> SearchOptions:
+    """Return the options of the search that a request asks for. Raises `UsageError`.
+
+    A `situation` determines the program, and `run_checks` are the checks of the run that leads
+    there. Unless the request has checks of its own, they are added to the algorithm's promises.
+    """
+    config = config_for(request) if situation is None else situation.search_config("async")
+    checks = tuple(name for text in request.checks for name in split_checks(text))
     if NO_CHECKS in checks:
         config.chosen_properties(checks)  # refuses others beside it
     is_unasked = not (checks or request.goals or request.invariants or request.symmetric)
     faults = Faults(*(getattr(request, f"most_{name}") for name in Faults._fields))
-    rounds = config.declared_algorithm.in_rounds and not (faults or request.timeouts)
+    rules_out_rounds = bool(faults) or request.timeouts or request.timers is not None
+    if situation is not None and not situation.is_in_rounds:
+        rules_out_rounds = True
+    rounds = config.declared_algorithm.in_rounds and not rules_out_rounds
     if request.schedule is not None:
         rounds = bool(parse_schedule(request.schedule).rounds)
     config = replace(config, type=request.type or ("sync" if rounds else "async"), checks=())
@@ -369,7 +431,6 @@ def _question(request: ExploreRequest, record: Path | None) -> SearchOptions:
         faults=faults,
         timeouts=request.timeouts,
         jobs=request.jobs,
-        save=record,
         invariants=tuple(request.invariants),
         goals=tuple(request.goals),
         prunes=tuple(request.prunes),
@@ -377,8 +438,26 @@ def _question(request: ExploreRequest, record: Path | None) -> SearchOptions:
         symmetric=tuple(request.symmetric or ()),
         victims=tuple(request.victims or ()),
         usual_delays=request.type is None and not request.timeouts,
+        situation=situation,
+        timers=request.timers,
     )
-    if is_unasked:
-        return with_promised_checks(question)
-    question.config.chosen_properties(question.run_properties)
-    return question
+    if not is_unasked:
+        question.config.chosen_properties(question.run_properties)
+        return question
+    question = with_promised_checks(question)
+    if situation is None:
+        return question
+    return replace(question, checks=_checks_in(situation, question.checks, run_checks))
+
+
+def _checks_in(
+    situation: Situation, promises: Sequence[str], run_checks: Sequence[str]
+) -> tuple[str, ...]:
+    """Return the default checks of a search from a situation."""
+    names = [name for text in run_checks for name in split_checks(text)]
+    added = [name for name in names if name not in (DEFAULT_CHECKS, NO_CHECKS, "all")]
+    # In a live run the user replaces the automatic clients, so some promises do not apply.
+    run = situation.config
+    waived = run.workload().waived_properties if run.is_live else ()
+    kept = [name for name in promises if name.partition("=")[0] not in waived]
+    return tuple(dict.fromkeys([*kept, *added]))

@@ -73,7 +73,7 @@ def causes_of(run: Result, verdict: RunVerdict, explain: Callable[[Violation], W
     Nor is the run of a program that is not implemented yet.
     """
     violations = [judgement.violation for judgement in verdict.judgements if judgement.violation]
-    if run.config.finding is not None and verdict.judgements[0].violation:
+    if run.has_stored_violation and verdict.judgements[0].violation:
         # A replay must lead with the violation that was recorded, even if another is more useful.
         recorded, *others = violations
         violations = [recorded, *sorted(others, key=violation_order)]

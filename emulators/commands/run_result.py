@@ -268,7 +268,7 @@ def status_of(run: Result) -> int:
     if run.ended == "interrupted":
         return 130
     is_refuted = (run.violations or run.property_errors) and not run.config.uses_default_checks
-    is_as_found = run.config.finding is not None and run.properties[0].violation
+    is_as_found = run.has_stored_violation and run.properties[0].violation
     has_failed = run.failures or run.departure or is_as_found
     has_deadlocked = run.emulator.stopped_by == "moves" and is_deadlock(run)
     return 1 if has_failed or is_refuted or has_deadlocked else 0

@@ -59,6 +59,7 @@ def _explore(request: exploring.ExploreRequest) -> exploring.ExploreResult:
     The search checks the properties that the algorithm promises, unless `checks` names others.
     `invariants`, `goals`, `prunes` and `stages` take functions of the list of devices. To include
     faults, specify how many: `--crashes 1` is `most_crashes=1`, and likewise for the other faults.
+    `explore(replay=file, step=12)` starts from a step of a recording.
     """
     return exploring.explore(request, Listener(scratch_recording()))
 

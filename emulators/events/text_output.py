@@ -166,6 +166,10 @@ class ConsolePrinter(Observer):
         """Print what a device does apart from any event, such as "becomes leader"."""
         _print_in_device_color(device, f"{self._describer().subject(device)} {action}")
 
+    def print_heading(self, text: str) -> None:
+        """Print a heading that belongs to no event."""
+        _print_heading(text)
+
     def on_todo(self, event: RawEvent) -> None:
         """Print which part of an exercise is not implemented yet."""
         _, _, _, (text, file, line) = event

@@ -70,6 +70,8 @@ class Counterexample:
     """The chain of causes, once it has been traced."""
     names: Names = field(default_factory=dict)
     """What the devices are called at the end of the run."""
+    lines_before_search: int = 0
+    """How many of the `lines` lead to the situation from which the search has started."""
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""
@@ -141,6 +143,8 @@ class ExploreAnswer:
     """A note that says which promises of the algorithm were not checked."""
     delay_warning: str = ""
     """The `delay_warning` of a counterexample that was dismissed because of it."""
+    start: str = ""
+    """The situation from which the search has started, such as ``step 12``, if there is one."""
 
     @property
     def not_tried(self) -> list[str]:

@@ -33,6 +33,7 @@ from emulators.explore.answer import (
 from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
 from emulators.properties.violation import Violation
 from emulators.runs.replay_hint import replay_hint_lines
+from emulators.scenarios.takeover import TAKEOVER_NOTE
 
 _MAX_EVENT_WIDTH = 60
 """The text of an event is padded to at most this width, so that the source lines form a column."""
@@ -86,7 +87,7 @@ def _format_counterexample(
     lists_events = in_full or is_livelock or not has_chain(example.why)
     if has_events and lists_events:
         yield "The run:"
-        yield from _format_events(list(enumerate(example.lines, start=1)))
+        yield from _format_events(example.lines, example.lines_before_search)
     yield from _format_violation(verdict, example, example.why if with_run else None)
     if has_events and not lists_events:
         yield f"The run has {_format_count(len(example.lines), 'event')} (see --show-all)."
@@ -94,12 +95,14 @@ def _format_counterexample(
         yield from replay_hint_lines(example.recording, example.config.exercises, example.checks)
 
 
-def _format_events(events: list[tuple[int, EventLine]]) -> Iterator[str]:
-    """Yield a line for each numbered event, and a heading wherever a new round begins."""
-    longest = max((len(event.text) for _, event in events), default=0)
+def _format_events(events: list[EventLine], events_before_search: int) -> Iterator[str]:
+    """Yield a numbered line for each event, and a heading where a round or the search begins."""
+    longest = max((len(event.text) for event in events), default=0)
     width = min(longest, _MAX_EVENT_WIDTH)
     current_round = 0
-    for number, event in events:
+    for number, event in enumerate(events, start=1):
+        if events_before_search and number == events_before_search + 1:
+            yield f"## {TAKEOVER_NOTE} ##"
         if event.round != current_round:
             current_round = event.round
             yield f"## ROUND {current_round} ##"
@@ -250,6 +253,8 @@ def _describe_extent(answer: ExploreAnswer) -> str:
         extent = "everything"
     else:
         extent = "everything within bounds"
+    if answer.start:
+        extent += f" from {answer.start}"
     amount = format_state_count(answer.states)
     if answer.walks:
         amount += f" and {_format_count(answer.walks, 'random run')}"
@@ -288,6 +293,7 @@ def answer_to_json(answer: ExploreAnswer) -> dict[str, Any]:
         "tone": answer.tone,
         "text": format_verdict(answer),
         "strategy": answer.strategy,
+        **({"start": answer.start} if answer.start else {}),
         "states": answer.states,
         "moves": answer.moves,
         "depth": answer.depth,

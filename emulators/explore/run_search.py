@@ -91,6 +91,8 @@ def run_search(
                 question, answer = search(question_in_rounds)
                 answer.note_fallback_to_rounds(delay_warning)
     answer.unchecked_note = _describe_unchecked_promises(question)
+    if question.situation is not None:
+        answer.start = question.situation.description
     return question, answer
 
 

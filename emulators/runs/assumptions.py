@@ -92,8 +92,7 @@ def _broken_message_assumptions(
         yield f"messages from device {sender} to device {destination} keep their order"
 
     has_delaying_action = any(action.kind in _DELAYING_ACTIONS for action in config.actions)
-    is_untimed = config.plan is not None  # the schedule of a search may delay any message
-    if has_delaying_action or is_untimed:
+    if has_delaying_action or config.becomes_untimed:  # a search may delay any message
         if config.declared_algorithm.in_rounds or max_delay == 0:
             yield "no message is held back for another"
         elif max_delay is not None and _longest_delay(trace) > ticks(max_delay):

@@ -154,6 +154,11 @@ class RunConfig(ConfigOptions):
         return any(action.kind == "live" for action in self.actions)
 
     @property
+    def user_actions(self) -> tuple[Action, ...]:
+        """The actions of a person, without those by which a search takes over."""
+        return tuple(action for action in self.actions if action.takeover is None)
+
+    @property
     def takeover(self) -> Takeover | None:
         """The schedule of a search that continues this run from a situation, if there is one."""
         takeovers = [action.takeover for action in self.actions if action.takeover is not None]
@@ -175,6 +180,12 @@ class RunConfig(ConfigOptions):
         """The options of the search whose schedule decides the end of this run, or None."""
         takeover = self.takeover
         return self.plan if takeover is None else takeover.plan
+
+    @property
+    def becomes_untimed(self) -> bool:
+        """Whether a search schedules this run, or its end, with neither a clock nor rounds."""
+        takeover = self.takeover
+        return self.plan is not None if takeover is None else not takeover.in_rounds
 
     @property
     def counts_operations(self) -> bool:

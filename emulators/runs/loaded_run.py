@@ -140,6 +140,8 @@ class LoadedRun:
             attach(emulator)
         if console is not None:
             _name_devices_on(console, emulator, config)
+            if config.takeover is not None and not quiet:
+                _announce_takeovers_on(console, emulator)
         return emulator
 
 
@@ -153,6 +155,15 @@ def _name_devices_on(console: ConsolePrinter, emulator: Simulation, config: RunC
         return CurrentDescriber(emulator, config.declared_lecture.picture)
 
     console.get_describer = lambda: create_describer().get()
+
+
+def _announce_takeovers_on(console: ConsolePrinter, emulator: Simulation) -> None:
+    """Let a console say where a search takes over, which is no event of the run."""
+    from emulators.scenarios.takeover import TAKEOVER_NOTE
+    from emulators.simulation.stepping_emulator import SteppingEmulator
+
+    assert isinstance(emulator, SteppingEmulator)
+    emulator.on_takeover = lambda schedule_takeover: console.print_heading(TAKEOVER_NOTE)
 
 
 def ensure_seed(config: RunConfig) -> tuple[RunConfig, int]:

@@ -126,6 +126,15 @@ class Result:
         return [checker.violation for checker in self.properties if checker.violation is not None]
 
     @property
+    def has_stored_violation(self) -> bool:
+        """Whether the first property reports a violation that a search or a test case has found.
+
+        This asks the run and not `config`, because the branches of a stepper differ in it.
+        """
+        properties = self.properties
+        return bool(properties) and getattr(properties[0], "is_stored", False)
+
+    @property
     def seed(self) -> int:
         """The seed of the run."""
         return self.emulator.seed

@@ -99,6 +99,8 @@ class RecordedViolation(Property):
     `program` is the digest of the exercise file that is being replayed.
     """
 
+    is_stored = True
+
     def __init__(self, finding: StoredViolation, program: str) -> None:
         """`program` is the digest of the exercise file that is being replayed."""
         super().__init__()

@@ -45,7 +45,8 @@ def describe_untolerated_faults(
     if labels:
         phrases.append(f"is not meant to survive {listed(labels)}")
     has_swapped_timing = any(action.kind == "swap" for action in config.actions)
-    if declared.in_rounds and (has_swapped_timing or not config.starts_in_rounds):
+    leaves_rounds = has_swapped_timing or config.becomes_untimed
+    if declared.in_rounds and (leaves_rounds or not config.starts_in_rounds):
         phrases.append("is meant for rounds only (--type sync)")
     if not phrases:
         return ""
@@ -114,8 +115,10 @@ def _requested_faults(config: RunConfig) -> set[str]:
     overrides = () if config.attack is None else config.attack.overrides
     if any((override.latency or 0) > ROUND for override in overrides):
         requested.add("delay")
-    plan = config.plan
-    if plan is not None:
+    plans = [action.takeover.plan for action in config.actions if action.takeover is not None]
+    if config.plan is not None:
+        plans.append(config.plan)
+    for plan in plans:
         budgets = {
             "loss": plan.losses,
             "duplicate": plan.duplicates,

@@ -118,7 +118,7 @@ def _with_device_names(verdict: RunVerdict, result: Result) -> RunVerdict:
 def _verdict_with_actions(result: Result) -> RunVerdict:
     verdict = _base_verdict(result)
     is_unfinished_or_diverged = bool(result.todos or result.departure)
-    if not result.config.actions or is_unfinished_or_diverged:
+    if not result.config.user_actions or is_unfinished_or_diverged:
         return verdict
     from emulators.runs.assumptions import describe_broken_assumptions
 
@@ -185,7 +185,7 @@ def _base_verdict(result: Result) -> RunVerdict:
     if violated:
         return _violation_verdict(result, judgements, fault_notes)
     # Although nothing went wrong, a user who injected a fault wants to know if it is untolerated.
-    has_user_acted = bool(result.config.actions)
+    has_user_acted = bool(result.config.user_actions)
     return _no_violation_verdict(result, judgements, fault_notes if has_user_acted else [])
 
 
@@ -321,11 +321,11 @@ def describe_actions_beyond_model(
     Otherwise return an empty string.
     """
     actions = tuple(action for action in result.config.actions if action.step <= step)
-    if not actions:
+    config = replace(result.config, actions=actions)
+    if not config.user_actions:
         return ""
     from emulators.runs.assumptions import describe_broken_assumptions
 
-    config = replace(result.config, actions=actions)
     untolerated = _describe_untolerated(config, result, _violated_properties(judgements))
     note = untolerated or describe_broken_assumptions(config, result.emulator, has_failed=True)
     return result.name_devices_in(note)
@@ -409,7 +409,7 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[PropertyVerdict]
     """
     adjuster = _JudgementAdjuster(result, todos)
     judgements = [guard.verdict() for guard in result.emulator.properties]
-    if result.config.finding is None:
+    if not result.has_stored_violation:
         return [adjuster.adjust(judgement) for judgement in judgements]
     recorded, *others = judgements
     if recorded.violation is not None:
@@ -502,7 +502,7 @@ def _recorded_violation(
     `judgements` must come from `judgements_of`, which puts that verdict first. Return None if no
     violation is stored, or if it does not apply to this run.
     """
-    if result.config.finding is None:
+    if not result.has_stored_violation:
         return None
     recorded_verdict = judgements[0]
     if recorded_verdict.violation is None:

@@ -15,6 +15,8 @@ from emulators.scenarios.schedule_options import ScheduleOptions
 
 TAKEOVER = "takeover"
 """The kind of the action that holds a `Takeover`."""
+TAKEOVER_NOTE = "From here on, a search has chosen what happens"
+"""What the reader of a run is told at that point."""
 MessageFilter = Callable[[Any], object]
 """Receives a message, and returns whether it is meant."""
 
@@ -34,6 +36,11 @@ class Takeover:
     """The serial numbers of the messages that the rules of a story drop after the takeover."""
     story_drops: MessageFilter | None = field(default=None, compare=False)
     """Those rules. A recording cannot hold code, so it stores their effect in `lost` instead."""
+
+    @property
+    def ends_story(self) -> bool:
+        """Whether it comes at the end of a story. The step of its action then means nothing."""
+        return self.time > 0
 
     def to_json(self) -> dict[str, Any]:
         """Return the details of the action, in the form in which a recording stores them."""

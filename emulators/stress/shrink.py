@@ -470,8 +470,8 @@ def _faulty_messages(trial: Trial) -> list[MessageName]:
 
 
 def _is_untimed_or_real(config: RunConfig) -> bool:
-    """Return whether a run follows an untimed plan, or replays a run in real processes."""
-    return config.plan is not None or config.real_run is not None
+    """Return whether a run follows the plan of a search, or replays a run in real processes."""
+    return config.latest_plan is not None or config.real_run is not None
 
 
 def _has_no_rounds(config: RunConfig) -> bool:

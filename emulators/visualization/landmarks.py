@@ -70,8 +70,14 @@ def with_actions(
     return tuple(landmarks) + tuple(
         Landmark(action.step, _KINDS.get(action.kind, ACTION), words, words)
         for action in actions
-        if action.kind not in _UNREMARKABLE
-        and not shown & {action.step, action.step + 1}
-        and (action.step >= known or action.kind not in ("request", "timeout"))
+        if _needs_landmark(action, shown, known)
         for words in [describe_action(action)]
     )
+
+
+def _needs_landmark(action: Action, labeled_steps: set[int], last_known_step: int) -> bool:
+    if action.takeover is not None:  # It causes no event.
+        return not action.takeover.ends_story
+    if action.kind in _UNREMARKABLE or labeled_steps & {action.step, action.step + 1}:
+        return False
+    return action.step >= last_known_step or action.kind not in ("request", "timeout")

@@ -19,6 +19,7 @@ from emulators.runs.loaded_run import ensure_seed
 from emulators.runs.recording_header import build_header, config_of
 from emulators.runs.recording_reader import with_recorded_decisions
 from emulators.scenarios.actions import Action
+from emulators.scenarios.schedule_options import ScheduleOptions
 
 MOST_SHOWN = 20_000
 """Events in the picture of a run: a browser takes about a second to draw a thousand."""
@@ -114,10 +115,14 @@ class Handle(msgspec.Struct):
             decisions=tuple(self.decisions),
             actions=tuple(deed.action for deed in self.deeds),
             steps=self.steps,
-            plan=plan and plan._replace(moves=(plan.moves or 0) + _MORE_MOVES),
+            plan=plan and _with_more_moves(plan),
             attack=attack,
         )
         return with_default_checks(in_steps)
+
+
+def _with_more_moves(plan: ScheduleOptions) -> ScheduleOptions:
+    return plan._replace(moves=(plan.moves or 0) + _MORE_MOVES)
 
 
 def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = None) -> str:
@@ -131,6 +136,9 @@ def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = N
         config = with_recorded_decisions(config_of(header, exercises), recorded)
     if config.type in REAL_PROCESS_TYPES or config.real_run is not None:
         return ""
+    takeover = config.takeover
+    if takeover is not None and not takeover.in_rounds:
+        config = config.with_takeover(plan=_with_more_moves(takeover.plan))
     deeds = [Deed(action, action.step) for action in config.actions]
     folder = None if exercises is None else str(exercises)
     return str(Handle(header, list(checks), folder, list(config.decisions), deeds))

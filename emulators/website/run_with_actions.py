@@ -183,7 +183,7 @@ def _excused(ending: Ending, result: Result, verdict: RunVerdict) -> Ending:
     is_unforeseen = any(describe_untolerated_action(config, action) for action in config.actions)
     if ending.tone != BAD or not (verdict.assumption_note or is_unforeseen):
         return ending
-    who = "your action" if config.plan is None or is_unforeseen else "this run"
+    who = "your action" if config.latest_plan is None or is_unforeseen else "this run"
     excuse = f"{who} violated an assumption of {config.algorithm}: the program may still be correct"
     has_raised = any(failure.problem != DEADLOCK_PROBLEM for failure in result.failures)
     return ending._replace(

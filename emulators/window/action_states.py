@@ -65,7 +65,14 @@ class ActionStates(QObject):
         return {
             "why-back": _unless(has_question, "No question is open"),
             "avoid": _unless(has_failure, "This run has no violation so far"),
+            "explore": _refusal_to_explore(snapshot),
         }
+
+
+def _refusal_to_explore(snapshot: Snapshot) -> str:
+    if snapshot.step.failure is not None:
+        return "This run has already gone wrong: go back first"
+    return _unless(not snapshot.ended, "This is the end of the run: go back first")
 
 
 def avoidable_failure(step: Step) -> str:

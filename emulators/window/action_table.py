@@ -197,6 +197,9 @@ _WHY = (
     ActionEntry("avoid", "Find a run without the violation", ("W",),
         "Look for a message that, if delayed, would prevent the violation, and compare the two "
         "runs", "session.request", ("avoid",), only_for=PROGRAM),
+    ActionEntry("explore", "Can anything go wrong from here?", ("Shift+W",),
+        "Try every order of messages from this step on, and open a run that goes wrong as a new "
+        "branch", "session.explore", only_for=PROGRAM),
 )
 _VIEW = (
     ActionEntry("lecture", "Lecture view", ("F4",),

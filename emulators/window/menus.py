@@ -64,7 +64,7 @@ _MENUS = (
         "clients", "swap", _LINE,
         "type",
     )),
-    _Group("&Why", ("why", "why-typed", "why-back", _LINE, "properties", "avoid")),
+    _Group("&Why", ("why", "why-typed", "why-back", _LINE, "properties", "avoid", "explore")),
     _Group("&View", (
         "lecture", "present", "remote", _LINE,
         "side", "code",

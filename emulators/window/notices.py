@@ -99,6 +99,8 @@ class Notices(QObject):
         session = self._session
         if session.is_running:
             return ""
+        if session.searched_states is not None:
+            return f"Searching from this step: {session.searched_states:,} states … Escape cancels"
         if self._questions.is_waiting:
             return "Looking for the answer … Escape cancels"
         current_line = session.current_line()

@@ -16,6 +16,7 @@ from emulators.cli.options.run_options import (
 from emulators.cli.terminal.presenter import Printer, conclude, scratch_for_page
 from emulators.commands.explore import ExploreRequest, ExploreResult, explore
 
+_REFUSED = tuple(name for name in OF_ONE_RUN if name != "replay")
 _IGNORED = tuple(name for name in UNUSED_BY_MANY if name != "show_all")
 
 
@@ -32,7 +33,7 @@ def parser() -> Parser:
         made,
         ExploreRequest,
         "the search",
-        (*OF_ONE_RUN, *_IGNORED),
+        (*_REFUSED, *_IGNORED),
         quiet="print only the verdict, without explaining the counterexample",
         show_all="also print every event of a counterexample, or else every property",
         html="write the counterexample as an HTML replay",
@@ -45,7 +46,7 @@ def show(options: argparse.Namespace) -> ExploreResult | int:
     if not options.list and print_if_asked(options):
         return 0
     request = request_from(options, ExploreRequest)
-    check_options_of_many(options, request.what, OF_ONE_RUN, _IGNORED)
+    check_options_of_many(options, request.what, _REFUSED, _IGNORED)
     with scratch_for_page(options) as scratch:
         result = explore(request, Printer(options, scratch))
         answer, example = result.answer, result.counterexample

@@ -158,6 +158,15 @@ COMMANDS = {
             "why 1 routing_table[5]",
         ),
         Command(
+            "explore",
+            "[CHECK]",
+            "try every order of messages from this step on, and go to a run that goes wrong; "
+            "CHECK is a property or a condition, as for `explore --check` (default: the promised "
+            "properties and those that this run checks)",
+            lambda walk, text: walk.explore(text),
+            "explore can_finish",
+        ),
+        Command(
             "code",
             "",
             "show or hide the program's code; that of a reference solution is hidden at first",

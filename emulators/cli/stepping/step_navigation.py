@@ -7,6 +7,7 @@ actions itself, as they happen.
 from __future__ import annotations
 
 import contextlib
+import signal
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -25,6 +26,7 @@ from emulators.events.value_text import format_message
 from emulators.export.saved_run import left_out_of_watch, save_run
 from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
+from emulators.runs.signal_handlers import handle_signals
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.breakpoints import parse_condition, parse_mark_name
 from emulators.runs.stepping.stepper import Stepper, check_message_class
@@ -380,6 +382,27 @@ class Walk:
         with self._progress():
             lines = self._answers.answer(question)
         print("\n".join(lines))
+
+    def explore(self, check: str) -> None:
+        """Search from the current step, and go to the failure of a run that goes wrong."""
+        from emulators.commands import branch_search  # The model checker is slow to import.
+
+        progress = Progress("Searching", unit="states", budget=branch_search.SEARCH_SECONDS)
+
+        def count(states: int, depth: int, frontier: int) -> None:
+            progress.n = states
+
+        # Ctrl-C ends only the search, and not the run.
+        with handle_signals({"SIGINT": signal.default_int_handler}), progress:
+            result = branch_search.search_from_here(self.config, self.stepper, count, check)
+        print("\n".join(result.lines()))
+        example = result.answer.counterexample
+        if example is None:
+            return
+        with self.edits.editing_run():
+            branch_search.open_counterexample(self.config, self.stepper, example)
+        self.open_at_failure()
+        print(f"(why explains it; goto {result.step} shows how it begins; undo leaves the branch)")
 
     def acting_device(self) -> int:
         """Return the device that sent or received the last message."""

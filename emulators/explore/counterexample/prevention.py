@@ -100,7 +100,7 @@ def _describe_received_messages(example: Counterexample) -> dict[int, str]:
     are in the same order as the steps that receive a message.
     """
     descriptions = []
-    for event in example.lines:
+    for event in example.lines[example.lines_before_search :]:
         _, _, description = event.text.partition(" receives ")
         if description:
             descriptions.append(description)

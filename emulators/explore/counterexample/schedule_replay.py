@@ -46,6 +46,8 @@ from emulators.stand_ins.output_capture import suppress_output
 DEFAULT_MAX_ROUNDS = 200
 """The limit for a synchronous run whose length is not specified."""
 
+_KINDS_WITHOUT_LINE = ("round", "end", "fail")
+"""The kinds of events that have no line of their own in a report."""
 _KINDS_WITHOUT_SOURCE_LINE = frozenset(
     {"switch", "end", "crash", "restart", "fail", "lose", "duplicate", "corrupt"}
 )
@@ -87,6 +89,7 @@ class ScheduledRun(Observer):
         self._record = record
         self._rounds = 0
         self._trace: list[tuple[RawEvent, SourceLocation | None]] = []
+        self._events_before_policy = 0
         self._is_provided_code = UnchangedCode(config.lecture).is_provided
         self._longest_wait = (0, 0)
         """The most rounds that a device waited with a message in transit, and that device."""
@@ -136,6 +139,7 @@ class ScheduledRun(Observer):
         if schedule_takeover.takeover is self._takeover:
             schedule_takeover.decide_by(self._source)
             self._lost = schedule_takeover.lost
+            self._events_before_policy = len(self._trace)
             self._attach_policy()
 
     def _attach_policy(self) -> None:
@@ -265,6 +269,7 @@ class ScheduledRun(Observer):
             self.schedule,
             self._config_with_losses(),
             lines=lines,
+            lines_before_search=self._count_lines_before_policy(),
             names=names,
             message_event_count=self.message_event_count,
             decisions=tuple(self._decisions.taken),
@@ -290,6 +295,10 @@ class ScheduledRun(Observer):
         )
         return replace(violation, events=(), notes=(), about=remaining_subjects)
 
+    def _count_lines_before_policy(self) -> int:
+        kinds = [kind for (kind, _, _, _), _ in self._trace[: self._events_before_policy]]
+        return sum(kind not in _KINDS_WITHOUT_LINE for kind in kinds)
+
     def _describe_events(self, names: Names) -> list[EventLine]:
         """Return the recorded events as lines of a report."""
         describer = EventDescriber(names, self.config.declared_lecture.picture.sentences)
@@ -299,7 +308,7 @@ class ScheduledRun(Observer):
             kind, _, _, subject = event
             if kind == "round":
                 current_round = subject
-            elif kind not in ("end", "fail"):
+            elif kind not in _KINDS_WITHOUT_LINE:
                 text = describer.clause(event)
                 is_fault = kind in FAULT_BY_EVENT
                 lines.append(EventLine(text, location, current_round, is_fault=is_fault))

@@ -28,6 +28,7 @@ _DESCRIPTION_TEMPLATES = {
     "move": "move device {} to the side of device {}",
     "live": "automatic clients off",
     "end": "end the live run",
+    "takeover": "search from here",
 }
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -27,7 +28,7 @@ from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # What an ordinary run does not need is imported where it is used.
     from emulators.events.recording_reader import Recorded
-    from emulators.runs.stepping.stepper import Stepper
+    from emulators.runs.stepping.stepper import SearchResults, Stepper
     from emulators.scenarios.actions import Action
 
 
@@ -78,12 +79,16 @@ def in_steps(
     if config.operation_steps is None and not operations:
         config = replace(config, operation_steps=False)
     config, seed = ensure_seed(config.for_stepping())
+    search_results: SearchResults = {}
 
     def build_emulator(
         seed: int, actions: list[Action], observers: list[object], program: ProgramCode
     ) -> SteppingEmulator:
         """Build the emulator for the branch with this seed and these actions."""
-        branch = replace(config, seed=seed, actions=tuple(actions), steps=None)
+        run = (seed, tuple(actions))
+        is_original = run == (config.seed, config.actions)
+        finding = search_results.get(run, config.finding)
+        branch = replace(config, seed=seed, actions=tuple(actions), steps=None, finding=finding)
         try:
             scheduler = branch.create_scheduler(branch.decision_source(Seeded(seed)))
             loaded = LoadedRun(branch, scheduler, program_for(observers, program))
@@ -97,12 +102,24 @@ def in_steps(
             observers, quiet=quiet, console=console, source_lines=source_lines
         )
         assert isinstance(emulator, SteppingEmulator)
-        emulator.is_altered = (branch.seed, branch.actions) != (config.seed, config.actions)
-        if to_limit and not emulator.is_altered:
+        emulator.is_altered = not is_original and run not in search_results
+        if to_limit and is_original:
             emulator.detects_deadlock = False
         return emulator
 
-    return config, Stepper(build_emulator, seed, list(config.actions))
+    return config, Stepper(build_emulator, seed, list(config.actions), search_results)
+
+
+def config_with_branch(
+    config: RunConfig, stepper: Stepper, actions: Iterable[Action] | None = None
+) -> RunConfig:
+    """Return the configuration of the whole run of the stepper's branch, or one with `actions`."""
+    seed = stepper.branch.seed
+    actions = tuple(stepper.branch.actions if actions is None else actions)
+    # A stored violation (`finding`) is valid only for the run in which it was found.
+    is_original = (seed, actions) == (config.seed, config.actions)
+    finding = stepper.search_results.get((seed, actions), config.finding if is_original else None)
+    return replace(config, seed=seed, actions=actions, steps=None, finding=finding)
 
 
 def config_of_branch(
@@ -114,15 +131,9 @@ def config_of_branch(
     """
     emulator = copy or stepper.emulator
     is_complete = emulator.ended and emulator.stopped_by != "interrupted"
-    # A stored violation (`finding`) is valid only for the whole run in which it was found.
-    is_original_run = is_complete and not emulator.is_altered
-    config = replace(
-        config,
-        seed=stepper.branch.seed,
-        actions=tuple(stepper.branch.actions),
-        steps=None if is_complete else emulator.steps,
-        finding=config.finding if is_original_run else None,
-    )
+    config = config_with_branch(config, stepper)
+    if not is_complete:  # Only the whole run shows a stored violation.
+        config = replace(config, steps=emulator.steps, finding=None)
     if emulator.has_operations or _has_actions_after_stop(config):
         return config
     # No client has made an operation, so it does not matter whether operations count as steps.

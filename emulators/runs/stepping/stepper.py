@@ -8,13 +8,14 @@ Going back and acting differently opens a new branch, and the old one is kept.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import Any
 
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
+from emulators.events.header_schema import StoredViolation
 from emulators.events.model import Event, Trace, is_step_event
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
@@ -28,6 +29,10 @@ from emulators.stand_ins.output_capture import suppress_output
 
 SteppingEmulatorFactory = Callable[[int, list[Action], list[object], ProgramCode], SteppingEmulator]
 """Builds a new emulator from a seed, the planned actions, the observers and the program's code."""
+SearchResults = dict[tuple[int, tuple[Action, ...]], StoredViolation | None]
+"""The runs that searches have found, by their seeds and actions. Each has its violation, or None if
+the run finds that by itself.
+"""
 
 
 @dataclass(eq=False)
@@ -55,7 +60,9 @@ class Branch:
             return f"seed {self.seed}"
         new_actions = [action for action in self.actions if action.step >= self.fork_step]
         if new_actions:
-            return describe_action(new_actions[0])
+            # An action at the step of the fork may be one that the parent has too.
+            own_actions = [action for action in new_actions if action not in self.parent.actions]
+            return describe_action((own_actions or new_actions)[0])
         # With no action of its own, the branch may have come from undoing one of the parent's.
         omitted_actions = self.parent.actions[len(self.actions) :]
         if omitted_actions and omitted_actions[0].step == self.fork_step:
@@ -104,9 +111,15 @@ class Stepper:
     """
 
     def __init__(
-        self, make: SteppingEmulatorFactory, seed: int, actions: list[Action] | None = None
+        self,
+        make: SteppingEmulatorFactory,
+        seed: int,
+        actions: list[Action] | None = None,
+        search_results: SearchResults | None = None,
     ) -> None:
         self._make_emulator = make
+        self.search_results: SearchResults = {} if search_results is None else search_results
+        """What `follow_search` has added. `make` shares this table, to report the violations."""
         self._branch_count = 0
         self.action_note = ""
         """What else the last action made necessary, such as restarting the run, or an empty string.
@@ -378,6 +391,8 @@ class Stepper:
                 self.action_note = RESTART_NOTE
             self._fork(0, [Action(0, kind)])
             return self.branch.actions[0]
+        if self._is_at_takeover():
+            return self._act_in_place_of_takeover(kind, subject, **details)
         if kind != "end" and self._is_back_at_pending_action():
             # The user went back to before a request or a timeout took effect. Replace that action.
             with self._rollback_on_error():
@@ -394,6 +409,25 @@ class Stepper:
                 if not self.action_note:
                     self.action_note = "The automatic clients are switched off"
                 return self._apply_action(kind, subject, **details)
+
+    def _is_at_takeover(self) -> bool:
+        """Return whether the schedule of a search continues the branch from the current step."""
+        actions = self._actions_so_far()
+        if not actions or actions[-1].step != self.position:
+            return False
+        takeover = actions[-1].takeover
+        return takeover is not None and not takeover.ends_story
+
+    def actions_leading_here(self) -> list[Action]:
+        """Return the actions that have made the current situation, but no search from it."""
+        actions = self._actions_so_far()
+        return actions[:-1] if self._is_at_takeover() else actions
+
+    def _act_in_place_of_takeover(self, kind: str, subject: int, **details: Any) -> Action:
+        """Act in a branch without the search that starts here, whose schedule would not fit."""
+        with self._rollback_on_error():
+            self._fork(self.position, self.actions_leading_here())
+            return self.act(kind, subject, **details)
 
     def _is_back_at_pending_action(self) -> bool:
         """Return whether the user has gone back to a step at which their last action is pending.
@@ -507,6 +541,24 @@ class Stepper:
                 self.branch = branch
                 break
         self.skip_set_up()
+
+    def follow_search(self, actions: Sequence[Action], violation: StoredViolation | None) -> None:
+        """Open the branch that a search from the current step has found, and go to its end.
+
+        `actions` are all those of the branch. It reports `violation`, unless that is None.
+        """
+        self.search_results[self.branch.seed, tuple(actions)] = violation
+        self._fork(self.position, list(actions))
+        self._advance()
+        self._record_progress()
+
+    def has_outdated_program(self) -> bool:
+        """Return whether a file of the program has been edited since the branch loaded it."""
+        branch = self.branch
+        current_program = ProgramCode()
+        with suppress_output():
+            self._make_emulator(branch.seed, list(branch.actions), [], current_program).close()
+        return any(branch.program.get(path, code) != code for path, code in current_program.items())
 
     def go_to_branch(self, branch: Branch, position: int) -> None:
         """Move to a position of any branch."""

@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from emulators.base.device_names import Names, list_devices
 from emulators.base.phrases import listed
+from emulators.scenarios.takeover import TAKEOVER_NOTE
 from emulators.visualization.description import (
     DeviceView,
     EventRow,
@@ -84,6 +85,8 @@ class Draft(NamedTuple):
     """The state of the network after the step's partitions and healings."""
     declared: Mapping[str, str] = {}
     """The lecture's `Picture.sentences`."""
+    follows_takeover: bool = False
+    """Whether this is the first step that the schedule of a search has chosen."""
 
 
 def headline(draft: Draft) -> tuple[Sentence, Sentence]:
@@ -120,6 +123,7 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
 
     cause = () if draft.cause is None else sentence_of(draft.cause, draft.names, _WHILE_HANDLING)
     aside = [
+        (Part(TAKEOVER_NOTE),) if draft.follows_takeover else (),
         _describe_beforehand(draft.beforehand),
         cause,
         *notes.values(),

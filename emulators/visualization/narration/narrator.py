@@ -121,6 +121,9 @@ class Narrator(Observer, ProgramRewriter):
         self._early: list[RawEvent] = []
         """The events of the constructors, which come before `watch`."""
         self._is_beginning = False
+        self._takeover: object = None
+        """The latest `ScheduleTakeover` that was seen to have begun."""
+        self._step_after_takeover = -1
 
         self._open: _Open | None = None
         self._told = 0
@@ -307,11 +310,19 @@ class Narrator(Observer, ProgramRewriter):
         is_same_device = self._open is not None and self._open.event.device == device
         self._close(sends_more=kind == "send" and is_same_device)
         self.count += 1
+        self._note_takeover()
         if kind in ("send", "undeliverable") and self._reasons is not None:
             # Even a send that is not shown is an answer to a message that is.
             self._reasons.sends(device, self._execution_of(subject[SERIAL]), subject[DESTINATION])
         if not (kind in STEPS and self._is_followed(self.count) and self._batches.goes_on(event)):
             self._end_batch()
+
+    def _note_takeover(self) -> None:
+        """Remember the step at hand if a search has taken over the run since the last one."""
+        takeover = getattr(self._run, "schedule_takeover", None)  # Only a run in steps has one.
+        if takeover is not None and takeover is not self._takeover and takeover.has_begun:
+            self._takeover = takeover
+            self._step_after_takeover = self.count
 
     def _add_row(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         if run.is_user_acting and self._open is None and self._paused and not begins_step:
@@ -446,6 +457,7 @@ class Narrator(Observer, ProgramRewriter):
             sending=Sending() if step is None else self._sending,
             device_count=len(run.ports),
             declared=self._layout.picture.sentences or {},
+            follows_takeover=number == self._step_after_takeover,
         )
         is_seen = is_close or self.roughly(number)
         if is_seen:

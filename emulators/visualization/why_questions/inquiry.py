@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from contextlib import closing, nullcontext
-from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -17,6 +16,7 @@ from emulators.kernel.scheduler import active_scheduler
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.runs.config import RunConfig
+from emulators.runs.stepping.run_in_steps import config_with_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.read_only import beside_run, only_reading
 from emulators.stand_ins.loader import ProgramCode
@@ -72,15 +72,8 @@ class Inquiry:
 
     def answer(self, subject: Subject | None) -> Why:
         """Return why a subject is as it is at this step; for None, why the run has failed."""
-        stepper, branch = self._stepper, self._stepper.branch
-        finding = None if stepper.emulator.is_altered else self._config.finding
-        config = replace(
-            self._config,
-            seed=branch.seed,
-            actions=tuple(branch.actions),
-            steps=None,
-            finding=finding,
-        )
+        branch = self._stepper.branch
+        config = config_with_branch(self._config, self._stepper)
         if subject is not None:
             return answer_about(config, subject, self._step.number, branch.program)
         violation = self._lookahead.findings.violation if self._step.failure else None

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import sys
+from dataclasses import replace
 
 from emulators.base.errors import UsageError
 from emulators.events.model import is_step_event
 from emulators.events.value_text import format_message
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepping.breakpoints import violated_property_names
+from emulators.runs.stepping.run_in_steps import config_with_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.verdict import is_deadlock
 from emulators.stand_ins.output_capture import suppress_output
@@ -60,8 +62,9 @@ def avoid(walk: Walk) -> None:
                 pass
         if not broken:
             raise UsageError("no property is violated here")
-        if walk.config.plan is not None:
-            change, rows = _other_order(walk, broken)
+        config = config_with_branch(walk.config, stepper)
+        if config.becomes_untimed:
+            change, rows = _other_order(walk, config, broken)
         else:
             change, rows = _later_message(walk, broken, step.failure.step), None
         other = stepper.branch
@@ -84,6 +87,9 @@ def _later_message(walk: Walk, broken: set[str], last: int) -> str:
     until = sys.maxsize if stepper.ended else stepper.position + _MARGIN
     steps = [event for event in stepper.trace if is_step_event(event)][:last]
     received = [(at, event.envelope) for at, event in enumerate(steps) if event.kind == "receive"]
+    # Acting before a search has taken over would drop its schedule, and so change much more.
+    takeover_steps = [action.step for action in branch.actions if action.takeover is not None]
+    received = [(at, envelope) for at, envelope in received if at > max(takeover_steps, default=-1)]
     for before, envelope in received[: -_MOST_TRIED - 1 : -1]:
         assert envelope is not None
         walk.move_to(branch, before)
@@ -103,17 +109,22 @@ def _later_message(walk: Walk, broken: set[str], last: int) -> str:
     raise UsageError(_UNAVOIDABLE)
 
 
-def _other_order(walk: Walk, broken: set[str]) -> tuple[str, list[tuple[EventRow, ...]]]:
-    """Return an order of messages that avoids the violation of a saved counterexample: what is
+def _other_order(
+    walk: Walk, config: RunConfig, broken: set[str]
+) -> tuple[str, list[tuple[EventRow, ...]]]:
+    """Return an order of messages that avoids the violation of a counterexample: what is
     different in it, and the events of both runs.
 
     Such a run has no clock by which to delay a message, so the model checker finds the order.
     """
     from emulators.explore.counterexample.prevention import find_prevention_for_recording
 
-    if walk.stepper.branch.actions:
-        raise UsageError("first go to the end of the branch that `explore` saved")
-    found = find_prevention_for_recording(walk.config, tuple(sorted(broken)))
+    if config.actions and config.actions[-1].takeover is None:
+        raise UsageError("first go to the end of the branch that the search found")
+    checks = tuple(sorted(broken.intersection(config.known_properties())))
+    if not checks:
+        raise UsageError("only the search that found this violation can check another order for it")
+    found = find_prevention_for_recording(replace(config, finding=None), checks)
     if found is None:
         raise UsageError(_UNAVOIDABLE)
     with suppress_output(), contextlib.closing(in_steps(found.config, operations=True)[1]) as other:

@@ -442,6 +442,14 @@ class Navigation:
             self.stepper.go_to_branch(branch, position)
         self._report_end()
 
+    def show_failure(self) -> None:
+        """Move to the first failure of a branch that has just been run to its end."""
+        stepper = self.stepper
+        self.maker.ends[stepper.branch.number] = stepper.position
+        self.maker.undone.discard(stepper.branch.number)
+        failure = self.maker.lookahead.step(self.config, stepper, stepper.position).failure
+        self.move_to(stepper.branch, stepper.position if failure is None else failure.step)
+
     def _leave(self) -> None:
         self.goal = None
         self._reported = False

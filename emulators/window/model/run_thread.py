@@ -29,6 +29,7 @@ from emulators.window.model.answers import answer
 from emulators.window.model.bookmarking import Bookmarking
 from emulators.window.model.comparison import avoid, compare
 from emulators.window.model.conditions import offer_conditions
+from emulators.window.model.exploration import explore_from_here
 from emulators.window.model.navigation import SLICE
 from emulators.window.model.run_controller import Walk
 from emulators.window.model.snapshot import Snapshot
@@ -45,6 +46,8 @@ _AT_ONCE = frozenset(
     }
 )
 """Requests that do not depend on where the run just goes to."""
+_OF_VIEWS = ("inspect", "show_code", "use_filter")
+"""Requests that only change what is shown. Any other cancels a search that it would wait for."""
 ACTING = ("act", "act_as_typed", "act_for_form", "deliver")
 """Requests by which a person acts on the run."""
 _TO_READ = 0.7
@@ -62,8 +65,9 @@ SLOW = 4.0
 class RunThread(QObject):
     """Thread that walks through a run, in small parts so that it remains responsive.
 
-    A request is a method of `Walk` or `Bookmarking`, a comparison or a question. `reported` brings
-    what happened, in order: the name of a signal or handler of the session, and a value.
+    A request is a method of `Walk` or `Bookmarking`, a comparison, a question or a search.
+    `reported` brings what happened, in order: the name of a signal or handler of the session, and a
+    value.
     """
 
     reported = signal(str, object)
@@ -191,6 +195,8 @@ class RunThread(QObject):
         position = self._walk.stepper.position if name in ACTING else None
         if name in _FUNCTIONS:
             _FUNCTIONS[name](self._walk, *arguments)
+        elif name == "explore":
+            explore_from_here(self._walk, self._is_wanted_elsewhere, *arguments)
         elif hasattr(self._bookmarking, name):
             getattr(self._bookmarking, name)(*arguments)
         else:
@@ -199,6 +205,12 @@ class RunThread(QObject):
             self._due = 0.0
         elif position not in (None, self._walk.stepper.position) and self._walk.goal is not None:
             self._due = time.monotonic() + _TO_READ
+
+    def _is_wanted_elsewhere(self) -> bool:
+        """Return whether the window is closing, or the user has asked for something else."""
+        with self._change:
+            has_request = any(name not in _OF_VIEWS for name, _ in self._requests)
+            return has_request or self._walk.is_stopping
 
     def _next(self) -> Request | None:
         """Wait for a request, or until the run is due to go on; return None to end the thread."""

@@ -109,6 +109,8 @@ class Session(QObject):
         self.shows_code = not self.is_reference
         self.is_running = False
         self.is_busy = False
+        self.searched_states: int | None = None
+        """How far the search of `explore` has come, or None if there is none."""
         self._wants_to_run = False
         self._closed = False
         self._asked = 0
@@ -251,6 +253,12 @@ class Session(QObject):
     def ask(self, question: Question) -> None:
         """Ask why; the `Questions` of the window take that up."""
         self.asked.emit(question)
+
+    def explore(self, check: str = "") -> None:
+        """Search for a run that goes wrong from the present step; `check` is as for `explore`."""
+        if self.is_running:
+            self.pause()
+        self.request("explore", check)
 
     # -- acting
 
@@ -460,6 +468,9 @@ class Session(QObject):
 
     def _on_filter_checked(self, stops: StepFilter) -> None:
         self.set_filter(stops)
+
+    def _on_searched(self, states: int | None) -> None:
+        self.searched_states = states
 
     def _on_going(self, on: bool) -> None:
         self.is_running = on

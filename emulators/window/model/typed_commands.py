@@ -48,6 +48,7 @@ class TypedCommands:
             "menu": _Command(lambda text: self._show_device("menu", text), "menu 2"),
             "state": _Command(lambda text: self._show_device("state", text), "state 2"),
             "why": _Command(session.ask, "why 1 routing_table[5]"),
+            "explore": _Command(session.explore, "explore can_finish"),
             "code": _Command(lambda text: session.show_code(not session.shows_code)),
             "bookmark": _Command(self._bookmark, "bookmark Who wins?"),
             "answer": _Command(self._answer, "answer Nobody"),

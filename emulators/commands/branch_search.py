@@ -1,0 +1,111 @@
+"""Answers "can anything go wrong from here?" for the window and the stepping terminal.
+
+This is `explore` from the current step of a stepper. A counterexample is the run so far plus one
+action, which holds the schedule of the search. So it opens as a branch, like any other action.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from emulators.base.outcomes import GOOD
+from emulators.base.usage_error import UsageError
+from emulators.commands.explore import ExploreRequest, search_options_for
+from emulators.commands.situations import current_situation
+from emulators.events.header_schema import StoredViolation
+from emulators.explore import budget
+from emulators.explore.answer import Counterexample, ExploreAnswer
+from emulators.explore.report import format_verdict
+from emulators.explore.run_search import run_search
+from emulators.explore.search.strategies import ProgressCallback
+from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
+from emulators.runs.recorded_violation import serialize_violation
+from emulators.runs.stepping.breakpoints import violated_property_names
+from emulators.runs.stepping.stepper import Stepper
+from emulators.stand_ins.output_capture import suppress_output
+
+SEARCH_SECONDS = 20.0
+"""The time budget. It is shorter than that of `explore`, because somebody is waiting."""
+
+
+@dataclass(frozen=True)
+class BranchAnswer:
+    """The answer of a search that has started at `step`."""
+
+    step: int
+    answer: ExploreAnswer
+
+    def lines(self) -> list[str]:
+        """Return the answer in a few words, followed by the verdict and its bounds."""
+        answer = self.answer
+        if answer.counterexample is not None:
+            headline = f"Yes, this can go wrong from step {self.step}: see the new branch"
+            return [headline, format_verdict(answer)]
+        if answer.interrupted:
+            return [f"The search from step {self.step} was canceled"]
+        if not answer.holds:
+            return [format_verdict(answer)]
+
+        if answer.tone == GOOD:
+            headline = f"Nothing goes wrong from step {self.step}, within the bounds of this search"
+        else:
+            headline = f"Nothing was found from step {self.step}, but that is no proof"
+        return [headline, f"Bounds: {'; '.join(answer.because)}.", format_verdict(answer)]
+
+
+def search_from_here(
+    config: RunConfig, stepper: Stepper, progress: ProgressCallback, check: str = ""
+) -> BranchAnswer:
+    """Search the schedules that can follow the current step. The stepper stays where it is.
+
+    `check` is an argument of ``explore --check``. By default, the search checks what the algorithm
+    promises and what the run checks. `progress` can cancel it by raising `KeyboardInterrupt`.
+    Raises `UsageError` if no search can start here.
+    """
+    situation = current_situation(config, stepper)
+    if not check and _has_gone_wrong(stepper):
+        raise UsageError("this run has already gone wrong; go back before you search")
+    if stepper.has_outdated_program():
+        # The search would load the new program, and its schedule would not fit this run.
+        raise UsageError("the program has changed since this run began; restart it to search")
+
+    checks = (check,) if check else ()
+    if not check and config.checks == (NO_CHECKS,):
+        checks = config.checks
+    request = ExploreRequest(checks=checks, budget=SEARCH_SECONDS)
+    try:
+        with budget.time_limit(SEARCH_SECONDS):
+            _, answer = run_search(search_options_for(request, situation, config.checks), progress)
+    except KeyboardInterrupt:
+        answer = ExploreAnswer("", stop_reason="interrupted")
+    return BranchAnswer(stepper.position, answer)
+
+
+def open_counterexample(config: RunConfig, stepper: Stepper, example: Counterexample) -> None:
+    """Move to the end of a branch that leaves the current step as a counterexample does."""
+    assert example.replay_config is not None  # Only a search from the start can lack one.
+    with suppress_output():
+        violation = _violation_to_store(config, stepper, example)
+        stepper.follow_search(example.replay_config.actions, violation)
+
+
+def _has_gone_wrong(stepper: Stepper) -> bool:
+    emulator = stepper.emulator
+    return bool(emulator.failures or violated_property_names(emulator))
+
+
+def _violation_to_store(
+    config: RunConfig, stepper: Stepper, example: Counterexample
+) -> StoredViolation | None:
+    """Return the violation for the branch to report, or None if the run finds it by itself.
+
+    A run sees neither conditions nor properties that it does not check. And it is cut off with the
+    schedule, so it cannot tell that something will never happen.
+    """
+    violation = example.violation
+    if violation.property == "no_failure":
+        return None
+    checked_names = {guard.name for guard in stepper.emulator.properties}
+    if violation.property in checked_names and violation.events and not violation.at_end:
+        return None
+    return serialize_violation(violation, program_digest(config))
