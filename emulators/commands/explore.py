@@ -159,8 +159,8 @@ class ExploreRequest(ProgramRequest):
     )
     stages: Sequence[str | Predicate] = _conditions(
         "--stage",
-        "guide the search: continue only from the nearest states in which this condition is true; "
-        "may be repeated",
+        "guide the search: continue only the runs that make this condition true in the fewest "
+        "moves, allowing two more for each fault; may be repeated",
     )
     timeouts: bool = option(False, "let a timeout expire while a message is still in transit")
     timers: int | None = option(

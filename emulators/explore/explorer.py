@@ -94,6 +94,7 @@ from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 
 NO_CLOCK_REASON = "it measures time, and a search has no clock"
+_NEEDS_ALL_STATES = "it needs all states, and the search stopped early"
 
 _STRATEGIES = {"bfs": BreadthFirst, "dfs": DepthFirst, "random": RandomWalks, "pct": PriorityWalks}
 
@@ -463,6 +464,7 @@ class Explorer:
         bounds.extend(self.fault_model.left_out)
         if search.system.situation is not None:
             bounds.extend(search.system.situation.describe_lasting_faults())
+        bounds.extend(search.stage_filter.describe_limits())
         bounds.extend(describe_condition_bounds(conditions, search.result.stage))
         bounds.extend(describe_device_bounds(search.system))
         return bounds
@@ -506,6 +508,8 @@ class Explorer:
             doubt = _find_doubt_about(name, doubts)
             if doubt is not None:
                 verdicts.append(PropertyVerdict(name, sentence, UNDECIDED, doubt))
+            elif name in self.options.graph_checks and answer.stop_reason:
+                verdicts.append(PropertyVerdict(name, sentence, UNDECIDED, _NEEDS_ALL_STATES))
             elif name in vacuity_reasons and name not in answer.checked_in_walks:
                 reason = vacuity_reasons[name]
                 verdicts.append(PropertyVerdict(name, sentence, NOTHING_TO_JUDGE, reason))

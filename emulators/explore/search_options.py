@@ -87,7 +87,7 @@ class SearchOptions:
     prunes: tuple[str | Predicate, ...] = ()
     """The search does not continue from a state that meets one of these conditions."""
     stages: tuple[str | Predicate, ...] = ()
-    """For each of these in turn, the search continues only from the first states that meet it."""
+    """The search gives up the runs that are too slow to meet each of these in turn."""
     symmetric: tuple[int, ...] = ()
     """Devices that behave the same, apart from their indices."""
     unasked: bool = False
@@ -305,8 +305,8 @@ class SearchOptions:
     def guiding_conditions(self) -> list[StateCondition]:
         """Create the conditions that steer the search, from ``--prune`` and ``--stage``.
 
-        The search does not continue from a state that meets a prune. For each stage in turn, it
-        continues only from the first states that meet it. Raises `UsageError` for an invalid one.
+        The search does not continue from a state that meets a prune. `StageFilter` decides which
+        runs are too slow to reach a stage. Raises `UsageError` for an invalid condition.
         """
         devices = self.config.devices
         prunes = [StateCondition(source, devices, "prune") for source in self.prunes]

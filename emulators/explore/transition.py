@@ -209,6 +209,7 @@ class BoundedDecisions:
         """`below(n)` picks a number below n. `random` can return `most` different floats."""
         self._below = below
         self._float_count = most
+        self.has_drawn_float = False
 
     def below(self, count: int) -> int:
         """Return an integer from 0 to `count` - 1."""
@@ -216,6 +217,7 @@ class BoundedDecisions:
 
     def random(self) -> float:
         """Return one of a few evenly spaced numbers from 0.0 up to, but not including, 1.0."""
+        self.has_drawn_float = True
         return self._below(self._float_count) / self._float_count
 
     def bits(self, count: int) -> int:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from emulators.explore.fault_model import FaultModel, Faults
 from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search_options import SearchOptions
+from emulators.scenarios.schedule_options import FaultScope
 
 _FAULT_NAMES = ("loss", "duplicate", "crash", "restart")
 """How an algorithm declares that it survives each kind of fault, in the order of `Faults`."""
@@ -22,24 +23,37 @@ def list_untried(
     config = options.config
     untried = {f"numbers of devices other than {config.devices}": ""}
 
-    max_entries = system.program.bounds.work  # how often a worker enters its critical section
-    if max_entries and any(automaton.is_worker for automaton in system.automata):
-        untried[f"more entries than {max_entries}"] = ""
+    bounds = system.program.bounds
+    if any(automaton.is_worker for automaton in system.automata):
+        if bounds.work:  # how often a worker enters its critical section
+            untried[f"more entries than {bounds.work}"] = ""
+        if bounds.eager:
+            untried["later requests to enter"] = ""
 
     if options.in_rounds:
         untried["late messages"] = ""
-    elif config.fifo or (config.network is not None and config.network.fifo):
+    if any(system.program.fifo_senders):
         untried["reordered messages"] = ""
 
     if not options.in_rounds and _has_deferred_timeouts(system):
         untried["early timeouts"] = (
-            "timeouts and timers that expire while a message is in transit (--timeouts)"
+            "timeouts that expire while a message is in transit or a device can act (--timeouts)"
         )
 
     untried.update(_untried_faults(options, fault_model))
-    if options.victims and len(options.victims) < config.devices:
-        untried["other victims"] = ""
+    untried.update(dict.fromkeys(_faults_out_of_scope(fault_model.scope, config.devices), ""))
     return untried
+
+
+def _faults_out_of_scope(scope: FaultScope, devices: int) -> Iterator[str]:
+    """Yield a phrase for each kind of fault that was tried only on some channels or devices."""
+    channel_count = devices * (devices - 1)
+    if scope.losses is not None and len(scope.losses) < channel_count:
+        yield "losses on other channels"
+    if scope.duplicates is not None and len(scope.duplicates) < channel_count:
+        yield "duplicates on other channels"
+    if scope.crashes is not None and len(set(scope.crashes)) < devices:
+        yield "other victims"
 
 
 def _has_deferred_timeouts(system: TransitionSystem) -> bool:

@@ -43,7 +43,8 @@ class IsolatedScheduler(Scheduler):
         self.alarms: list[_PendingTimer] = []
         """The pending timers, in the order in which they will fire."""
         max_outcomes = isolated.program.bounds.most
-        super().__init__(BoundedDecisions(isolated.decide, max_outcomes))
+        self.bounded_decisions = BoundedDecisions(isolated.decide, max_outcomes)
+        super().__init__(self.bounded_decisions)
 
     @property
     def now(self) -> int:

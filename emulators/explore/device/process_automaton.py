@@ -148,6 +148,7 @@ class ProcessAutomaton:
         # What has been seen of the device so far, in any of its states.
         self.is_worker = False
         self.is_server = False
+        self.has_drawn_float = False
         self.max_work_count = 0
         self.executed_steps = 0
         self.opaque_reason = ""
@@ -427,6 +428,8 @@ class ProcessAutomaton:
             self.is_worker = True
         if serves(isolated.device):
             self.is_server = True
+        if isolated.scheduler.bounded_decisions.has_drawn_float:
+            self.has_drawn_float = True
         self.max_work_count = max(self.max_work_count, isolated.work_count)
 
     def _observed_by_conditions(

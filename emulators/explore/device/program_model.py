@@ -54,6 +54,14 @@ class ProgramModel(NamedTuple):
     max_timeouts: int | None = None
     """How often the timers and timeouts of each device may expire. None means no limit."""
 
+    def may_lose_or_duplicate(self, source: int, destination: int) -> bool:
+        """Return whether a message on a channel may be lost or duplicated in this search."""
+        limits = {"lose": self.faults.losses, "duplicate": self.faults.duplicates}
+        return any(
+            limit > 0 and self.fault_scope.allows_on_channel(kind, source, destination)
+            for kind, limit in limits.items()
+        )
+
     def may_restart(self, index: int) -> bool:
         """Return whether a device may restart in this search."""
         may_crash = self.fault_scope.may_crash(index) and index not in self.byzantine

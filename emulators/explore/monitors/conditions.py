@@ -329,15 +329,14 @@ class ConditionMonitor(Property):
 
 
 def describe_condition_bounds(conditions: Sequence[StateCondition], stage: int) -> Iterator[str]:
-    """Yield lines that say which states ``--prune`` and ``--stage`` have kept out of the search.
+    """Yield a line for each ``--prune``, and one for the first ``--stage`` that was not reached.
 
     `stage` is the number of stages that were reached.
     """
-    for condition in conditions:
-        if condition.role == "prune":
-            yield f"did not continue from states in which {condition.text}"
+    prunes = [condition.text for condition in conditions if condition.role == "prune"]
+    for text in prunes:
+        yield f"did not continue from states in which {text}"
     stages = [condition.text for condition in conditions if condition.role == "stage"]
-    for text in stages[:stage]:
-        yield f"continued only from the first states in which {text}"
     if stage < len(stages):
-        yield f"the stage {stages[stage]} was never reached"
+        exception = ", except perhaps in those states" if prunes else ""
+        yield f"the stage {stages[stage]} was never reached{exception}"

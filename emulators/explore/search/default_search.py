@@ -73,17 +73,15 @@ def run_default_search(
     `run_config` returns the configuration for random runs, which is known only after the first
     search has loaded the program.
 
-    With goals, prunes or stages, there is just one breadth-first search. With a limit on the depth,
-    the first search is the only one.
+    With goals, prunes, stages or a limit on the depth, there is just one breadth-first search.
     """
     options = replace(options, strategy="bfs")
-    if options.goals or options.guiding_conditions():
+    if options.goals or options.guiding_conditions() or options.depth is not None:
         return search(options)
 
     first = search(_options_for_turn(options, FIRST_SEARCH_STATES))
     is_unfinished = first.verdict == UNKNOWN or first.stop_reason in ("states", "time")
-    has_depth_limit = options.depth is not None
-    if first.interrupted or has_depth_limit or not is_unfinished:
+    if first.interrupted or not is_unfinished:
         return first
 
     runs = _RandomRuns(options, run_config(), progress, is_last_resort=first.verdict == UNKNOWN)

@@ -29,6 +29,9 @@ def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
             f"for random draws with more than {limit} outcomes, only {limit} were tried: the first "
             "few and the last"
         )
+    if _has_drawn_float(system):
+        limit = system.program.bounds.most
+        yield f"for random floats, only {limit} evenly spaced values were tried (--draws)"
     if system.program.abstraction.reads_clock and not system.program.synchronous:
         yield "a device's clock shows the sum of its waits, at 0.1 s each"
     if _has_reached_timeout_limit(system):
@@ -51,7 +54,9 @@ def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
 
 def has_gaps(system: TransitionSystem) -> bool:
     """Return whether the search has skipped behavior of the devices that nobody has ruled out."""
-    return _has_truncated_draw(system) or any(
+    if _has_truncated_draw(system) or _has_drawn_float(system):
+        return True
+    return any(
         local_states.truncated_states or local_states.has_skipped_batches
         for local_states in system.local_states
     )
@@ -63,6 +68,16 @@ def _has_reached_timeout_limit(system: TransitionSystem) -> bool:
         for automaton in system.automata
         for state in automaton.states.values()
     )
+
+
+def _has_drawn_float(system: TransitionSystem) -> bool:
+    """Return whether an honest device has drawn a random float.
+
+    A Byzantine device draws one to decide whether to misbehave, and both outcomes are tried.
+    """
+    byzantine = system.program.byzantine
+    honest = [automaton for automaton in system.automata if automaton.index not in byzantine]
+    return any(automaton.has_drawn_float for automaton in honest)
 
 
 def _has_truncated_draw(system: TransitionSystem) -> bool:

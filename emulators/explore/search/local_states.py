@@ -4,8 +4,9 @@ A *local state* is a state of a device together with its inbox, the messages in 
 local state has a number, and its transitions are computed once.
 
 A transition is *visible* if it sends a message to another device or has an event that a monitor
-observes. Otherwise it is *internal*, as when a device polls an empty inbox, or receives a message
-and only updates its attributes. Most interleavings differ only in when such steps happen, and two
+observes. A message to the device itself counts too if it may be lost or duplicated. Any other
+transition is *internal*, as when a device polls an empty inbox, or receives a message and only
+updates its attributes. Most interleavings differ only in when such steps happen, and two
 reductions remove them:
 
 1. **Internal steps are merged into the next visible one.** No other device or monitor can tell when
@@ -114,6 +115,7 @@ class LocalStates:
         self.has_skipped_batches = False
         """Whether some ``receive_all()`` had more possible results than were tried."""
         self._counting_steps = 0
+        self._has_faulty_loopback = self.program.may_lose_or_duplicate(self.index, self.index)
 
         # The caches belong to the instance, so that they are freed with the search.
         self.with_message = cache(self._with_message)
@@ -334,6 +336,12 @@ class LocalStates:
 
     # -- partial-order reduction
 
+    def _is_visible(self, transition: Transition) -> bool:
+        """Return whether another device, a monitor or a fault can react to a transition."""
+        if transition.messages or transition.observed:
+            return True
+        return self._has_faulty_loopback and count_sends(transition.outputs) > 0
+
     def _transitions(self, local: int, shared: int) -> list[Transition]:
         """Return the transitions from a local state that do not wait for a timeout.
 
@@ -347,7 +355,7 @@ class LocalStates:
         sources = set()  # the states of the closure that have a visible transition
         for source, internal_path in closure.items():
             for transition in self.unreduced_transitions(source, _INITIAL_SHARED):
-                if transition.messages or transition.observed:
+                if self._is_visible(transition):
                     sources.add(source)
                     effect = _effect_of(transition)
                     if effect not in visible:
@@ -420,7 +428,7 @@ class LocalStates:
         while queue:
             source = queue.popleft()
             for transition in self.unreduced_transitions(source, _INITIAL_SHARED):
-                if transition.messages or transition.observed or transition.target in paths:
+                if transition.target in paths or self._is_visible(transition):
                     continue
                 paths[transition.target] = paths[source].then(transition)
                 queue.append(transition.target)
@@ -498,7 +506,7 @@ class LocalStates:
             options = self.unreduced_transitions(path.target, _INITIAL_SHARED)
             self._counting_steps += self.automaton.executed_steps - executed_before
 
-            visible = [option for option in options if option.messages or option.observed]
+            visible = [option for option in options if self._is_visible(option)]
             if visible:
                 return [path.then(option) for option in visible]
             unvisited = [option for option in options if option.target not in visited]
@@ -564,11 +572,18 @@ class LocalStates:
             send_indices = [
                 index for index, output in enumerate(transition.outputs) if output.kind == "send"
             ]
-            # Without snapshots, a crash before the first send looks like a crash right now.
-            if self.program.snapshots is None:
+            # A crash before the first send looks like a crash right now, if nothing is seen before.
+            if send_indices and not self._is_observed(transition.outputs[: send_indices[0]]):
                 send_indices = send_indices[1:]
             for index in send_indices:
                 yield self.with_inbox(self._cut_at_send(transition, index, "crash", shared), ())
+
+    def _is_observed(self, outputs: Iterable[DeviceOutput]) -> bool:
+        """Return whether a monitor can tell that the device has got as far as these outputs."""
+        if self.program.snapshots is not None:
+            return True
+        observed_kinds = self.automaton.monitors.observed_kinds
+        return any(output.kind in observed_kinds for output in outputs)
 
     def _cut_at_send(
         self, transition: Transition, output_index: int, stop_kind: str, shared: int

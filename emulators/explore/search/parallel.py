@@ -178,7 +178,8 @@ class ParallelSearch(SearchStrategy):
     def _visit_levels(self) -> int | None:
         """Visit the states level by level. Return the first that violates a property, or None."""
         while True:
-            self._raise_if_at_max_depth()
+            if self._is_at_max_depth():
+                return self._check_last_level()
             self._expand_level()
             quiescent_states, parcels_by_receiver = self._collect_level()
             violating_state = self._first_violating(quiescent_states, quiescent=True)
@@ -190,6 +191,17 @@ class ParallelSearch(SearchStrategy):
             self.result.depth += 1
             if violating_states:
                 return self._first_violating(violating_states, quiescent=False)
+
+    def _check_last_level(self) -> int:
+        """Return a state at the depth limit in which a run ends badly, or raise `SearchStopped`."""
+        counts_within_limit = (self.result.states, self.result.transitions)
+        self._expand_level()  # Only the successors of a state show whether a run ends there.
+        self.result.states, self.result.transitions = counts_within_limit
+        quiescent_states, _ = self._collect_level()
+        violating_state = self._first_violating(quiescent_states, quiescent=True)
+        if violating_state is None:
+            raise SearchStopped("depth")
+        return violating_state
 
     def _expand_level(self) -> None:
         """Let the workers compute the successors of all states of the current level.

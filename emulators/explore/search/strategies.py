@@ -23,6 +23,7 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from emulators.explore import budget
+from emulators.explore.search.stages import StageFilter
 from emulators.explore.search.state_checker import StateChecker
 from emulators.explore.search.symmetry import SymmetryReduction
 from emulators.explore.search.transition_table import FIELD_MASK, pack_state
@@ -81,6 +82,7 @@ class SearchStrategy:
         self.system = judge.system
         self.options = options
         self.result = SearchResult()
+        self.stage_filter = StageFilter(self.system, allows_early_timeouts=options.timeouts)
         self._report_progress = progress
         self._deadline = budget.deadline(options.seconds)
         self._check_calls = 0
@@ -156,10 +158,9 @@ class SearchStrategy:
         if is_memory_low():
             raise SearchStopped("memory")
 
-    def _raise_if_at_max_depth(self) -> None:
-        """Raise `SearchStopped` if a breadth-first search may not begin another level."""
-        if self.options.depth is not None and self.result.depth >= self.options.depth:
-            raise SearchStopped("depth")
+    def _is_at_max_depth(self) -> bool:
+        """Return whether a breadth-first search may not begin another level."""
+        return self.options.depth is not None and self.result.depth >= self.options.depth
 
 
 class BreadthFirst(SearchStrategy):
@@ -212,7 +213,8 @@ class BreadthFirst(SearchStrategy):
             if violating_state is not None:
                 return violating_state
         while self._frontier or self._next_frontier:
-            self._raise_if_at_max_depth()
+            if self._is_at_max_depth():
+                return self._check_last_level()
             violating_state = self._expand_level()
             if violating_state is not None:
                 return violating_state
@@ -239,25 +241,27 @@ class BreadthFirst(SearchStrategy):
         self._next_frontier = []
 
     def _narrow_frontier(self, frontier: list[int]) -> list[int]:
-        """Apply ``--prune`` and ``--stage`` to a level of the search.
-
-        Pruned states are dropped. If some states have reached a higher stage than any before, only
-        those of the highest stage are kept, and that stage is stored in the result.
-        """
-        monitors = self.system.monitors
+        """Return the states of a level from which ``--prune`` and ``--stage`` let it continue."""
+        pruned = self.system.monitors.pruned
         shift = self.system.table.monitor_shift
-        if monitors.pruned:
-            frontier = [
-                state for state in frontier if (state >> shift) & FIELD_MASK not in monitors.pruned
-            ]
-        if not any(monitors.stages):
-            return frontier
-        stages = [monitors.stages[(state >> shift) & FIELD_MASK] for state in frontier]
-        highest = max(stages, default=self.result.stage)
-        if highest <= self.result.stage:
-            return frontier
-        self.result.stage = highest
-        return [state for state, stage in zip(frontier, stages, strict=True) if stage == highest]
+        if pruned:
+            frontier = [state for state in frontier if (state >> shift) & FIELD_MASK not in pruned]
+        frontier = self.stage_filter.filter_level(frontier, moves=self.result.depth)
+        self.result.stage = len(self.stage_filter.move_limits)
+        return frontier
+
+    def _check_last_level(self) -> int:
+        """Return a state at the depth limit in which a run ends badly, or raise `SearchStopped`.
+
+        Only the successors of a state show whether a run ends there, as it does in a deadlock.
+        """
+        table = self.system.table
+        for state in self._frontier:
+            table.successors(state)
+            if table.was_quiescent and self.violates(self.system.unpack(state), quiescent=True):
+                return state
+            self.check_limits(self.result.states, len(self._frontier))
+        raise SearchStopped("depth")
 
     def _expand_level(self) -> int | None:
         """Add the unvisited successors of the frontier to `parents` and to the next frontier.
