@@ -32,11 +32,9 @@ from emulators.scenarios.schedule_options import (
     ChannelEnds,
     FaultScope,
     ScheduleOptions,
+    representative_probability,
 )
 from emulators.scenarios.topology import TopologyGraph
-
-_EITHER_WAY = 0.5
-"""A probability at which the few random draws that a search tries produce both outcomes."""
 
 
 class Faults(NamedTuple):
@@ -268,14 +266,8 @@ def _crashing_devices(network: Network, devices: int) -> set[int]:
 
 
 def _with_both_outcomes(entry: Byzantine) -> Byzantine:
-    """Return the entry with a probability at which a search tries both of its choices.
-
-    A Byzantine device may misbehave only with some probability. A search tries just a few values of
-    each random draw, so it could miss the rarer choice. 0 and 1 leave no choice.
-    """
-    if entry.probability in (0.0, 1.0):
-        return entry
-    return replace(entry, probability=_EITHER_WAY)
+    """Return the entry with a probability at which a search tries both to misbehave and not to."""
+    return replace(entry, probability=representative_probability(entry.probability))
 
 
 def _describe_unmodeled(network: Network, faults: Faults) -> Iterator[str]:

@@ -58,6 +58,14 @@ def representative_draw(number: int, count: int, most: int) -> int:
     return number
 
 
+def representative_probability(probability: float) -> float:
+    """Return a probability at which the few floats that a search tries produce both outcomes.
+
+    Otherwise it could miss the rarer one. 0 and 1 leave no choice, and stay as they are.
+    """
+    return probability if probability in (0.0, 1.0) else 0.5
+
+
 class FaultScope(NamedTuple):
     """The channels and devices that faults may affect. None means all of them."""
 

@@ -247,6 +247,8 @@ class DeviceLifecycle:
 
         if error is not None:
             simulation.diagnostics.report_error(port, error, place=_location_of_run(port))
+        elif simulation.timing.replace_ended_main_task(port):
+            return
         port.ended = True
         port.device._finished = True
         if error is None:

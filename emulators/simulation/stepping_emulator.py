@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
 from emulators.base.time_units import DEFAULT_LATENCY, ROUND
-from emulators.events.envelopes import Envelope, RawEnvelope
+from emulators.events.envelopes import SERIAL, Envelope, RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
@@ -461,8 +461,13 @@ class SteppingEmulator(Simulation):
         return any(rule.kind == "lose" for rule in self._interventions.rules_for(envelope))
 
     def sent_messages(self) -> list[RawEnvelope]:
-        """Return the messages that the devices have sent so far, oldest first."""
-        return [envelope for kind, _, _, envelope in self._sent_messages.events if kind == "send"]
+        """Return the messages sent so far, oldest first, each as it was after its last change."""
+        by_serial: dict[int, RawEnvelope] = {}
+        for kind, _, _, envelope in self._sent_messages.events:
+            serial = envelope[SERIAL]
+            if kind == "send" or (kind == "corrupt" and serial in by_serial):
+                by_serial[serial] = envelope
+        return list(by_serial.values())
 
     def replace_timing(self, timing: EventTiming) -> None:
         """Continue under another timing model, which the caller has prepared."""
@@ -510,11 +515,13 @@ class SteppingEmulator(Simulation):
             # `ticks_ahead` is time that has passed for this device alone, in early timeouts.
             started_at = timing.timeout_clock() + port.ticks_ahead
             message = self._await_once(port, remaining)
-            if timing.is_scheduled:  # a schedule has taken over, and only it can end the wait
+            if message is not None or timing.is_scheduled:
                 return message
             elapsed = timing.timeout_clock() + port.ticks_ahead - started_at
-            if message is not None or (remaining is not None and elapsed >= remaining):
-                return message
+            has_expired = remaining is not None and elapsed >= remaining
+            # If a schedule has taken over in the meantime, only it can end the wait.
+            if has_expired and not self.timing.is_scheduled:
+                return None
             if timing is self.timing:  # there was no swap
                 if remaining is not None and self._has_timed_out_early(port):
                     return None

@@ -105,6 +105,10 @@ class Thread(SerialHashMixin):
         thread.__task = task
         return thread
 
+    def _was_started(self) -> bool:
+        """Return whether the thread's task comes from `start`, rather than from `_of_task`."""
+        return self.__main is not None
+
     def _main_of_device(self) -> Thread:
         """Return the thread in which ``run()`` of this thread's device runs."""
         return self.__main or self
@@ -298,7 +302,13 @@ def active_threads() -> list[Any]:
 
 def is_thread(task: Task) -> bool:
     """Return whether a task is a thread that the program has started."""
-    return task in _threads_by_task
+    return thread_of(task) is not None
+
+
+def thread_of(task: Task) -> Thread | None:
+    """Return the thread that the program has started for a task, or None if there is none."""
+    thread = _threads_by_task.get(task)
+    return thread if thread is not None and thread._was_started() else None
 
 
 def tasks_running_methods_of(owner: object) -> list[Task]:

@@ -13,7 +13,7 @@ Start with `process_automaton`, which numbers the states and caches the transiti
 - `message_table`, `global_variables` and `incarnations`, which number the messages, the values of
   shared variables, and what survives a restart;
 - `situation_replay` and `resumed_device`, which supply the devices of a search that starts in the
-  middle of a run;
+  middle of a run, and `history_recorder`, which tells its properties what has happened before;
 - `program_model`, the settings that all of these share.
 
 `counted_rounds` recognizes runs in which a device has timed out by counting its own rounds.

@@ -55,7 +55,7 @@ from emulators.explore.device.code_analysis import NotComparable, analysis_of
 from emulators.explore.device.value_stack import EMPTY_SLOT, stack_values
 from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, has_hidden_c_state
 from emulators.kernel.scheduler import Scheduler, Task
-from emulators.Medium import Medium
+from emulators.Medium import Medium, Timer
 
 Fingerprint = tuple[Any, ...]
 EncodeFunction = Callable[["FingerprintEncoder", Any], None]
@@ -162,7 +162,7 @@ def program_frames(suspended: Iterable[FrameType], base: CodeType) -> list[Frame
             analysis_of(code).require_direct_call(caller.f_lasti, suspending_function)
         elif callee.f_code.co_flags & inspect.CO_GENERATOR:
             _require_direct_iteration(caller, callee)
-        else:
+        elif not _is_function_of_timer(caller, callee):
             analysis_of(code).require_direct_call(caller.f_lasti, callee.f_code.co_name)
     return frames
 
@@ -170,6 +170,16 @@ def program_frames(suspended: Iterable[FrameType], base: CodeType) -> list[Frame
 def _is_scheduling_code(code: CodeType) -> bool:
     file = code.co_filename
     return file.startswith(_SCHEDULING_FOLDERS) and file != _WORKLOAD_MIX
+
+
+def _is_function_of_timer(caller: FrameType, callee: FrameType) -> bool:
+    """Return whether `caller` fires a timer, and has called the function of `callee` directly."""
+    if caller.f_code is not Timer._ring.__code__:
+        return False
+    function = caller.f_locals["self"]._function
+    while isinstance(function, (partial, MethodType)):  # These have no state during a call.
+        function = function.func if isinstance(function, partial) else function.__func__
+    return isinstance(function, FunctionType) and function.__code__ is callee.f_code
 
 
 def _require_direct_iteration(caller: FrameType, generator_frame: FrameType) -> None:

@@ -85,6 +85,23 @@ class _WatchedObject(NamedTuple):
     qualified_name: str
     value: Any
     initial_fingerprint: Fingerprint
+    initial_content: Any
+    """A copy of a list, dictionary or set of immutable values. For any other object it is None."""
+
+    @property
+    def has_changed(self) -> bool:
+        """Whether the object differs from what it was at first."""
+        return fingerprint(self.value, ()) != self.initial_fingerprint
+
+    def reset(self) -> None:
+        """Give the object its `initial_content` again, if it has any."""
+        if self.initial_content is None or not self.has_changed:
+            return
+        self.value.clear()
+        if isinstance(self.value, list):
+            self.value.extend(self.initial_content)
+        else:
+            self.value.update(self.initial_content)
 
 
 class SharedVariableStore:
@@ -117,6 +134,7 @@ class SharedVariableStore:
             raise UnsupportedSharing(f"{names}, which cannot be inspected")
 
         self._variable_counts = [len(vars(owner)) for owner in self._owners]
+        self._initial_namespaces = [dict(vars(owner)) for owner in self._owners]
         self._initial_values = [vars(owner)[name] for owner, name in self._variables]
         self._numbers: dict[tuple[Hashable, ...], int] = {}
         self._values_by_number: list[list[Any]] = []
@@ -151,14 +169,22 @@ class SharedVariableStore:
             if not _is_harmless_opaque_type(cls):
                 self.not_comparable.append(qualified_name)
         else:
-            self._watched_objects.append(_WatchedObject(qualified_name, value, initial_fingerprint))
+            content = value.copy() if _is_flat(value) else None
+            watched = _WatchedObject(qualified_name, value, initial_fingerprint, content)
+            self._watched_objects.append(watched)
 
     def capture(self) -> int:
         """Return the number of the values that the shared variables have now.
 
         Raises `UnsupportedSharing` if devices have made a change that cannot be undone.
         """
-        self.check_restorable()
+        self._check_no_new_variables()
+        for watched in self._watched_objects:
+            if watched.has_changed:
+                raise UnsupportedSharing(f"{watched.qualified_name}, which devices change")
+        return self._capture_assignments()
+
+    def _capture_assignments(self) -> int:
         values = [vars(owner)[name] for owner, name in self._variables]
         # Most steps assign nothing, and comparing identities is the fastest way to see that.
         if self._values_by_number:
@@ -168,13 +194,9 @@ class SharedVariableStore:
         self.current_number = self._number_of(values)
         return self.current_number
 
-    def check_restorable(self) -> None:
-        """Raise `UnsupportedSharing` if devices have added a variable or changed an object."""
+    def _check_no_new_variables(self) -> None:
         if [len(vars(owner)) for owner in self._owners] != self._variable_counts:
             raise UnsupportedSharing("a class or module gets new variables while devices run")
-        for qualified_name, value, initial_fingerprint in self._watched_objects:
-            if fingerprint(value, ()) != initial_fingerprint:
-                raise UnsupportedSharing(f"{qualified_name}, which devices change")
 
     def _number_of(self, values: list[Any]) -> int:
         """Return the number of a combination of values, one per variable, and store it if new."""
@@ -186,19 +208,37 @@ class SharedVariableStore:
 
     def restore(self, number: int) -> None:
         """Set the shared variables to the values that a number stands for."""
-        if number != self.current_number:
-            self._assign(number)
-
-    def reset(self) -> None:
-        """Give the variables their initial values, even after changes that were not captured."""
-        self._assign(INITIAL_VALUES)
-
-    def _assign(self, number: int) -> None:
+        if number == self.current_number:
+            return
         self.current_number = number
         values = self._values_by_number[number]
         for (owner, name), value in zip(self._variables, values, strict=True):
             if vars(owner)[name] is not value:
                 setattr(owner, name, value)
+
+    def check_resettable(self) -> None:
+        """Raise `UnsupportedSharing` unless `reset` can undo what a run has done so far.
+
+        That is possible for a bit more than `capture` allows: a list, dictionary or set of
+        immutable values may have changed, as when constructors register their indices in one.
+        """
+        self._check_no_new_variables()
+        for watched in self._watched_objects:
+            is_resettable = watched.initial_content is not None and _is_flat(watched.value)
+            if watched.has_changed and not is_resettable:
+                raise UnsupportedSharing(f"{watched.qualified_name}, which devices change")
+        self._capture_assignments()
+
+    def reset(self) -> None:
+        """Give all variables their initial values, even after changes that were not captured."""
+        self.current_number = INITIAL_VALUES
+        # A lecture's workload may set constants, which the program itself never assigns to.
+        for owner, namespace in zip(self._owners, self._initial_namespaces, strict=True):
+            for name, value in namespace.items():
+                if name not in vars(owner) or vars(owner)[name] is not value:
+                    setattr(owner, name, value)
+        for watched in self._watched_objects:
+            watched.reset()
 
     def variable_names(self) -> set[str]:
         """Return the names of the variables that devices may assign to."""
@@ -224,6 +264,13 @@ def _is_immutable(value: Any) -> bool:
     if isinstance(value, (tuple, frozenset)):
         return all(_is_immutable(item) for item in value)
     return type(value) in IMMUTABLE_TYPES or isinstance(value, (enum.Enum, type, FunctionType))
+
+
+def _is_flat(value: Any) -> bool:
+    """Return whether a value is a list, dictionary or set that holds only immutable values."""
+    if type(value) is dict:
+        return all(map(_is_immutable, value.items()))
+    return type(value) in (list, set) and all(map(_is_immutable, value))
 
 
 def _is_harmless_opaque_type(cls: type) -> bool:

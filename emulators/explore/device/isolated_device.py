@@ -90,6 +90,7 @@ from emulators.scenarios.schedule_options import (
 from emulators.simulation.device_lifecycle import stable_attributes
 from emulators.simulation.port import check_message, run_device
 from emulators.stand_ins.synchronization import EXPLORED_SWITCH_POINTS
+from emulators.stand_ins.threads import thread_of
 
 _MAX_CALLS_AFTER_STOP = 10
 """A stopped device that keeps catching `Killed` is suspended after about this many requests."""
@@ -666,7 +667,10 @@ class IsolatedDevice(EmulatorStub):
         # hides whether two equal requests are the same object.
         requests = [list(request) for request in self.requests.values()]
         timers = self._relative_timers()
-        return fingerprint(self.device, frames, *emulator_state, threads, requests, timers)
+        # A thread that has not begun has no frames to show its function and its arguments.
+        unstarted = [thread_of(task) for task in threads if not task.started]
+        multitasking_state = (threads, requests, timers, unstarted)
+        return fingerprint(self.device, frames, *emulator_state, *multitasking_state)
 
     def _emulator_state(self) -> tuple[Any, ...]:
         """Return the part of the device's state that this emulator holds, for the fingerprint.
@@ -694,10 +698,10 @@ class IsolatedDevice(EmulatorStub):
     def _frames_of(self, task: Task, base: CodeType) -> list[FrameType]:
         """Return the program's frames in a suspended task, above the frame that runs `base`.
 
-        A task that has ended, or is at a `BEGIN` request, contributes none.
+        A task that has ended, or has not begun, contributes none.
         """
         coroutine = task.coroutine
-        if self.requests.get(task) is BEGIN or coroutine is None:
+        if coroutine is None:
             return []
         return program_frames(coroutine.frames(), base)
 

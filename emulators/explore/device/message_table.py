@@ -38,7 +38,13 @@ class MessageTable:
     def block(self, is_blocked: Callable[[RawEnvelope], bool]) -> None:
         """Set the test for `blocked`, and apply it to the messages that are already known."""
         self._is_blocked = is_blocked
-        self.blocked = {number for number, sent in enumerate(self.envelopes) if is_blocked(sent)}
+        for number in range(len(self.envelopes)):
+            self._note_if_blocked(number)
+
+    def _note_if_blocked(self, number: int) -> None:
+        is_deliverable = isinstance(self.destinations[number], int)
+        if is_deliverable and self._is_blocked(self.envelopes[number]):
+            self.blocked.add(number)
 
     def number_of(
         self, sender: int, sent: SentMessage, origin: tuple[Any, ...], serial: int = 0
@@ -66,10 +72,8 @@ class MessageTable:
             self.destinations.append(sent.destination)
             # An envelope always needs a serial number, and those start at 1.
             envelope_serial = serial if serial != 0 else number + 1
-            envelope = _make_envelope(sender, sent, envelope_serial)
-            self.envelopes.append(envelope)
-            if self._is_blocked(envelope):
-                self.blocked.add(number)
+            self.envelopes.append(_make_envelope(sender, sent, envelope_serial))
+            self._note_if_blocked(number)
         return number
 
 

@@ -22,6 +22,7 @@ from emulators.explore.device.requests import (
     PARKED,
     RECEIVE,
     RECEIVE_FROM,
+    SWITCH,
     WAIT,
     DeviceRequest,
 )
@@ -31,11 +32,8 @@ from emulators.MessageStub import MessageStub
 from emulators.simulation.port import ControlledPort, Port
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.interface import Timing, zero_latency
-from emulators.simulation.timing.schedule_takeover import is_in_unfinished_call
+from emulators.simulation.timing.schedule_takeover import is_preempted, is_receiving
 from emulators.simulation.timing.untimed import UntimedTiming
-
-_CALLS_AFTER_A_WAIT = ("leave", "report_call", "log")
-"""What the framework calls on an emulator that it has kept in a variable while the task waited."""
 
 
 class _SuspendedState(NamedTuple):
@@ -49,6 +47,8 @@ class _SuspendedState(NamedTuple):
     """The tasks that wait only to be chosen, each with the ticks that pass until then."""
     timers: list[tuple[int, TimerHandle]]
     """Its timers with their due times, in the order in which they fire."""
+    lasting_tasks: list[Task]
+    """Its cues and requests. When the main task returns, the oldest of these takes its place."""
 
 
 def resume_devices(run: SteppingEmulator, program: ProgramModel) -> dict[int, ResumedDevice]:
@@ -67,18 +67,32 @@ def resume_devices(run: SteppingEmulator, program: ProgramModel) -> dict[int, Re
     run.timing = _ForwardingTiming(run, devices)
     for port in ports:
         port.connect(run.timing, run.timing.put)
-    for name in _CALLS_AFTER_A_WAIT:
-        setattr(run, name, partial(_call_running_device, name))
+    _forward_calls_after_a_wait(run)
     old_scheduler: object = run.scheduler
     vars(old_scheduler).clear()
     old_scheduler.__class__ = _ForwardingScheduler
     for device in devices.values():
-        device.repeat_unfinished_calls()
+        device.repeat_receiving_calls()
     return devices
 
 
-def _call_running_device(name: str, *arguments: Any) -> None:
-    getattr(active_emulator(), name)(*arguments)
+def _forward_calls_after_a_wait(run: SteppingEmulator) -> None:
+    """Forward the calls of framework code that has kept its emulator in a variable while waiting.
+
+    The others go through the medium, which the isolated device has taken over.
+    """
+
+    def forward(name: str, *arguments: Any) -> None:
+        getattr(active_emulator(), name)(*arguments)
+
+    # This one suspends its task. A fingerprint then demands that it has the name that was called.
+    def await_message(index: int, timeout: float | None) -> MessageStub | None:
+        emulator = active_emulator()
+        assert emulator is not None
+        return emulator.await_message(index, timeout)
+
+    vars(run).update({name: partial(forward, name) for name in ("leave", "report_call", "log")})
+    vars(run).update(await_message=await_message)
 
 
 def check_resumable(run: SteppingEmulator) -> None:
@@ -99,17 +113,18 @@ def _state_between_moves(run: SteppingEmulator, port: Port) -> _SuspendedState:
     sleeps = {
         task: scheduler.sleep_durations.get(task, 0)
         for task in tasks
-        if task in scheduler.wait_reasons and not is_in_unfinished_call(task)
+        if task in scheduler.wait_reasons and not is_receiving(task)
     }
     timers = [(alarm.time, alarm.timer) for alarm in scheduler.alarms if alarm.owner is port]
-    return _SuspendedState(scheduler.local_times.get(port, 0), tasks, sleeps, timers)
+    lasting_tasks = [task for task in timing.lasting_tasks if task.owner is port]
+    return _SuspendedState(scheduler.local_times.get(port, 0), tasks, sleeps, timers, lasting_tasks)
 
 
 def _state_between_rounds(run: SteppingEmulator, port: Port) -> _SuspendedState:
     scheduler = run.scheduler
     time = (run.number_of_rounds - 1) * ROUND + port.ticks_ahead  # The first round begins at 0.
     tasks = [task for task in scheduler.tasks if task.owner is port]
-    sleeps = {task: ROUND for task in tasks if not is_in_unfinished_call(task)}
+    sleeps = {task: ROUND for task in tasks if not is_receiving(task)}
     timers = [
         (time + due_time - scheduler.now, item)
         for due_time, _, item in sorted(scheduler.timers)
@@ -117,7 +132,7 @@ def _state_between_rounds(run: SteppingEmulator, port: Port) -> _SuspendedState:
         and getattr(item, "owner", None) is port
         and not item.is_done
     ]
-    return _SuspendedState(time, tasks, sleeps, timers)
+    return _SuspendedState(time, tasks, sleeps, timers, lasting_tasks=[])
 
 
 class ResumedDevice(IsolatedDevice):
@@ -155,14 +170,12 @@ class ResumedDevice(IsolatedDevice):
         self.scheduler.continue_from(run.scheduler, self._state.time, self._state.tasks)
         if not port.ended:  # Otherwise its threads and timers have ended with it.
             self._adopt_waits()
-        if self.reporter is not None:
-            self.reporter.outputs_before_event(self.device)  # Properties have seen it like this.
 
     def _adopt_waits(self) -> None:
         """Turn what the tasks wait for into requests, and set the timers again."""
         for task in self._state.tasks:
             if task in self._unfinished_sleeps:
-                self.requests[task] = WAIT if task.started else BEGIN
+                self.requests[task] = _request_to_continue(task)
                 self._wait_durations[task] = self._unfinished_sleeps[task]
             else:
                 self.requests[task] = PARKED
@@ -174,14 +187,19 @@ class ResumedDevice(IsolatedDevice):
             else:
                 self.scheduler.add_timer(due_time, timer)
 
-    def repeat_unfinished_calls(self) -> None:
-        """Resume the tasks that wait for a message, so that they ask the search for one instead."""
-        outputs = []
+    def repeat_receiving_calls(self) -> None:
+        """Resume the tasks that wait for a message, so that they ask the search for one instead.
+
+        None of the program's code runs. The only possible output says that the device is idle.
+        """
+        reporter = self.reporter
+        self.reporter = None  # The device would look idle while some tasks have yet to ask.
         for number, task in enumerate(list(self.requests)):
-            if is_in_unfinished_call(task):
+            if is_receiving(task):
                 self.advance(ScheduleStep("go", self.index, number), response=None)
-                outputs += self.outputs
-        self.outputs = outputs
+        self.reporter = reporter
+        if reporter is not None and self._is_between_steps():
+            self.outputs = reporter.outputs_after_step(self._unblocked_tasks())
 
     def _resume(self, task: Task) -> None:
         """Run a task. If it fell asleep in the old run, first let the rest of its sleep pass."""
@@ -190,6 +208,16 @@ class ResumedDevice(IsolatedDevice):
             del self._wait_durations[task]
         super()._resume(task)
 
+    def _handle_task_end(self, task: Task, error: BaseException | None) -> None:
+        """Let a cue or a request take the place of a main task that returns, as a run does."""
+        if task is self.main_task and error is None and not self._is_stopped:
+            successor = next((other for other in self._state.lasting_tasks if other.alive), None)
+            if successor is not None:
+                self.main_task = successor
+                # The position of a request is the number of its task, and the main task has 0.
+                self.requests = {successor: self.requests[successor], **self.requests}
+        super()._handle_task_end(task, error)
+
     def continue_waiting(self, duration: int | None) -> MessageStub | None:
         """Go on waiting for a message, for at most `duration` more ticks."""
         if duration is None:
@@ -197,7 +225,7 @@ class ResumedDevice(IsolatedDevice):
         if not self.program.synchronous:
             return self.await_message(self.index, seconds(duration))
         # The device has already looked into its inbox in the round that has just ended.
-        self.rounds_left = duration // ROUND - 1
+        self.rounds_left = max(0, duration // ROUND - 1)
         self.done(self.index)
         return self._await_message_for_rounds(self.rounds_left)
 
@@ -211,6 +239,13 @@ class ResumedDevice(IsolatedDevice):
     def _emulator_state(self) -> tuple[Any, ...]:
         has_manual_work = self.index in self._run.critical_section.manual_work
         return (*super()._emulator_state(), has_manual_work)
+
+
+def _request_to_continue(task: Task) -> DeviceRequest:
+    """Return the request of a task that waits only to be chosen."""
+    if not task.started:
+        return BEGIN
+    return SWITCH if is_preempted(task) else WAIT
 
 
 class _ForwardingScheduler:

@@ -12,7 +12,7 @@ for a device.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterator
+from collections.abc import Collection, Hashable, Iterator, Mapping
 from typing import Any
 
 from emulators.base.cannot_tell import CannotTell
@@ -184,6 +184,31 @@ class VisibleState:
         if may_have_become_quiet and self._is_newly_quiet():
             self._active_since_quiet = False
             yield QUIET, 0, None, None
+
+    def apply_past_event(self, event: RawEvent) -> Iterator[RawEvent]:
+        """Like `apply_output`, but for an event on the way to the situation where a search starts.
+
+        That run has produced its own `CHANGE` and `QUIET` events, so none are added.
+        """
+        kind, _, device, subject = event
+        if kind == SNAPSHOT:
+            self.snapshot_numbers[device] = subject
+            self._all_constructed = True
+            return
+        if kind == "crash":
+            self.snapshot_numbers.pop(device, None)
+        if kind == QUIET:
+            self._active_since_quiet = False
+        elif device is not None:
+            self._active_since_quiet = True
+        yield event
+
+    def enter_situation(self, unread_counts: Mapping[int, int]) -> None:
+        """Set which devices are running, and how many messages are in transit to each of them."""
+        self._all_constructed = True
+        if self._detects_quiet:
+            self._stopped_devices = set(range(self._device_count)) - set(unread_counts)
+            self._in_transit = Counter(unread_counts)
 
     def _track_activity(self, kind: str, device: int, subject: Any) -> None:
         """Update which devices are idle or stopped, and how many messages are in transit."""

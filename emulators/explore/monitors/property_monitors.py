@@ -7,7 +7,7 @@ global states share it.
 
 from __future__ import annotations
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterator, Mapping
 from typing import Any
 
 from emulators.base.errors import Failure
@@ -30,7 +30,7 @@ from emulators.properties.property import Property
 from emulators.properties.snapshots.device_copies import DeviceCopies
 from emulators.properties.violation import Violation
 
-_KINDS_WITH_MESSAGE_NUMBER = ("send", "receive", "undeliverable", "lose", "duplicate")
+KINDS_WITH_MESSAGE_NUMBER = ("send", "receive", "undeliverable", "lose", "duplicate")
 """The kinds of observations whose subject is a number from the `MessageTable`."""
 
 
@@ -156,25 +156,48 @@ class PropertyMonitors:
         if successor is not None:
             return successor
 
-        successor = self.state_after_history(number, observed)
+        properties, visible_state = self._fork(number)
+        for output in self._real_events(observed):
+            events = [output] if visible_state is None else visible_state.apply_output(output)
+            for event in events:
+                self._dispatch(properties, visible_state, event)
+        successor = self._add_successor(number, observed, properties, visible_state)
         self.successors[number, observed] = successor
         return successor
 
-    def state_after_history(self, number: int, observed: Observations) -> int:
-        """Like `state_after`, but without the cache, so that the events need not be hashable."""
-        properties = self.fork_properties(number)
-        visible_state = self._visible_states[number]
-        if visible_state is not None:
-            visible_state = visible_state.fork()
-        for kind, device, subject in observed:
-            output: RawEvent = (kind, 0, device, self._real_subject(kind, device, subject))
-            if visible_state is None:
-                self._dispatch(properties, visible_state=None, event=output)
-            else:
-                for event in visible_state.apply_output(output):
-                    self._dispatch(properties, visible_state, event)
-        self.vacuity.update_after_events(properties)
+    def state_in_situation(self, history: Observations, unread_counts: Mapping[int, int]) -> int:
+        """Return the number of the state in which a search from a situation starts.
 
+        `history` has the events that have led there. `unread_counts` has the devices that are
+        running, each with the number of messages in transit to it.
+        """
+        properties, visible_state = self._fork(0)
+        for past in self._real_events(history):
+            events = [past] if visible_state is None else visible_state.apply_past_event(past)
+            for event in events:
+                self._dispatch(properties, visible_state, event)
+        if visible_state is not None:
+            visible_state.enter_situation(unread_counts)
+        return self._add_successor(0, history, properties, visible_state)
+
+    def _fork(self, number: int) -> tuple[list[Property], VisibleState | None]:
+        """Return copies of both parts of a state, which the caller may change."""
+        visible_state = self._visible_states[number]
+        return self.fork_properties(number), None if visible_state is None else visible_state.fork()
+
+    def _real_events(self, observed: Observations) -> Iterator[RawEvent]:
+        for kind, device, subject in observed:
+            yield kind, 0, device, self._real_subject(kind, device, subject)
+
+    def _add_successor(
+        self,
+        number: int,
+        observed: Observations,
+        properties: list[Property],
+        visible_state: VisibleState | None,
+    ) -> int:
+        """Return the number of the state that results if state `number` handles these events."""
+        self.vacuity.update_after_events(properties)
         successor = self._number_of(properties, visible_state)
         if successor == len(self.origins):  # The state is new.
             self.origins.append((number, observed))
@@ -230,7 +253,7 @@ class PropertyMonitors:
         """Convert the subject of an observation to what the event has in an ordinary run."""
         if isinstance(subject, FailureOutput):
             return Failure(device, "", subject.problem, subject.location, hint=subject.hint)
-        if kind in _KINDS_WITH_MESSAGE_NUMBER:
+        if kind in KINDS_WITH_MESSAGE_NUMBER:
             return self.message_table.envelopes[subject]
         return subject
 

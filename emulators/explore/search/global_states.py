@@ -163,7 +163,7 @@ class TransitionSystem:
         ]
         monitor_state = _INITIAL_MONITOR_STATE
         if self.situation is not None:
-            monitor_state = self.monitors.state_after_history(monitor_state, self.situation.history)
+            monitor_state = self.situation.monitor_state(self.monitors)
         state = (*local_states, monitor_state, _INITIAL_CONTEXT)
         for transition in path:
             # Keep the current local state, whose inbox may have messages by now.

@@ -271,6 +271,7 @@ class FaultInjector:
         self._round_actions: list[tuple[int, int, FaultCallback]] = []
         """A heap of (round, serial number, action). The serial number breaks ties."""
         self._last_planned_time = -1  # before the start of the run, as long as nothing is planned
+        self._have_timed_faults_ended = False
 
         # All of the following can draw random numbers, so recordings depend on their order.
         self.graph: TopologyGraph | None = None
@@ -478,6 +479,7 @@ class FaultInjector:
 
         Crashes, and partitions that lose messages, now last forever. The caller cancels the timers.
         """
+        self._have_timed_faults_ended = True
         self.network = without_timing(self.network) or Network()
         self._behaviors.clear()
         self._channels.clear()
@@ -684,8 +686,10 @@ class FaultInjector:
         if simulation.in_rounds:
             # The wait above was the first of `factor` rounds.
             for _ in range(round(factor) - 1):
+                if self._have_timed_faults_ended:
+                    break
                 simulation.timing.wait_for_round(port, task)
-        else:
+        elif not self._have_timed_faults_ended:
             waited = scheduler.now - started_at
             scheduler.pause(round(waited * (factor - 1)))
         self.wait_out_pause(port)

@@ -134,6 +134,10 @@ class Timing:
         """Wake the tasks that wait on this model, because another model is taking over."""
         raise NotImplementedError
 
+    def replace_ended_main_task(self, port: Port) -> bool:
+        """Return whether a device goes on with another main task, now that its own has returned."""
+        return False
+
     def handle_device_end(self, port: Port) -> None:
         """Called when `run` of a device has returned or failed."""
 

@@ -12,46 +12,59 @@ A search and the replay of its counterexample both begin with this, so they star
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection
 from heapq import heapify
 from operator import itemgetter
+from types import CodeType
 
 from emulators.base.time_units import NEVER, Limits
 from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, RawEnvelope, open_envelope
 from emulators.kernel.decisions import DecisionSource, PrescribedThenRandom
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle
-from emulators.scenarios.schedule_options import ScheduleOptions
+from emulators.scenarios.schedule_options import ScheduleOptions, representative_probability
 from emulators.scenarios.takeover import Takeover
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.port import ControlledPort, Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.interface import with_arrival_time
 from emulators.simulation.timing.round_timing import RoundTiming
 from emulators.simulation.timing.untimed import UntimedScheduler, UntimedTiming
+from emulators.stand_ins.synchronization import switch_point
 from emulators.stand_ins.threads import is_thread
 
 _RANK_BEFORE_EVERYTHING = -2
 """The timers of one tick fire by rank, and an attack uses the ranks from -1 upward."""
-_UNFINISHED_CALLS = frozenset(
-    function.__code__
-    for function in (
-        Scheduler.interrupt,
-        ControlledPort.send,
-        ControlledPort.receive,
-        Port.receive_from,
-        SteppingEmulator.await_message,
-        Simulation.await_from,
-        FaultInjector.wait_out_pause,
-    )
+_RECEIVING_CALLS = frozenset(
+    {
+        ControlledPort.receive.__code__,
+        Port.receive_from.__code__,
+        SteppingEmulator.await_message.__code__,
+        Simulation.await_from.__code__,
+    }
 )
+_UNFINISHED_CALLS = _RECEIVING_CALLS | {
+    Scheduler.interrupt.__code__,
+    ControlledPort.send.__code__,
+    FaultInjector.wait_out_pause.__code__,
+}
 """A task that is suspended in one of these has to go on, until it waits under the new rules."""
 
 
-def is_in_unfinished_call(task: Task) -> bool:
-    """Return whether a task is suspended in the middle of a step, or waits for a message."""
+def is_receiving(task: Task) -> bool:
+    """Return whether a task is suspended in a call that polls or waits for a message."""
+    return _is_suspended_in(task, _RECEIVING_CALLS)
+
+
+def is_preempted(task: Task) -> bool:
+    """Return whether a task is suspended only so that another thread of its device can run."""
+    return _is_suspended_in(task, [switch_point.__code__])
+
+
+def _is_suspended_in(task: Task, functions: Collection[CodeType]) -> bool:
     if not task.started or task.coroutine is None:
         return False
-    return any(frame.f_code in _UNFINISHED_CALLS for frame in task.coroutine.frames())
+    return any(frame.f_code in functions for frame in task.coroutine.frames())
 
 
 class ScheduleTakeover:
@@ -132,16 +145,17 @@ class ScheduleTakeover:
         if run.in_rounds:
             run.observers.emit("swap", device=None, subject="async")
         run.timing.hand_over()
-        unfinished = [task for task in run.scheduler.tasks if is_in_unfinished_call(task)]
-        scheduler = UntimedScheduler.convert(run.scheduler, run.ports.values(), unfinished)
-        for port in run.ports.values():
-            # A FIFO channel offers the first of its messages in the inbox.
-            port.inbox[:] = sorted(port.inbox + port.arriving, key=itemgetter(SERIAL))
-            port.arriving.clear()
-            _keep_running_for_requests(port, scheduler)
+        tasks = list(run.scheduler.tasks)
+        unfinished = [task for task in tasks if _is_suspended_in(task, _UNFINISHED_CALLS)]
+        UntimedScheduler.convert(run.scheduler, run.ports.values(), unfinished)
 
         # The unfinished calls still draw from the seed, and cannot be hit by a new fault.
         timing = UntimedTiming(run, ScheduleOptions())
+        timing.lasting_tasks = [task for task in tasks if _is_cue_or_request(task)]
+        for port in run.ports.values():
+            _let_all_messages_arrive(port)
+            if port.ended and timing.replace_ended_main_task(port):
+                port.ended = False
         run.replace_timing(timing)
         run.limits = Limits(messages=run.limits.messages)
         timing.before_next_move = self._begin_moves
@@ -150,10 +164,10 @@ class ScheduleTakeover:
     def _end_timed_faults(self) -> None:
         """Release all held messages, end all pauses, and cancel the faults that were to come."""
         run = self._run
-        run.end_holds_and_pick()
         if run.attack_injector is not None:
             run.attack_injector.end_timed_faults(self._record_if_lost)
         run.ensure_fault_injector().end_timed_faults()
+        run.end_holds_and_pick()  # only now, or a released message could be lost at random
         for port in run.ports.values():
             assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
             port.pause_injector = None
@@ -180,6 +194,8 @@ class ScheduleTakeover:
         run = self._run
         self.has_begun = True
         run.critical_section.is_low_load = False  # A search cannot model work that waits for quiet.
+        for behavior in run.behaviours.values():
+            behavior.probability = representative_probability(behavior.probability)
         self.decide_by(PrescribedThenRandom(self.takeover.decisions, run.scheduler.choices))
         run.on_takeover(self)
         run.lifecycle.expect_no_restarts()
@@ -213,31 +229,15 @@ def _is_framework_callback(item: Resumable) -> bool:
     return isinstance(item, TimerHandle) and _owner_of(item) is None
 
 
-def _keep_running_for_requests(port: Port, scheduler: UntimedScheduler) -> None:
-    """Let a device whose `run` has returned count as running while it works on cues or requests.
-
-    In an untimed run, nothing of a device outlives its main task. But a story often gives work to a
-    client that has finished its own.
-    """
-    if not port.ended or port.main_task is None:
-        return
-    tasks = [task for task in scheduler.tasks_by_owner.get(port, ()) if not is_thread(task)]
-    if not tasks:
-        return
-    port.ended = False
-    if len(tasks) == 1:
-        port.main_task = tasks[0]
-    else:
-        scheduler.spawns_immediately = True
-        port.main_task = scheduler.spawn(lambda: _join(tasks, scheduler), "requests", port)
-        scheduler.spawns_immediately = False
+def _is_cue_or_request(task: Task) -> bool:
+    """Return whether a task is neither a device's `run` nor a thread. A timer's task counts too."""
+    port = task.owner
+    return port is not None and task is not port.main_task and not is_thread(task)
 
 
-def _join(tasks: Iterable[Task], scheduler: Scheduler) -> None:
-    """Suspend the running task until all these tasks have ended."""
-    waiting_task = scheduler.current_task()
-    assert waiting_task is not None
-    for task in tasks:
-        if task.alive:
-            task.end_callbacks.append(lambda: scheduler.wake(waiting_task))
-            scheduler.park("its requests")
+def _let_all_messages_arrive(port: Port) -> None:
+    """Put all messages for a device into its inbox, in the order in which they were sent."""
+    messages = sorted(port.inbox + port.arriving, key=itemgetter(SERIAL))
+    # A loss or a duplicate sorts the inbox by time of arrival, which must not change that order.
+    port.inbox[:] = [with_arrival_time(envelope, port.scheduler.now) for envelope in messages]
+    port.arriving.clear()

@@ -138,7 +138,9 @@ class UntimedScheduler(Scheduler):
             scheduler.tasks_by_owner.setdefault(task.owner, []).append(task)
         for ticks_left, item in queued:
             owner = getattr(item, "owner", None)
-            if item.is_done or item in running or owner not in local_times:
+            # The timeout of a wait for a lock stays in the queue if a crash kills its task.
+            is_done = item.is_done or getattr(item, "task", item).is_done
+            if is_done or item in running or owner not in local_times:
                 continue
             if isinstance(item, Task):
                 scheduler.wait_reasons[item] = _READY_TO_CONTINUE
@@ -274,6 +276,12 @@ class UntimedTiming(EventTiming):
         self._start_counting(plan)
         self.earlier_messages: list[RawEnvelope] = []
         """The messages that were gone when the schedule took over. Each can still be duplicated."""
+        self.lasting_tasks: list[Task] = []
+        """The cues and requests that were under way when the schedule took over.
+
+        Nothing else of a device outlives its `run`. But a story often gives work to a client that
+        has finished its own, so such a device ends only after these tasks.
+        """
         self.before_next_move: Callable[[], object] | None = None
         """A hook that is called once, when all devices wait."""
         self.awaited_sources: dict[Task, frozenset[int]] = {}
@@ -320,6 +328,14 @@ class UntimedTiming(EventTiming):
         self.scheduler.on_idle = self._make_move
         if self.options.thread_switches:
             self.scheduler.on_switch_point = self.scheduler.offer_switch
+
+    def replace_ended_main_task(self, port: Port) -> bool:
+        """Make the oldest of a device's `lasting_tasks` its main task, if any of them is left."""
+        for task in self.lasting_tasks:
+            if task.owner is port and task.alive:
+                port.main_task = task
+                return True
+        return False
 
     def finish_run(self) -> None:
         """Stop the run, and report its final state to `on_quiescent`."""
