@@ -193,3 +193,62 @@ def test_a_deposed_leader_without_a_timer_fails_when_no_other_server_can_win(tmp
     verdict = judged(case, Submission(18, mutant.write(tmp_path), evidence=False))
     assert verdict.points == 0
     assert "none of them is the leader" in verdict.happened
+
+
+WAIT_FOR_OWN_COMMIT = (
+    "elif self.is_majority(len(voters)):",
+    "elif self.is_majority(len(voters)) and self.term_at(self.commit_index) == self.term:",
+)
+COUNT_ONLY_LATER_HEARTBEATS = (
+    "if message.term == term:",
+    "if message.term == term and message.stamp >= number:",
+)
+STEP_DOWN_WITHOUT_A_QUORUM = [
+    (
+        "        self.election_timer.cancel()\n",
+        """\
+        self.election_timer.cancel()
+        self.heard_at = dict.fromkeys(self.others, self.medium.now)
+""",
+    ),
+    (
+        "        follower = reply.source\n",
+        """\
+        follower = reply.source
+        self.heard_at[follower] = self.medium.now
+""",
+    ),
+    (
+        "        self.heartbeat_timer = medium.timer(self.send_to_all)\n",
+        """\
+        self.heartbeat_timer = medium.timer(self.check_quorum)
+
+    def check_quorum(self):
+        heard = sum(self.medium.now < time + 0.5 for time in self.heard_at.values())
+        if self.is_majority(1 + heard):
+            self.send_to_all()
+        else:
+            self.role = "follower"
+            self.restart_election_timer()
+""",
+    ),
+]
+
+
+@pytest.mark.parametrize(
+    ("mistake", "repairs"),
+    [
+        ("read_before_the_no_op_is_committed", [WAIT_FOR_OWN_COMMIT]),
+        ("read_before_the_no_op_is_committed", [WAIT_FOR_OWN_COMMIT, *STEP_DOWN_WITHOUT_A_QUORUM]),
+        ("read_confirmed_by_an_earlier_heartbeat", [COUNT_ONLY_LATER_HEARTBEATS]),
+    ],
+    ids=["own messages", "CheckQuorum", "heartbeats"],
+)
+def test_a_correct_read_index_has_no_stale_read(mistake, repairs, tmp_path):
+    (mutant,) = (mutant for mutant in mutants(18) if mutant.name == mistake)
+    (case,) = (case for case in suite(18) if case.name == "no_read_is_stale")
+    folder = changed(tmp_path, *mutant.replaced, *repairs)
+    verdict = judged(case, Submission(18, folder, evidence=False))
+    assert verdict.points == case.points
+    assert "schedules of 5 devices after the story" in verdict.looked_at
+    assert "inconclusive" not in verdict.looked_at

@@ -3,6 +3,7 @@
 Most cases are stories. A story steers the servers into a situation, and the lecture's properties
 check what they do there. It waits for what it observes, and requires only the bounds in the text.
 If a correct Raft does not have to reach the situation, the story reports whether it did.
+Where the order of the next few messages decides, a search takes over at the end of the story.
 
 A broken rule costs points once, in its own task, whose first case checks only the effects of the
 rules. A case fails if safety rests on the rule, and otherwise loses a quarter of its points.
@@ -10,10 +11,10 @@ rules. A case fails if safety rests on the rule, and otherwise loses a quarter o
 
 from collections import Counter
 from functools import partial
-from itertools import count, islice, pairwise
+from itertools import count, cycle, islice, pairwise
 
 from emulators.api.lectures import about
-from emulators.api.suites import case
+from emulators.api.suites import Bounds, case
 from lectures.lecture18_raft import bounds, given
 from lectures.lecture18_raft.answering import may_be_elected
 from lectures.lecture18_raft.given import BaseClient, BaseServer
@@ -39,6 +40,10 @@ NO_TIMEOUT = 0.3
 """Seconds in which no election timer rings that has just been started."""
 PATIENCE = 12
 """Seconds for which a story waits for a situation that no rule promises."""
+SHORT_LATENCY = 0.005
+"""Seconds that a message takes when a story has to be over before any timer rings."""
+SHORT_EXCHANGE = 6 * SHORT_LATENCY
+"""Seconds for three round trips with that latency, which is enough for a pre-vote and a vote."""
 ANSWER_WITHIN = bounds.ELECT_WITHIN + bounds.AGREE_WITHIN
 OF_THE_END = ("agreement", "termination", "short_logs")
 """Promises that only the end of a run shows. A story expects these things itself."""
@@ -165,6 +170,31 @@ class Cluster:
             instead,
             about=lambda devices: self.about_election(group),
         ).index
+
+    def elect_at_once(self, group):
+        """Let servers that hear no leader time out early, and return the first one that leads.
+
+        This needs `SHORT_LATENCY`. They take turns, because a server may ignore candidates until
+        its own timeout has passed.
+        """
+        story = self.story
+
+        def find_leader(devices):
+            leaders = self.leaders(group)
+            return story.device(leaders[0]) if leaders else None
+
+        for server in islice(cycle(group), 2 * len(group)):
+            story.time_out(server)
+            if story.wait(SHORT_EXCHANGE, find_leader):
+                break
+        leader = story.until(
+            find_leader,
+            bounds.ELECT_WITHIN,
+            f"{self.named(group)} elect a leader",
+            "none of them is the leader",
+            about=lambda devices: self.about_election(group),
+        )
+        return leader.index
 
     def only_candidate(self, server):
         """Let nobody else be heard as a candidate or a leader; return the rule."""
@@ -301,6 +331,15 @@ class Cluster:
     def do(self, client, *operation):
         self.begin(client, *operation)()
 
+    def begin_at(self, server, client, *operation):
+        """Like `begin`, but the client asks this server first."""
+        with self.story.told_as(f"client {client} turns to server {server}"):
+            self.story.cue(client, "ask_first", server)
+        return self.begin(client, *operation)
+
+    def do_at(self, server, client, *operation):
+        self.begin_at(server, client, *operation)()
+
 
 def outcomes(submission):
     """Return the promises of the algorithm that are no rules."""
@@ -314,6 +353,11 @@ def judge(submission, runs, left_out=()):
     runs.satisfy(*guarantees, rules=RULES[submission.algorithm])
 
 
+def story_settings(clients):
+    """Return the settings under which nobody submits anything unless a story says so."""
+    return {"PROPOSERS": 0, "CLIENTS": clients or 1, "OPERATIONS": 0}
+
+
 def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0, rules=True):
     """Tell a story with so many servers, and judge it, with or without the `rules`."""
     runs = submission.runs(
@@ -321,7 +365,7 @@ def told(submission, story, servers=(3, 5), seeds=1, types=ASYNC, clients=0, rul
         devices=[number + clients for number in servers],
         seeds=seeds,
         types=types,
-        settings={"PROPOSERS": 0, "CLIENTS": clients or 1, "OPERATIONS": 0},
+        settings=story_settings(clients),
         max_messages=6_000,
     )
     # The operations of many clients have too many orders; `store_rules` judges them by the log.
@@ -942,10 +986,143 @@ def stale_read(story, cluster):
     cluster.elect()
 
 
+def last_of_each_class(events):
+    """Return the last message of each class, since every further one multiplies the orders."""
+    last_by_class = {type(event.message): event for event in events}
+    return list(last_by_class.values())
+
+
+def new_leader_gets_a_read(story):
+    """A new leader has a put in its log, but does not know that the client has its answer.
+
+    It has led before, so whatever it remembers of that term is misleading. Its only follower lacks
+    the put, and so can confirm the leader with a refusal, which commits nothing.
+
+    Returns a function that delays the commit a little longer, and then expects the answer.
+    """
+    cluster = Cluster(story)
+    reader, writer = cluster.clients
+    story.set_latency(SHORT_LATENCY)
+    heir = cluster.elect_at_once(cluster.servers)
+    cluster.do_at(heir, writer, "put", "x", "a")
+    story.cut([heir])
+    old = cluster.elect_at_once(cluster.without(heir))
+    [follower] = cluster.without(old, heir)
+    story.heal()
+
+    before = cluster.state(old)
+
+    def is_withheld(sent):
+        if not isinstance(sent, AppendEntries) or sent.term != before.term:
+            return False
+        return sent.destination == follower or sent.leader_commit > before.last
+
+    story.lose(
+        is_withheld,
+        f"server {old}'s AppendEntries to server {follower}, and those that announce a new commit",
+    )
+    cluster.do_at(old, writer, "put", "x", "b")
+    story.cut([old])
+    new = cluster.elect_at_once([heir, follower])
+    [follower] = cluster.without(old, new)
+
+    silence = story.lose(
+        lambda sent: (sent.source, sent.destination) == (follower, new),
+        f"the replies of server {follower}",
+    )
+    expect_answer = cluster.begin_at(new, reader, "get", "x")
+    with story.told_as(f"the last replies of server {follower} are in transit after all"):
+        story.wait(NO_TIMEOUT)  # The leader may wait for a heartbeat to ask whether it still leads.
+        silence.end()
+        story.repeat(last_of_each_class(silence.events), "these replies")
+    story.reach(
+        lambda devices: cluster.state(new).commit < cluster.state(old).commit,
+        0,
+        "the new leader does not know yet that the last put is committed",
+    )
+
+    def finish():
+        acks = story.lose(is_ack, "the replies that confirm entries")
+        story.wait(NO_TIMEOUT)
+        acks.end()
+        expect_answer()
+
+    return finish
+
+
+def deposed_leader_gets_a_read(story):
+    """A leader has just been replaced, and replies from the time before are still on their way.
+
+    They answer a heartbeat, or whatever it has sent for another get that is still pending. All this
+    happens so fast that a lease would still be valid on the leader's own clock.
+
+    Returns a function that gives the leader time to answer, although it must not.
+    """
+    cluster = Cluster(story)
+    reader, writer, early_reader = cluster.clients
+    story.set_latency(SHORT_LATENCY)
+    old = cluster.elect_at_once(cluster.servers)
+    others = cluster.without(old)
+    elected_at = story.now
+    cluster.do_at(old, writer, "put", "x", "a")
+    cluster.do_at(old, reader, "get", "x")
+    story.lose(
+        lambda sent: sent.source in others and sent.destination == old,
+        f"the other servers' messages to server {old}",
+    )
+    cluster.begin_at(old, early_reader, "get", "x")
+    story.wait(SHORT_EXCHANGE)
+    replies = story.sent(
+        lambda sent: (sent.source, sent.destination) == (others[0], old), since=elected_at
+    )
+
+    story.lose(
+        lambda sent: sent.source == old and sent.destination in others,
+        f"server {old}'s messages to the other servers",
+    )
+    new = cluster.elect_at_once(others)
+    cluster.do_at(new, writer, "put", "x", "b")
+    cluster.begin_at(old, reader, "get", "x")
+    with story.told_as(f"server {others[0]}'s replies from before this get are in transit"):
+        story.wait(SHORT_EXCHANGE)
+        story.repeat(last_of_each_class(replies), "these replies")
+    return partial(story.wait, NO_TIMEOUT)
+
+
+def check_read(submission, situation, clients):
+    """Check a get that is pending at the end of a story, in all orders and then with the clock.
+
+    The search lets no timer ring, which keeps it small. So an ordinary run also goes on from there,
+    for servers that answer only at a heartbeat or never.
+    """
+    devices = 3 + clients
+    settings = story_settings(clients)
+    search = submission.schedules(
+        story=situation,
+        devices=devices,
+        settings=settings,
+        states=100,
+        timers=0,
+        bounds=Bounds(most=1),  # The length of a timeout does not matter, because none expires.
+    )
+    search.satisfy("linearizable=store")
+
+    def whole_story(story):
+        finish = situation(story)
+        finish()
+
+    runs = submission.runs(
+        story=whole_story, devices=(devices,), settings=settings, seeds=1, types=ASYNC
+    )
+    runs.satisfy("linearizable=store")
+
+
 @case("Store", points=2, task="4", after=[test_the_store_answers])
 def test_no_read_is_stale(submission):
-    """A leader that has been replaced without knowing it does not answer a get locally."""
-    told(submission, stale_read, clients=2)
+    """A get sees every completed write, even if its leader is new or has just been replaced."""
+    told(submission, stale_read, servers=(5,), clients=2)
+    check_read(submission, new_leader_gets_a_read, clients=2)
+    check_read(submission, deposed_leader_gets_a_read, clients=3)
 
 
 def retries(story, cluster):
