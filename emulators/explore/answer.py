@@ -72,6 +72,8 @@ class Counterexample:
     """What the devices are called at the end of the run."""
     lines_before_search: int = 0
     """How many of the `lines` lead to the situation from which the search has started."""
+    precedes_search: bool = False
+    """Whether the violation has already happened in that situation, or on the way there."""
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""

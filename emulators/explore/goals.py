@@ -17,6 +17,7 @@ from emulators.explore.explorer import Explorer
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.conditions import Predicate
 from emulators.explore.search_options import SearchOptions
+from emulators.explore.untried import EARLY_TIMEOUTS
 from emulators.properties.violation import Violation
 
 UNREACHABLE_GOAL = "goal"
@@ -49,26 +50,33 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
                 return GoalAnswer(condition.text, is_reached=True)
 
     answer = Explorer(question).search()
+    if answer.is_complete and EARLY_TIMEOUTS in answer.left_out:
+        # A timeout has waited until nothing else could happen. In a busy system, that is never.
+        answer = Explorer(replace(question, timeouts=True)).search()
     example = answer.counterexample
     if example is not None and example.is_goal:
         return GoalAnswer(condition.text, is_reached=True)
     if example is None and answer.is_complete and not answer.todos:
         [run] = Explorer(replace(question, faults=Faults(), victims=())).random_runs(1)
-        example = run.to_counterexample(_describe_missed_goal(run, answer))
+        example = run.to_counterexample(_describe_missed_goal(run, answer, options.timers))
     if example is not None and options.save is not None:
         save_recording(example, (), options.save)
     return GoalAnswer(condition.text, counterexample=example, stop_reason=answer.stop_reason)
 
 
-def _describe_missed_goal(run: ScheduledRun, answer: ExploreAnswer) -> Violation:
+def _describe_missed_goal(
+    run: ScheduledRun, answer: ExploreAnswer, timers: int | None
+) -> Violation:
     """Return the violation of a goal that is out of reach, with one run as an example."""
     [condition] = run.checks.conditions
     final_state = run.describe_final_state(condition)
-    states = plural(answer.states, "state")
+    extent = f"a complete search of {plural(answer.states, 'state')}"
+    if timers is not None:
+        extent += f", with at most {plural(timers, 'timeout')} per device"
     return Violation(
         UNREACHABLE_GOAL,
         f"Some order of messages reaches the goal: {condition.text}.",
-        f"no order of messages reaches the goal: {condition.text} (a complete search of {states})",
+        f"no order of messages reaches the goal: {condition.text} ({extent})",
         hint="one of the runs is shown; which message is never sent, or has no effect?",
         at_end=True,
         about=final_state.about,

@@ -123,6 +123,8 @@ def _format_violation(verdict: str, example: Counterexample, why: Why | None) ->
         yield from indented(why.text())
     if violation.hint:
         yield f"  try: {with_names(violation.hint, example.names)}"
+    if example.precedes_search:
+        yield "This has already happened where the search starts."
     if example.prevention:
         yield f"This does not happen {with_names(example.prevention, example.names)}."
 

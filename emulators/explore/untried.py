@@ -9,6 +9,7 @@ from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search_options import SearchOptions
 from emulators.scenarios.schedule_options import FaultScope
 
+EARLY_TIMEOUTS = "early timeouts"
 _FAULT_NAMES = ("loss", "duplicate", "crash", "restart")
 """How an algorithm declares that it survives each kind of fault, in the order of `Faults`."""
 
@@ -36,7 +37,7 @@ def list_untried(
         untried["reordered messages"] = ""
 
     if not options.in_rounds and _has_deferred_timeouts(system):
-        untried["early timeouts"] = (
+        untried[EARLY_TIMEOUTS] = (
             "timeouts that expire while a message is in transit or a device can act (--timeouts)"
         )
 

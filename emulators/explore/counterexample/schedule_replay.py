@@ -90,6 +90,7 @@ class ScheduledRun(Observer):
         self._rounds = 0
         self._trace: list[tuple[RawEvent, SourceLocation | None]] = []
         self._events_before_policy = 0
+        self._violated_before_policy: list[str] = []
         self._is_provided_code = UnchangedCode(config.lecture).is_provided
         self._longest_wait = (0, 0)
         """The most rounds that a device waited with a message in transit, and that device."""
@@ -140,6 +141,7 @@ class ScheduledRun(Observer):
             schedule_takeover.decide_by(self._source)
             self._lost = schedule_takeover.lost
             self._events_before_policy = len(self._trace)
+            self._violated_before_policy = [early.property for early in self._violations_so_far()]
             self._attach_policy()
 
     def _attach_policy(self) -> None:
@@ -270,6 +272,7 @@ class ScheduledRun(Observer):
             self._config_with_losses(),
             lines=lines,
             lines_before_search=self._count_lines_before_policy(),
+            precedes_search=violation.property in self._violated_before_policy,
             names=names,
             message_event_count=self.message_event_count,
             decisions=tuple(self._decisions.taken),

@@ -154,6 +154,7 @@ class IsolatedDevice(EmulatorStub):
         # The search checks these after each step, because they refute its assumptions.
         self.unsupported_reason = ""
         self.has_read_clock = False
+        self.has_slept_in_round = False
         self.left_lazy_loop = False
 
         self._has_begun = False
@@ -356,6 +357,8 @@ class IsolatedDevice(EmulatorStub):
 
     def await_timed_response(self, duration: int, request: DeviceRequest) -> Any:
         """Like `await_response`, but advance the clock by `duration` unless a message arrives."""
+        if self.program.synchronous:  # Only a sleep comes here, which a run does within its round.
+            self.has_slept_in_round = True
         task = self.scheduler.current
         self._wait_durations[task] = duration
         response = self.await_response(request)

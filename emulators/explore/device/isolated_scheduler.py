@@ -60,6 +60,10 @@ class IsolatedScheduler(Scheduler):
         """Return the local time, without making the clock part of the state."""
         return self.time
 
+    def time_after(self, duration: int) -> int:
+        """Return when a timeout expires. The program never sees that, so it has read no clock."""
+        return self.time + duration
+
     def pause(self, duration: int) -> None:
         """Suspend the running task for `duration` ticks; the search decides when it continues."""
         self._isolated.await_timed_response(duration, WAIT)
@@ -69,6 +73,10 @@ class IsolatedScheduler(Scheduler):
         timer = TimerHandle(function)
         self.add_timer(time, timer)
         return timer
+
+    def call_at_for_owner(self, owner: Any, time: int, function: Callable[[], Any]) -> TimerHandle:
+        """Set a timer like `call_at`. All timers here have the same owner."""
+        return self.call_at(time, function)
 
     def add_timer(self, time: int, timer: TimerHandle) -> None:
         """Let a timer be due at a local time."""

@@ -149,6 +149,7 @@ class ProcessAutomaton:
         self.is_worker = False
         self.is_server = False
         self.has_drawn_float = False
+        self.has_slept_in_round = False
         self.max_work_count = 0
         self.executed_steps = 0
         self.opaque_reason = ""
@@ -211,7 +212,11 @@ class ProcessAutomaton:
             self.check_deadline()
             isolated = None if state == ABSENT else self._claim_device(state)
             isolated = self._execute(isolated, stimulus)
-            transition = self._record_transition(isolated, stimulus)
+            try:
+                transition = self._record_transition(isolated, stimulus)
+            except BaseException:  # The search starts over or gives up, and nobody has this device.
+                isolated.stop()
+                raise
             self.step_cache[stimulus] = transition
             self._keep_suspended(isolated, transition.device_state)
         return transition
@@ -337,6 +342,8 @@ class ProcessAutomaton:
             abstraction.require(has_threads=True)
         if isolated.left_lazy_loop:
             abstraction.require(lazy_loops=False)
+        if isolated.has_slept_in_round:
+            self.has_slept_in_round = True
         if isolated.has_read_clock:
             abstraction.require(reads_clock=True)
 

@@ -102,6 +102,9 @@ def check_resumable(run: SteppingEmulator) -> None:
     for task in run.scheduler.tasks:
         if task.owner is not None and task is not task.owner.main_task:
             raise Unsupported(f"device {task.owner.index} has a thread or a request, in rounds")
+    for _, _, item in run.scheduler.timers:
+        if isinstance(item, Task):
+            raise Unsupported(f"device {item.owner.index} sleeps through several rounds")
 
 
 def _state_between_moves(run: SteppingEmulator, port: Port) -> _SuspendedState:

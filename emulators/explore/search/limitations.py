@@ -32,8 +32,10 @@ def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
     if _has_drawn_float(system):
         limit = system.program.bounds.most
         yield f"for random floats, only {limit} evenly spaced values were tried (--draws)"
-    if system.program.abstraction.reads_clock and not system.program.synchronous:
+    if _has_simplified_clock(system):
         yield "a device's clock shows the sum of its waits, at 0.1 s each"
+    if _has_slept_in_round(system):
+        yield "a device that sleeps or reads a clock of the time module waits for the next round"
     if _has_reached_timeout_limit(system):
         yield f"each device timed out at most {plural(system.program.max_timeouts or 0, 'time')}"
     for index, local_states in enumerate(system.local_states):
@@ -56,10 +58,21 @@ def has_gaps(system: TransitionSystem) -> bool:
     """Return whether the search has skipped behavior of the devices that nobody has ruled out."""
     if _has_truncated_draw(system) or _has_drawn_float(system):
         return True
+    if _has_simplified_clock(system) or _has_slept_in_round(system):
+        return True
     return any(
         local_states.truncated_states or local_states.has_skipped_batches
         for local_states in system.local_states
     )
+
+
+def _has_simplified_clock(system: TransitionSystem) -> bool:
+    """Return whether a device reads a clock that stands still while it waits for a message."""
+    return system.program.abstraction.reads_clock and not system.program.synchronous
+
+
+def _has_slept_in_round(system: TransitionSystem) -> bool:
+    return any(automaton.has_slept_in_round for automaton in system.automata)
 
 
 def _has_reached_timeout_limit(system: TransitionSystem) -> bool:

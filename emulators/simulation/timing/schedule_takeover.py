@@ -27,7 +27,6 @@ from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.port import ControlledPort, Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.simulation.timing.interface import with_arrival_time
 from emulators.simulation.timing.round_timing import RoundTiming
 from emulators.simulation.timing.untimed import UntimedScheduler, UntimedTiming
 from emulators.stand_ins.synchronization import switch_point
@@ -153,7 +152,8 @@ class ScheduleTakeover:
         timing = UntimedTiming(run, ScheduleOptions())
         timing.lasting_tasks = [task for task in tasks if _is_cue_or_request(task)]
         for port in run.ports.values():
-            _let_all_messages_arrive(port)
+            port.inbox[:] = sorted(port.inbox + port.arriving, key=itemgetter(SERIAL))
+            port.arriving.clear()
             if port.ended and timing.replace_ended_main_task(port):
                 port.ended = False
         run.replace_timing(timing)
@@ -233,11 +233,3 @@ def _is_cue_or_request(task: Task) -> bool:
     """Return whether a task is neither a device's `run` nor a thread. A timer's task counts too."""
     port = task.owner
     return port is not None and task is not port.main_task and not is_thread(task)
-
-
-def _let_all_messages_arrive(port: Port) -> None:
-    """Put all messages for a device into its inbox, in the order in which they were sent."""
-    messages = sorted(port.inbox + port.arriving, key=itemgetter(SERIAL))
-    # A loss or a duplicate sorts the inbox by time of arrival, which must not change that order.
-    port.inbox[:] = [with_arrival_time(envelope, port.scheduler.now) for envelope in messages]
-    port.arriving.clear()

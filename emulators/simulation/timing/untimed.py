@@ -496,9 +496,12 @@ class UntimedTiming(EventTiming):
                 continue
             if sender in offered_fifo_senders:
                 continue
-            serials.append(envelope[SERIAL])
             if self.simulation.is_fifo_channel(sender, port.index):
                 offered_fifo_senders.add(sender)
+                # The oldest need not be the first: a fault turns the inbox into a heap.
+                serials.append(min(sent[SERIAL] for sent in port.inbox if sent[SENDER] == sender))
+            else:
+                serials.append(envelope[SERIAL])
         return serials
 
     def _message_faults(self) -> list[EnabledAction]:

@@ -1,0 +1,293 @@
+"""What a search from a situation remembers of the way there, and what it claims."""
+
+import gc
+from dataclasses import replace
+
+import pytest
+
+from emulators.base.errors import UsageError
+from emulators.explore.answer import BOUNDED, UNKNOWN, VIOLATED
+from emulators.explore.explorer import Explorer
+from emulators.explore.fault_model import Faults
+from emulators.explore.goals import search_for_goal
+from emulators.explore.report import format_report
+from emulators.explore.search_options import SearchOptions
+from emulators.explore.situation import Situation
+from emulators.grading.mutants import SOLUTIONS
+from emulators.kernel.coroutines import GreenletCoroutine
+from emulators.runs.config import RunConfig
+from emulators.runs.stepping.run_in_steps import open_recording
+from tests.framework.explore import asking, test_what_properties_see
+from tests.framework.explore.situations import (
+    branch,
+    options_from,
+    run_every_schedule,
+    search_from,
+    situations,
+    written,
+)
+from tests.framework.explore.test_what_properties_see import CHRONICLES, noted
+
+RACE = ["send, note, send, listen", "listen, listen, send"]
+IN_ORDER = "device[1].got[0] != (0, 1)"
+
+
+def program(folder, source, devices=2, **options):
+    """Return the run of a class `Program`, or of what its `run` does."""
+    config = RunConfig(0, "Program", "async", devices, 1, asking.written(folder, source))
+    return replace(config, **options)
+
+
+# -- properties
+
+
+@pytest.mark.parametrize(
+    "actions",
+    [(), ((0, "crash 1 for 0.15"),), ((0, "crash 1"),), ((1, "duplicate 1"),)],
+    ids=["untouched", "restart", "crash", "duplicate"],
+)
+def test_a_property_sees_the_same_histories_as_in_the_runs(actions, tmp_path):
+    file = tmp_path / "chronicles.py"
+    file.write_text(CHRONICLES.format(module=test_what_properties_see.__name__), encoding="utf-8")
+    # The network is quiet while device 0 waits for its timeout, and again at the end.
+    config = written(tmp_path, ["send, listen for a time, send", "listen, listen"])
+    for situation in situations(branch(config, *actions)):
+        options = options_from(situation, checks=(f"{file}:Everything",), timeouts=True)
+        in_runs = noted(lambda: run_every_schedule(options, look=len))  # noqa: B023
+        assert noted(Explorer(options).search) == in_runs, situation.description
+
+
+STALE_READ = """
+from emulators.operations import invoke, respond
+
+class Program(Device):
+    def run(self):
+        if self.index == 0:
+            invoke(self, "write", 1)
+            respond(self)
+            self.medium.send(Note(0, 1, "start"))
+            self.medium.wait_for_message()
+            self.medium.send(Note(0, 1, {result}))
+        else:
+            self.medium.wait_for_message()
+            invoke(self, "read")
+            self.medium.send(Note(1, 0))
+            respond(self, self.medium.wait_for_message().text)
+"""
+
+
+@pytest.mark.parametrize(("result", "verdict"), [(1, BOUNDED), (None, VIOLATED)])
+def test_finished_and_open_operations_count_for_linearizability(result, verdict, tmp_path):
+    config = program(tmp_path, STALE_READ.format(result=result))
+    for situation in situations(config):
+        assert search_from(situation, checks=("linearizable",)).verdict == verdict
+
+
+def test_a_device_that_is_in_the_critical_section_stays_there(tmp_path):
+    source = """
+class Program(WorkerDevice):
+    def run(self):
+        if self.index == 0:
+            self.medium._emulator.enter(0)
+            self.medium.send(Note(0, 1))
+        self.medium.wait_for_message()
+        self.medium._emulator.enter(1)
+"""
+    answer = search_from(Situation.at_step(program(tmp_path, source), 1), checks=("none",))
+    assert "critical section at the same time" in answer.counterexample.violation.reason
+
+
+def test_the_calls_that_an_application_has_made_count(tmp_path):
+    (tmp_path / "once.py").write_text(
+        """
+from emulators.properties.property import Property
+
+class Once(Property):
+    calls = ("deliver",)
+    has_delivered = False
+
+    def on_call(self, event):
+        if self.has_delivered:
+            self.violated("it is delivered twice", event)
+        self.has_delivered = True
+"""
+    )
+    source = """
+class Application:
+    def deliver(self, text):
+        pass
+
+class Program(Device):
+    def run(self):
+        self.medium.send(Note(self.index, 1))
+        while self.index == 1:
+            Application().deliver(self.medium.wait_for_message().text)
+"""
+    for situation in situations(program(tmp_path, source)):
+        assert search_from(situation, checks=(f"{tmp_path / 'once.py'}:Once",)).verdict == VIOLATED
+
+
+def test_a_violation_on_the_way_is_reported_as_such(tmp_path):
+    config = program(tmp_path, STALE_READ.format(result=None))
+    first, *_, last = (search_from(start, checks=("linearizable",)) for start in situations(config))
+    assert "has already happened" in "\n".join(format_report(last))
+    assert "has already happened" not in "\n".join(format_report(first))
+
+
+# -- live runs and shared variables
+
+
+def test_a_request_of_a_live_run_is_carried_out_in_the_search():
+    config = RunConfig(4, "Centralised", "async", 3, 1, SOLUTIONS)
+    config = branch(config, (0, "live"), (0, "request 1 enter"), (0, "request 2 enter"))
+    options = options_from(Situation.at_step(config, 0), checks=("deadlock", "can_finish"))
+    answer = Explorer(options).search()
+    assert answer.holds, answer.because
+    assert answer.is_complete
+    assert answer.states > 10
+
+
+def test_a_shared_variable_has_the_value_that_it_had_in_the_run(tmp_path):
+    config = written(tmp_path, ["count, send, listen, count", "listen, count, send"])
+    for situation in situations(config):
+        for count, is_reached in ((3, True), (4, False)):
+            goal = f"{count} in device[0].got"
+            assert search_for_goal(options_from(situation), goal).is_reached == is_reached
+
+
+@pytest.mark.parametrize("statement", ["Program.shared = []", "Program.shared.append(self)"])
+def test_an_object_that_the_devices_share_is_refused(statement, tmp_path):
+    source = f"""
+class Program(Device):
+    shared = []
+    def run(self):
+        {statement}
+        self.medium.send(Note(self.index, self.index))
+        self.medium.wait_for_message()
+"""
+    answer = search_from(Situation.at_step(program(tmp_path, source), 1))
+    assert answer.verdict == UNKNOWN
+    assert "devices share Program.shared" in answer.because[0]
+
+
+# -- counterexamples
+
+
+@pytest.mark.parametrize(
+    "asked",
+    [{}, {"in_rounds": True}, {"strategy": "dfs"}, {"strategy": "random"}, {"jobs": 2}],
+    ids=str,
+)
+def test_a_counterexample_replays_from_its_recording(asked, tmp_path):
+    situation = Situation.at_step(written(tmp_path, RACE, type="sync"), 1)
+    search_from(situation, checks=(IN_ORDER,), save=tmp_path / "found.jsonl", **asked)
+    _, stepper = open_recording(tmp_path / "found.jsonl", tmp_path)
+    assert stepper.emulator.devices[1].got[0] == (0, 1)
+    stepper.close()
+
+
+def test_a_livelock_after_the_situation_is_found(tmp_path):
+    source = """
+self.medium.send(Note(self.index, 1 - self.index))
+while True:
+    self.medium.wait_for_message()
+    self.medium.send(Note(self.index, 1 - self.index))
+"""
+    answer = search_from(Situation.at_step(program(tmp_path, source), 5), checks=("livelock",))
+    assert answer.counterexample.violation.property == "livelock"
+
+
+def test_a_step_beyond_the_end_of_the_run_is_refused(tmp_path):
+    with pytest.raises(UsageError, match="the run is over before"):
+        search_from(Situation.at_step(written(tmp_path, RACE), 99))
+
+
+def test_a_search_leaves_no_suspended_device_behind(tmp_path):
+    def count_suspended():
+        gc.collect()
+        return sum(type(item) is GreenletCoroutine and bool(item) for item in gc.get_objects())
+
+    config = written(tmp_path, ["timer, thread, send, await event, join", "listen, listen, listen"])
+    before = count_suspended()
+    assert search_from(Situation.at_step(config, 1), faults=Faults(crashes=1)).states > 10
+    assert count_suspended() <= before
+
+
+# -- goals
+
+
+def test_a_goal_behind_a_timeout_is_reached_although_others_never_rest(tmp_path):
+    source = """
+self.has_timed_out = False
+if self.index == 2:
+    self.has_timed_out = self.medium.wait_for_message(1) is None
+elif self.index == 0:
+    self.medium.send(Note(0, 1))
+while True:
+    self.medium.wait_for_message()
+    self.medium.send(Note(self.index, 1 - self.index))
+"""
+    options = SearchOptions(program(tmp_path, source, devices=3))
+    assert search_for_goal(options, "device[2].has_timed_out").is_reached
+
+
+def test_a_goal_that_may_depend_on_the_clock_is_left_open(tmp_path):
+    source = """
+self.is_late = False
+self.medium.send(Note(self.index, self.index))
+self.medium.wait_for_message()
+self.is_late = self.medium.now > 0
+"""
+    answer = search_for_goal(SearchOptions(program(tmp_path, source)), "device[0].is_late")
+    assert answer.counterexample is None
+
+
+def test_a_search_in_rounds_is_not_complete_if_a_device_sleeps(tmp_path):
+    answer = Explorer(SearchOptions(written(tmp_path, ["sleep", ""], type="sync"))).search()
+    assert (answer.verdict, answer.is_complete) == (BOUNDED, False)
+
+
+def test_a_missed_goal_names_the_limit_on_timeouts(tmp_path):
+    options = SearchOptions(written(tmp_path, ["timer, await event", "listen"]), timers=0)
+    answer = search_for_goal(options, "len(device[1].got) > 0")
+    assert "at most 0 timeouts per device" in answer.counterexample.violation.reason
+
+
+# -- which states are equal, with or without a situation
+
+
+def test_a_timer_that_draws_leaves_its_device_inspectable(tmp_path):
+    answer = asking.ask_about(
+        tmp_path,
+        "self.medium.set_timer(1, lambda: random.randrange(2))\nself.medium.wait_for_message(2)",
+    )
+    assert "cannot be inspected" not in " ".join(answer.because)
+
+
+@pytest.mark.parametrize("value", [0, 1])
+def test_a_task_that_was_just_woken_keeps_its_variables(value, tmp_path):
+    source = f"""
+event = threading.Event()
+drawn = random.randrange(2)
+self.medium.set_timer(1, event.set)
+event.wait()
+assert drawn != {value}
+"""
+    assert asking.ask_about(tmp_path, source, strategy="bfs").verdict == VIOLATED
+
+
+@pytest.mark.parametrize("value", [0, 1])
+def test_a_thread_that_has_not_begun_keeps_its_arguments(value, tmp_path):
+    source = f"""
+class Program(Device):
+    def run(self):
+        self.has_started = False
+        threading.Thread(target=self.check, args=(random.randrange(2),)).start()
+        self.has_started = True
+        self.medium.wait_for_message()
+
+    def check(self, drawn):
+        assert drawn != {value} or not self.has_started
+"""
+    answer = asking.ask_about(tmp_path, source, strategy="bfs", checks=("none",))
+    assert answer.verdict == VIOLATED
