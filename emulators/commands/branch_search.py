@@ -8,14 +8,15 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from emulators.base.outcomes import GOOD
+from emulators.base.outcomes import GOOD, count_properties
+from emulators.base.phrases import listed
 from emulators.base.usage_error import UsageError
 from emulators.commands.explore import ExploreRequest, search_options_for
 from emulators.commands.situations import current_situation
 from emulators.events.header_schema import StoredViolation
 from emulators.explore import budget
-from emulators.explore.answer import Counterexample, ExploreAnswer
-from emulators.explore.report import format_verdict
+from emulators.explore.answer import UNVIOLATED, Counterexample, ExploreAnswer
+from emulators.explore.report import format_state_count, format_verdict
 from emulators.explore.run_search import run_search
 from emulators.explore.search.strategies import ProgressCallback
 from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
@@ -26,6 +27,7 @@ from emulators.stand_ins.output_capture import suppress_output
 
 SEARCH_SECONDS = 20.0
 """The time budget. It is shorter than that of `explore`, because somebody is waiting."""
+_MAX_NAMED_PROPERTIES = 5
 
 
 @dataclass(frozen=True)
@@ -36,7 +38,7 @@ class BranchAnswer:
     answer: ExploreAnswer
 
     def lines(self) -> list[str]:
-        """Return the answer in a few words, followed by the verdict and its bounds."""
+        """Return the answer in a few words, followed by the violation or else by the bounds."""
         answer = self.answer
         if answer.counterexample is not None:
             headline = f"Yes, this can go wrong from step {self.step}: see the new branch"
@@ -46,11 +48,35 @@ class BranchAnswer:
         if not answer.holds:
             return [format_verdict(answer)]
 
-        if answer.tone == GOOD:
-            headline = f"Nothing goes wrong from step {self.step}, within the bounds of this search"
-        else:
-            headline = f"Nothing was found from step {self.step}, but that is no proof"
-        return [headline, f"Bounds: {'; '.join(answer.because)}.", format_verdict(answer)]
+        lines = [self._describe_extent(), _describe_checks(answer)]
+        if answer.because:
+            lines.append(f"Bounds: {'; '.join(answer.because)}.")
+        if answer.left_out:
+            lines.append(f"Not tried: {listed(answer.left_out)}.")
+        return lines
+
+    def _describe_extent(self) -> str:
+        answer = self.answer
+        states = format_state_count(answer.states)
+        if answer.stop_reason or answer.verdict == UNVIOLATED:
+            return f"Nothing was found from step {self.step} in {states}, but there are more"
+        return f"Nothing goes wrong from step {self.step} within these bounds ({states})"
+
+
+def _describe_checks(answer: ExploreAnswer) -> str:
+    """Return which properties were checked and which were not, in a line for a small banner."""
+    checked = [verdict.name for verdict in answer.judgements if verdict.tone == GOOD]
+    unchecked = [verdict.name for verdict in answer.judgements if verdict.tone != GOOD]
+    line = f"Checked: {_name_or_count(checked)}."
+    if unchecked:
+        line += f" Not decided: {_name_or_count(unchecked)}."
+    return line
+
+
+def _name_or_count(names: list[str]) -> str:
+    return (
+        listed(names) if 0 < len(names) <= _MAX_NAMED_PROPERTIES else count_properties(len(names))
+    )
 
 
 def search_from_here(
@@ -59,8 +85,7 @@ def search_from_here(
     """Search the schedules that can follow the current step. The stepper stays where it is.
 
     `check` is an argument of ``explore --check``. By default, the search checks what the algorithm
-    promises and what the run checks. `progress` can cancel it by raising `KeyboardInterrupt`.
-    Raises `UsageError` if no search can start here.
+    promises and what the run checks. Raises `UsageError` if no search can start here.
     """
     situation = current_situation(config, stepper)
     if not check and _has_gone_wrong(stepper):

@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from math import inf
 
 from emulators.explore.transition import SearchStopped
@@ -20,6 +20,7 @@ GRACE_SECONDS = 3.0
 
 class _Budget(threading.local):
     deadline = inf
+    is_canceled: Callable[[], bool] | None = None
 
 
 _budget = _Budget()
@@ -34,6 +35,23 @@ def time_limit(seconds: float | None) -> Iterator[None]:
         yield
     finally:
         _budget.deadline = outer_deadline
+
+
+@contextlib.contextmanager
+def cancelable(is_canceled: Callable[[], bool]) -> Iterator[None]:
+    """Let `is_canceled` stop the enclosed search as Ctrl-C would, which reaches only one thread."""
+    _budget.is_canceled = is_canceled
+    try:
+        yield
+    finally:
+        _budget.is_canceled = None
+
+
+def raise_if_canceled() -> None:
+    """Raise `KeyboardInterrupt` if the search is `cancelable`, and has been canceled."""
+    is_canceled = _budget.is_canceled
+    if is_canceled is not None and is_canceled():
+        raise KeyboardInterrupt
 
 
 def deadline(seconds: float | None) -> float:

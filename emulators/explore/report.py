@@ -90,7 +90,10 @@ def _format_counterexample(
         yield from _format_events(example.lines, example.lines_before_search)
     yield from _format_violation(verdict, example, example.why if with_run else None)
     if has_events and not lists_events:
-        yield f"The run has {_format_count(len(example.lines), 'event')} (see --show-all)."
+        length = _format_count(len(example.lines), "event")
+        if example.lines_before_search:
+            length += f", {example.lines_before_search:,} of them before the search took over"
+        yield f"The run has {length} (see --show-all)."
     if example.recording is not None:
         yield from replay_hint_lines(example.recording, example.config.exercises, example.checks)
 

@@ -75,6 +75,27 @@ class _UnavailableProperty(Property):
         raise self._error
 
 
+def without_clock(checker: Property) -> Property:
+    """Return what checks a property in a run that a search takes over, and whose clock stops.
+
+    That is the property itself, unless it measures time. It would then report false violations.
+    """
+    return _PropertyWithoutClock(checker) if checker.needs_clock else checker
+
+
+class _PropertyWithoutClock(Property):
+    """Placeholder for a property that measures time. It only says why it is not checked."""
+
+    def __init__(self, original: Property) -> None:
+        super().__init__()
+        self.name = original.name
+        self.sentence = original.sentence
+
+    def not_judged(self) -> str:
+        """Return why the property is not checked."""
+        return "it measures time, and a search has no clock"
+
+
 class FirstSourceLocations(EventLocator):
     """An `EventLocator` for default checks: it locates only the first events, and never raises."""
 

@@ -27,6 +27,7 @@ from emulators.runs.default_checks import (
     DEFAULT_CHECK_TIMEOUT,
     FirstSourceLocations,
     promised_properties,
+    without_clock,
 )
 from emulators.runs.program import load
 from emulators.runs.run_network import build_network
@@ -186,6 +187,9 @@ def _create_checks(
         configured = list(promised_properties(config, loader.modules()))
     else:
         configured = make_properties(config.chosen_properties(config.checks), loader.modules())
+
+    if config.takeover is not None and config.becomes_untimed:
+        configured = [without_clock(checker) for checker in configured]
 
     properties = [*extra_properties, *configured]
     if config.finding is not None:

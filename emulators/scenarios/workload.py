@@ -138,12 +138,14 @@ class Workload(NamedTuple):
     """
 
     @property
+    def disables_automatic_work(self) -> bool:
+        """Whether a live run switches off work, without which the devices need not terminate."""
+        return bool(self.clients or self.stop or self.constants)
+
+    @property
     def waived_properties(self) -> tuple[str, ...]:
         """The properties that a live run does not check."""
-        # In a live run, all work comes from the user. Each of these three settings switches off
-        # automatic work, without which the devices need not terminate.
-        disables_automatic_work = bool(self.clients or self.stop or self.constants)
-        if disables_automatic_work:
+        if self.disables_automatic_work:
             return ("termination", *self.waives)
         return self.waives
 

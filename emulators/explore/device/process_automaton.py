@@ -16,6 +16,7 @@ from math import inf
 from typing import Any, NamedTuple, NoReturn
 
 from emulators.Device import serves
+from emulators.explore import budget
 from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import Fingerprint
 from emulators.explore.device.global_variables import INITIAL_VALUES, SharedVariableStore
@@ -166,6 +167,7 @@ class ProcessAutomaton:
 
     def check_deadline(self) -> None:
         """Raise `SearchStopped` if the time budget of the search is used up."""
+        budget.raise_if_canceled()
         if time.monotonic() > self.deadline:
             raise SearchStopped("time")
 

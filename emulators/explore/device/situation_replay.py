@@ -11,7 +11,7 @@ The first run is also observed, by a `HistoryRecorder`.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from emulators.base.errors import UsageError
@@ -30,6 +30,7 @@ from emulators.runs.loaded_run import LoadedRun
 from emulators.scenarios.network import Network
 from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.scenarios.topology import TopologyGraph
+from emulators.scenarios.workload import StartedRequest
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.schedule_takeover import ScheduleTakeover
 from emulators.simulation.timing.untimed import UntimedTiming
@@ -58,6 +59,12 @@ class SituationReplay:
             scheduler = self._config.create_scheduler(self.draws_while_loading)
             self.loaded_run = LoadedRun(self._config, scheduler)
 
+        self.is_live = self._config.is_live
+        """Whether all work comes from the user, who makes no request after the situation."""
+        self.awaits_requests = self.is_live and self._config.workload().disables_automatic_work
+        """Whether that leaves devices without work, so that they wait instead of ending."""
+        self.requests: Sequence[StartedRequest] = ()
+        """The requests that the user has made."""
         self.inboxes: list[list[int]] = []
         """For each device, the numbers of the messages in transit to it, oldest first."""
         self.earlier_messages: list[list[int]] = []
@@ -87,6 +94,7 @@ class SituationReplay:
             self._running_devices = [port.index for port in run.running_ports()]
             self._describe_messages(run, recorder)
             self._describe_network(run)
+            self.requests = run.requests
             monitors.message_table.block(run.schedule_takeover.blocks)
         finally:
             with suppress_output():
@@ -131,6 +139,10 @@ class SituationReplay:
         else:
             yield f"only what can follow {self._description} was searched"
         yield from self._lasting_faults
+        if self.is_live:
+            yield "no further request was made"
+        if self.awaits_requests:
+            yield "as the run is live, only waiting for the critical section counted as a deadlock"
 
     def monitor_state(self, monitors: PropertyMonitors) -> int:
         """Return the state of the monitors after they have seen the way to the situation."""

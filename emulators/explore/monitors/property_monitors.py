@@ -178,6 +178,9 @@ class PropertyMonitors:
                 self._dispatch(properties, visible_state, event)
         if visible_state is not None:
             visible_state.enter_situation(unread_counts)
+        # A property's `state` may leave out what cannot change during a search, such as whether the
+        # run is live. So no later state may be taken for the one before the history.
+        self._numbers = {key: number for key, number in self._numbers.items() if number != 0}
         return self._add_successor(0, history, properties, visible_state)
 
     def _fork(self, number: int) -> tuple[list[Property], VisibleState | None]:

@@ -129,6 +129,9 @@ class StateChecker:
     @property
     def _no_device_has_sent(self) -> bool:
         """Whether there are several devices, and none has sent a message in any schedule so far."""
+        situation = self.system.situation
+        if situation is not None and situation.is_live:
+            return False  # The devices may rightly be waiting for the first request of the user.
         return self.system.devices > 1 and not self.system.message_table.envelopes
 
     @property
@@ -150,7 +153,8 @@ class StateChecker:
             for path in local_states.paths_to_quiescence(state[device]):
                 final_state = local_states.device_state(path.target)
                 fails_to_end = must_end and not final_state.has_ended
-                if fails_to_end or (name == "deadlock" and final_state.is_waiting):
+                is_stuck = name == "deadlock" and _waits_in_vain(self.system, final_state)
+                if fails_to_end or is_stuck:
                     stuck[device] = path
                     break
         return stuck
@@ -278,6 +282,13 @@ _ADVERTISED_MEMBERS = ("devices", "ids", "standing", "deadlocked")
 """The members of `_FinalRun` that are suggested to a property that asks for a missing one."""
 
 
+def _waits_in_vain(system: TransitionSystem, state: AutomatonState) -> bool:
+    """Return whether a device in this state is deadlocked if nothing more happens."""
+    if system.situation is not None and system.situation.awaits_requests:
+        return state.has_work  # Any other device may just be waiting for the user.
+    return state.is_waiting
+
+
 class _FinalRun:
     """Stands in for a finished simulation, as the `RunView` that `Property.end` receives."""
 
@@ -289,7 +300,7 @@ class _FinalRun:
             state, _ = system.local_states[index].contents[path.target]
             if state != ABSENT:
                 survivors.append(automaton.inspect(state))
-            if automaton.states[state].is_waiting and not automaton.is_server:
+            if _waits_in_vain(system, automaton.states[state]) and not automaton.is_server:
                 self.deadlocked = True
 
         self.devices: list[Device] = [
@@ -302,6 +313,8 @@ class _FinalRun:
             if isolated.requests and not serves(isolated.device)
         }
         """For each device other than a server that still waits for something, its source line."""
+        if system.situation is not None:
+            self.requests = system.situation.requests
         # The remaining members of a `RunView` are the same at the end of every searched run.
         self.standstill = False
         self.time = _END_TIME

@@ -12,24 +12,26 @@ def explore_from_here(walk: Walk, is_canceled: Callable[[], bool], check: str = 
 
     `check` is an argument of ``explore --check``. The search polls `is_canceled`.
     """
-    from emulators.commands import branch_search  # The model checker is slow to import.
+    # The model checker is slow to import.
+    from emulators.commands.branch_search import open_counterexample, search_from_here
+    from emulators.explore import budget
 
     def report_progress(states: int, depth: int, frontier: int) -> None:
-        if is_canceled():
-            raise KeyboardInterrupt
+        budget.raise_if_canceled()
         walk.report("searched", states)
 
     walk.pause()
     walk.rebuild_if_closed()
     walk.report("searched", 0)
     try:
-        result = branch_search.search_from_here(walk.config, walk.stepper, report_progress, check)
+        with budget.cancelable(is_canceled):
+            result = search_from_here(walk.config, walk.stepper, report_progress, check)
     finally:
         walk.report("searched", None)
 
     example = result.answer.counterexample
     if example is not None:
         with walk.edits.editing_run():
-            branch_search.open_counterexample(walk.config, walk.stepper, example)
+            open_counterexample(walk.config, walk.stepper, example)
         walk.show_failure()
     walk.report("noted", "\n".join(result.lines()))
