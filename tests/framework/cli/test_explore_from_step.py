@@ -13,8 +13,12 @@ from emulators.cli.stepping.step_commands import Walk, do
 from emulators.commands.branch_search import search_from_here
 from emulators.runs.default_checks import with_default_checks
 from emulators.scenarios.actions import Action
+from emulators.scenarios.schedule_options import ScheduleOptions
+from emulators.scenarios.takeover import Takeover
+from emulators.website.handles import handle_of
 from tests.framework.command_line import ROOT, command
 from tests.framework.explore.race import A_COMES_FIRST, FAILS, HANGS, HARMLESS, SEED
+from tests.framework.website import page
 
 PROGRAM = ("--file", "race.py")
 REPLAY = ("--replay", "run.jsonl", *PROGRAM)
@@ -147,3 +151,35 @@ def test_nothing_is_wrong_with_a_live_run_that_waits_for_requests(lecture, algor
     config, stepper = in_steps(live.for_stepping())
     with contextlib.closing(stepper):
         assert search_from_here(config, stepper, lambda *progress: None).answer.holds
+
+
+def test_a_violation_before_the_step_is_still_reported(walk):
+    walk(HANGS, "goto 2", "pick 2", "goto 3", "save run.jsonl")
+    status, out, _ = command("explore", *REPLAY, "--check", A_COMES_FIRST)
+    assert status == 1
+    assert "device 1 has heard 'b'" in out.splitlines()[-1]
+
+
+def test_stress_keeps_the_schedule_of_a_counterexample(walk):
+    walk(FAILS, "goto 2", "explore", "goto 99", "save run.jsonl")
+    assert command("stress", *REPLAY, "--record", "short.jsonl").status == 1
+    assert "b came first" in command("--replay", "short.jsonl", *PROGRAM).out.splitlines()[-1]
+
+
+def test_the_site_acts_in_a_counterexample_after_the_takeover(walk):
+    walk(FAILS, "goto 2", "explore", "goto 99", "save run.jsonl")
+    opened = {"run": {"handle": handle_of(Path("run.jsonl"), [], Path("race.py"))}}
+    outcome = page.act(opened, 3, "drop", 1)
+    assert [kind for _, kind, _ in page.playing(outcome).deeds] == ["takeover", "drop"]
+    assert "b came first" not in page.said(outcome)[1]
+
+
+def test_a_property_that_measures_time_is_not_checked_once_the_clock_has_stopped():
+    config = RunConfig(4, "TokenRing", "async", seed=1, checks=("everyone_enters",))
+    takeover = Action(3, "takeover", takeover=Takeover(ScheduleOptions(moves=5)))
+    _, stepper = in_steps(replace(config, actions=(takeover,)))
+    with contextlib.closing(stepper):
+        stepper.finish()
+        stepper.emulator.run_final_checks()
+        (guard,) = stepper.emulator.properties
+        assert "a search has no clock" in guard.verdict().detail
