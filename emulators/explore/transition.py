@@ -14,6 +14,7 @@ nothing in another run.
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable
+from copy import deepcopy
 from typing import Any, NamedTuple, TypeVar
 
 from emulators.scenarios.fault_kinds import FAULT_MOVES
@@ -58,6 +59,28 @@ class DeviceOutput(NamedTuple):
 
     kind: str
     subject: Any = None
+
+
+class UnhashableSubject:
+    """Wraps a copy of a subject such as a list, because outputs serve as keys of tables."""
+
+    def __init__(self, subject: Any) -> None:
+        self.value = deepcopy(subject)
+
+    def __hash__(self) -> int:
+        return 0  # The rest of a key tells most of them apart.
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, UnhashableSubject) and bool(self.value == other.value)
+
+
+def as_hashable_subject(subject: Any) -> Any:
+    """Return a value of the program in a form that a `DeviceOutput` can hold."""
+    try:
+        hash(subject)
+    except TypeError:
+        return UnhashableSubject(subject)
+    return subject
 
 
 class Transition(NamedTuple):

@@ -72,7 +72,12 @@ from emulators.explore.device.requests import (
 )
 from emulators.explore.device.value_stack import is_stack_readable
 from emulators.explore.monitors.device_snapshots import SnapshotReporter
-from emulators.explore.transition import BoundedDecisions, DeviceOutput, ScheduleStep
+from emulators.explore.transition import (
+    BoundedDecisions,
+    DeviceOutput,
+    ScheduleStep,
+    as_hashable_subject,
+)
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import (
     Scheduler,
@@ -573,11 +578,11 @@ class IsolatedDevice(EmulatorStub):
 
     def note(self, index: int, kind: str, subject: Any) -> None:
         """Record that an operation of the device, such as a read, begins or ends."""
-        self.record_output(kind, subject)
+        self.record_output(kind, as_hashable_subject(subject))
 
     def report_call(self, name: str, value: Any) -> None:
         """Record a call between the device and its application."""
-        self.record_output(CALL, (name, value))
+        self.record_output(CALL, as_hashable_subject((name, value)))
 
     def device_at(self, index: int) -> Device | None:
         """Return the device if it has this index, or else None, since no other one runs here."""

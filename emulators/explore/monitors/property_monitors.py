@@ -23,7 +23,7 @@ from emulators.explore.monitors.conditions import (
 from emulators.explore.monitors.device_snapshots import IDLE, SNAPSHOT, SnapshotTable, VisibleState
 from emulators.explore.monitors.property_caller import PropertyCaller
 from emulators.explore.monitors.vacuity import VacuityTracker
-from emulators.explore.transition import Abstraction, Observations
+from emulators.explore.transition import Abstraction, Observations, UnhashableSubject
 from emulators.properties.guarded_calls import handlers_for, interrupt_endless_loop, run_view_for
 from emulators.properties.mistakes import is_user_defined
 from emulators.properties.property import Property
@@ -254,6 +254,8 @@ class PropertyMonitors:
 
     def _real_subject(self, kind: str, device: int, subject: Any) -> Any:
         """Convert the subject of an observation to what the event has in an ordinary run."""
+        if isinstance(subject, UnhashableSubject):
+            return subject.value
         if isinstance(subject, FailureOutput):
             return Failure(device, "", subject.problem, subject.location, hint=subject.hint)
         if kind in KINDS_WITH_MESSAGE_NUMBER:

@@ -92,3 +92,14 @@ def test_the_arguments_of_a_wait_hide_nothing(arguments, timeouts, tmp_path):
 def test_waits_of_different_lengths_differ_for_a_device_that_reads_the_clock(tmp_path):
     source = "self.medium.wait_for_message(random.choice([1, 5, 2]))\nassert self.medium.now < 5"
     assert ask_about(tmp_path, source, strategy="bfs").verdict == VIOLATED
+
+
+def test_an_operation_may_return_a_list(tmp_path):
+    source = (
+        "from emulators.operations import invoke, respond\n"
+        "invoke(self, 'read')\n"
+        "respond(self, [self.index])\n"
+        "self.medium.send(Note(self.index, 1 - self.index))\n"
+    )
+    answer = ask_about(tmp_path, source, checks=("linearizable=register",))
+    assert "reads (0,), which was never written" in answer.counterexample.violation.reason
