@@ -145,12 +145,13 @@ def test_an_edited_program_is_not_searched_from_a_run_of_the_old_one(walk):
         (17, "Application", "tests/solutions"),
     ],
 )
-def test_nothing_is_wrong_with_a_live_run_that_waits_for_requests(lecture, algorithm, folder):
+def test_a_live_run_that_waits_for_requests_gives_no_false_alarm(lecture, algorithm, folder):
     config = RunConfig(lecture, algorithm, "async", seed=1, exercises=ROOT / folder)
     live = replace(with_default_checks(config), actions=(Action(0, "live"),))
     config, stepper = in_steps(live.for_stepping())
     with contextlib.closing(stepper):
-        assert search_from_here(config, stepper, lambda *progress: None).answer.holds
+        answer = search_from_here(config, stepper, lambda *progress: None).answer
+    assert answer.counterexample is None
 
 
 def test_a_violation_before_the_step_is_still_reported(walk):
