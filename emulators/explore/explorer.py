@@ -353,6 +353,8 @@ class Explorer:
             with rare_garbage_collection():
                 search.run()
             system.monitors.caller.reject_external_state()
+            if system.situation is not None:
+                system.situation.reject_shared_changes()
             answer = self._answer_of(search)
         if isinstance(search, BreadthFirst) and search.result.stop_reason == "states":
             self._continuable_search = search

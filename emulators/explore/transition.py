@@ -177,6 +177,8 @@ class Abstraction(NamedTuple):
     """Whether a device has too many internal steps to follow them all, because it counts."""
     follows_counting_loops: bool = False
     """Whether the search follows such a count along one path, as the verdict depends on its end."""
+    counts_empty_polls: bool = False
+    """Whether a device counts while it waits, in a search that allows no timeouts."""
     symmetric: bool = True
     """Whether the devices named in ``--symmetric`` may be treated as interchangeable."""
     inspects_devices: bool = False

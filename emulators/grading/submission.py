@@ -390,6 +390,7 @@ class Submission:
         moves: int = 0,
         settings: Mapping[str, Any] | None = None,
         story: Callable[[Stage], object] | None = None,
+        story_type: str = "",
         goals: Sequence[Goal] | Mapping[str, Predicate] = (),
         invariants: Sequence[Predicate] = (),
         prunes: Sequence[Goal] = (),
@@ -416,6 +417,8 @@ class Submission:
         - `story`: a function that directs a run, as for `runs`. The search starts where it ends.
           Messages that it holds back are then in transit. Its crashes, partitions and `lose` rules
           stay in force. If it misses a situation of `Stage.reach`, nothing is searched.
+        - `story_type`: `"sync"` tells the story in rounds, although the search is asynchronous. No
+          delays are drawn in rounds, so all `decisions` then go to the program.
         - `goals`: conditions that some schedule has to reach, not necessarily the same schedule.
           Each is a text as after `--goal`, or a function of the devices that are not down. A
           dictionary gives each function a clause for the report, as in `{"a leader is elected":
@@ -428,7 +431,8 @@ class Submission:
           restart, if you name any.
         - `bounds`: limits the random choices, as in `Bounds(work=1)`.
         - `timers`: how often the timers and timeouts of each device may expire. This makes the
-          search of a program with heartbeats or retries finite.
+          search of a program with heartbeats or retries finite. With 0, a device also cannot count
+          the rounds in which it receives nothing.
         - `timeouts`, `depth`, `prunes`, `stages`, `symmetric` and `byzantine` work like the options
           of `explore` with these names.
         - `settings`, `network` and `fifo` work as they do for `runs`, except that `network` cannot
@@ -445,11 +449,13 @@ class Submission:
         decisions = tuple(decisions)
         if story is None and decisions:
             raise ValueError("schedules takes decisions only together with a story")
+        if story_type and (story is None or story_type not in ("sync", type)):
+            raise ValueError('schedules takes story_type="sync" only, and only with a story')
         if story is not None and byzantine:
             raise ValueError("with a story, name the Byzantine devices in its network")
         runs = replace(self, seeds=None, in_turns=False).runs(
             algorithm,
-            types=(type,),
+            types=(story_type or type,),
             devices=(devices,),
             seeds=1,
             network=network,
@@ -458,7 +464,7 @@ class Submission:
             settings=dict(settings or {}),
             fifo=fifo,
         )
-        config = replace(runs.configs[0], seed=1)
+        config = replace(runs.configs[0], type=type, seed=1)
         options = {
             **asked,
             "strategy": "auto" if moves else "bfs",

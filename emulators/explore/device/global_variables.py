@@ -126,6 +126,7 @@ class SharedVariableStore:
         self._owners: list[Any] = [*modules, *classes]
         self._variables: list[_Variable] = []
         self._watched_objects: list[_WatchedObject] = []
+        self._assigned_objects: list[_WatchedObject] = []
         self.not_comparable: list[str] = []
         """The qualified names of the variables whose values cannot be inspected."""
         self._find_variables(modules)
@@ -227,7 +228,29 @@ class SharedVariableStore:
             is_resettable = watched.initial_content is not None and _is_flat(watched.value)
             if watched.has_changed and not is_resettable:
                 raise UnsupportedSharing(f"{watched.qualified_name}, which devices change")
-        self._capture_assignments()
+
+    def remember_assigned_objects(self) -> None:
+        """Take the fingerprints of the mutable objects that a run has assigned to variables.
+
+        An example is a topology that the first constructor draws. Each run to a situation creates
+        its own, and its devices may keep referring to it. So `capture` would miss their changes.
+        """
+        for (owner, name), initial_value in zip(self._variables, self._initial_values, strict=True):
+            value = vars(owner)[name]
+            if value is initial_value or _is_immutable(value):
+                continue
+            qualified_name = f"{owner.__name__}.{name}"
+            try:
+                watched = _WatchedObject(qualified_name, value, fingerprint(value, ()), None)
+            except NotComparable:
+                raise UnsupportedSharing(f"{qualified_name}, which cannot be inspected") from None
+            self._assigned_objects.append(watched)
+
+    def check_assigned_objects(self) -> None:
+        """Raise `UnsupportedSharing` if an object of `remember_assigned_objects` has changed."""
+        for watched in self._assigned_objects:
+            if watched.has_changed:
+                raise UnsupportedSharing(f"{watched.qualified_name}, which devices change")
 
     def reset(self) -> None:
         """Give all variables their initial values, even after changes that were not captured."""

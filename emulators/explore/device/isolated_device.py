@@ -688,12 +688,13 @@ class IsolatedDevice(EmulatorStub):
         """
         reads_clock = self.program.abstraction.reads_clock
         wait_durations = None
-        if reads_clock or self.scheduler.alarms:
+        if reads_clock or self._may_fire_timer:
             wait_durations = tuple(self._wait_durations.get(task) for task in self.requests)
         return (
             *self.main_request,
             self.work_count,
             self.timeout_count,
+            bool(self.scheduler.alarms),
             self.sent_count if self.program.numbers_messages else 0,
             self.scheduler.time if reads_clock else 0,
             wait_durations,
@@ -723,7 +724,12 @@ class IsolatedDevice(EmulatorStub):
     @property
     def is_multitasking(self) -> bool:
         """Whether the device has several tasks, or a timer that may start another one."""
-        return len(self.requests) > 1 or bool(self.scheduler.alarms)
+        return len(self.requests) > 1 or self._may_fire_timer
+
+    @property
+    def _may_fire_timer(self) -> bool:
+        """Whether a timer is set, and the search still allows it to expire."""
+        return bool(self.scheduler.alarms) and self.timeout_count != self.program.max_timeouts
 
     @cached_property
     def source_line(self) -> SourceLocation | None:

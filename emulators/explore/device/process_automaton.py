@@ -95,6 +95,8 @@ class AutomatonState(NamedTuple):
     """The incarnation that a restart here would begin, or 0 if the device cannot restart."""
     may_time_out: bool = True
     """False once as many of its timers and timeouts have expired as the search allows."""
+    empty_polls: int = 0
+    """How often in a row the device had polled in vain when it first got here."""
 
     @property
     def is_kept_from_timing_out(self) -> bool:
@@ -430,6 +432,7 @@ class ProcessAutomaton:
             has_timer=bool(isolated.scheduler.alarms),
             next_incarnation=next_incarnation,
             may_time_out=isolated.timeout_count != self.program.max_timeouts,
+            empty_polls=self._count_empty_polls(origin),
         )
         if fingerprint is None:
             self.opaque_state_count += 1
@@ -440,6 +443,19 @@ class ProcessAutomaton:
         if isolated.scheduler.bounded_decisions.has_drawn_float:
             self.has_drawn_float = True
         self.max_work_count = max(self.max_work_count, isolated.work_count)
+
+    def _count_empty_polls(self, origin: Stimulus) -> int:
+        """Return how many polls have found nothing since the last message, including this step."""
+        previous_state, step, _ = origin
+        if previous_state == ABSENT:
+            # A device that counts gets no idle round before its first message, as that would double
+            # its states. In a situation, it has had such rounds already.
+            is_waiting = self.situation is not None and self.program.abstraction.counts_empty_polls
+            return 1 if is_waiting else 0
+        if step.kind == "message" or (step.kind == "batch" and step.message):
+            return 0
+        count = self.states[previous_state].empty_polls
+        return count + 1 if step.kind in ("nothing", "batch") else count
 
     def _observed_by_conditions(
         self, isolated: IsolatedDevice, previous_state: int, state_key: Any

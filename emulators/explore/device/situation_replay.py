@@ -157,6 +157,7 @@ class SituationReplay:
         if not self._spares[index]:
             self._variables_at_start.reset()
             devices = resume_devices(self._run_to_situation(), program)
+            self._variables_at_start.remember_assigned_objects()
             for device in devices.values():
                 if len(self._spares[device.index]) < _MAX_SPARES:
                     self._spares[device.index].append(device)
@@ -167,6 +168,10 @@ class SituationReplay:
         if device.reporter is not None:
             device.reporter.last_snapshot = self._snapshot_numbers[index]
         return device
+
+    def reject_shared_changes(self) -> None:
+        """Raise `UnsupportedSharing` if devices have changed an object that they got on the way."""
+        self._variables_at_start.check_assigned_objects()
 
     def close(self) -> None:
         """Stop the spare devices."""

@@ -19,6 +19,7 @@ from emulators.base.cannot_tell import CannotTell
 from emulators.events.envelopes import DESTINATION
 from emulators.events.model import CHANGE, CHANNEL_FAULT_KINDS, QUIET, RawEvent
 from emulators.explore.transition import DeviceOutput, Numbering, Unsupported
+from emulators.inspection.tolerant_readers import index_of
 from emulators.kernel.scheduler import Task
 from emulators.properties.polling import PollingDetector
 from emulators.properties.snapshots.value_snapshot import ValueSnapshot, snapshot_of
@@ -33,24 +34,36 @@ class SnapshotTable:
     """Numbers the snapshots of all devices in a search. Equal snapshots get the same number.
 
     `listens` says whether any property wants to know when the network is quiet.
+    `watched` names the only attributes that the properties read, or is empty if they may read any.
+    Snapshots of a device that agree in those attributes count as equal.
     """
 
-    def __init__(self, listens: bool) -> None:
-        """`listens` says whether any property wants to know when the network becomes quiet."""
+    def __init__(self, listens: bool, watched: tuple[str, ...] = ()) -> None:
         self.detects_quiet = listens
+        # A change to any attribute means that a device is still active.
+        self._watched = () if listens else watched
         self._numbers: Numbering[Hashable] = Numbering()
         self.by_number: list[ValueSnapshot] = []
 
     def number_of(self, device: object) -> int:
         """Take a snapshot of a device, and return its number."""
         try:
-            snapshot = snapshot_of(device)
+            watched_part = self._watched_part(device)
+            snapshot = snapshot_of(watched_part)
+            number = self._numbers[snapshot.key]
+            if number == len(self.by_number):
+                self.by_number.append(snapshot if watched_part is device else snapshot_of(device))
         except CannotTell as reason:
             raise Unsupported(str(reason)) from None
-        number = self._numbers[snapshot.key]
-        if number == len(self.by_number):
-            self.by_number.append(snapshot)
         return number
+
+    def _watched_part(self, device: object) -> object:
+        """Return the index and the watched values of a device, or else the whole device."""
+        stored = getattr(device, "__dict__", {})
+        # An attribute that is not stored may be computed from any of the others.
+        if not self._watched or any(name not in stored for name in self._watched):
+            return device
+        return [index_of(device), *(stored[name] for name in self._watched)]
 
 
 class SnapshotReporter:

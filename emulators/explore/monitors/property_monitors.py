@@ -114,7 +114,7 @@ class PropertyMonitors:
         visible_state = None
         if self.caller.inspects_devices:
             detects_quiet = bool(self._quiet_listeners)
-            self.snapshots = SnapshotTable(detects_quiet)
+            self.snapshots = SnapshotTable(detects_quiet, _watched_attributes(chosen))
             visible_state = VisibleState(devices, detects_quiet)
             self.observed_kinds |= {SNAPSHOT, IDLE, "crash"}
             if detects_quiet:  # Any event ends a quiet period.
@@ -305,6 +305,14 @@ def _kinds_handled_by(properties: list[Property]) -> set[str]:
         for kind in (*EVENT_KINDS, CALL, OBSERVE)
         if any(checker.hears(kind) for checker in properties)
     }
+
+
+def _watched_attributes(properties: list[Property]) -> tuple[str, ...]:
+    """Return the only attributes of devices that the properties read, or () for all of them."""
+    readers = [checker for checker in properties if is_user_defined(checker)]
+    if not all(checker.watches for checker in readers):
+        return ()
+    return tuple(sorted({name for checker in readers for name in checker.watches}))
 
 
 def _first_violation(properties: list[Property]) -> Violation | None:

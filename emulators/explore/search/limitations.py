@@ -38,6 +38,10 @@ def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
         yield "a device that sleeps or reads a clock of the time module waits for the next round"
     if _has_reached_timeout_limit(system):
         yield f"each device timed out at most {plural(system.program.max_timeouts or 0, 'time')}"
+    yield from _describe_bounds_of_each_device(system)
+
+
+def _describe_bounds_of_each_device(system: TransitionSystem) -> Iterator[str]:
     for index, local_states in enumerate(system.local_states):
         reason = system.automata[index].opaque_reason
         if local_states.truncated_states and reason:
@@ -47,6 +51,8 @@ def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
                 f"device {index} counts further than a search can follow; only "
                 f"{MAX_COUNTING_STATES} internal steps in a row were explored in every order"
             )
+        if local_states.stopped_counts:
+            yield f"device {index} counts while it waits, which was treated as a timeout"
         if local_states.has_skipped_batches:
             yield (
                 f"device {index} receives many messages at once, and not all of their orders were "
@@ -61,7 +67,9 @@ def has_gaps(system: TransitionSystem) -> bool:
     if _has_simplified_clock(system) or _has_slept_in_round(system):
         return True
     return any(
-        local_states.truncated_states or local_states.has_skipped_batches
+        local_states.truncated_states
+        or local_states.stopped_counts
+        or local_states.has_skipped_batches
         for local_states in system.local_states
     )
 

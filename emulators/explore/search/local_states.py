@@ -112,6 +112,8 @@ class LocalStates:
         """For each local state, the state of the automaton and the inbox."""
         self.truncated_states: set[int] = set()
         """The local states whose internal closure was too large to be followed completely."""
+        self.stopped_counts: set[int] = set()
+        """The local states in which the device was kept from counting another empty poll."""
         self.has_skipped_batches = False
         """Whether some ``receive_all()`` had more possible results than were tried."""
         self._counting_steps = 0
@@ -283,6 +285,10 @@ class LocalStates:
         by_effect: dict[Any, Transition] = {}
         for step, inbox in steps:
             for start in self.automaton.joined_transitions(state, step, shared):
+                if self._counts_toward_timeout(step, start):
+                    self.program.abstraction.require(counts_empty_polls=True)
+                    self.stopped_counts.add(local)
+                    continue
                 completions: Iterable[PartialTransition]
                 if self.is_complete(start, inbox):
                     completions = [(start, inbox)]
@@ -293,6 +299,19 @@ class LocalStates:
                     by_effect.setdefault(_effect_of(transition), transition)
         transitions = by_effect.values()
         return [transition for transition in transitions if transition.has_effect(local, shared)]
+
+    def _counts_toward_timeout(self, step: ScheduleStep, transition: Transition) -> bool:
+        """Return whether a step counts empty polls, in a search that allows no timeouts.
+
+        Such a count is a timeout in disguise, and each of its values would be another state. It
+        shows in that a second empty poll in a row still leads to a state that is new.
+        """
+        if self.program.max_timeouts != 0 or self.program.synchronous:
+            return False
+        is_empty_poll = step.kind == "nothing" or (step.kind == "batch" and not step.message)
+        if not is_empty_poll or transition.messages:
+            return False
+        return self.automaton.states[transition.device_state].empty_polls > 1
 
     def complete_transitions(self, todo: list[PartialTransition]) -> Iterator[PartialTransition]:
         """Extend the transitions in `todo` step by step, and yield each one that is complete.

@@ -79,6 +79,7 @@ class StateChecker:
             return False
         return any(
             local_states.device_state(path.target).is_kept_from_timing_out
+            or path.target in local_states.stopped_counts
             for local_states in self.system.local_states
             for path in local_states.paths_to_quiescence(state[local_states.index])
         )

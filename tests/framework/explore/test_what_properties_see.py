@@ -167,3 +167,50 @@ def is_compared(*arguments, **options):
     except TooMany:
         return False
     return True
+
+
+WATCHED_PROGRAM = """
+from emulators.api.students import Device
+
+class Program(Device):
+    role = "follower"
+
+    def run(self):
+        self.role = "candidate"
+        for self.ticks in range(10):
+            self.medium.wait_for_next_round()
+        self.role = "leader"
+"""
+WATCHING_PROPERTIES = """
+from emulators.properties.property import Property
+
+class Everything(Property):
+    def on_change(self, event):
+        self.role = self.device[event.device].role
+
+class Roles(Everything):
+    watches = ("role",)
+
+class NoLeader(Roles):
+    def on_change(self, event):
+        if self.device[event.device].role == "leader":
+            self.violated("there is a leader")
+"""
+
+
+def search_with_watching_property(folder, name):
+    (folder / "watching.py").write_text(WATCHING_PROPERTIES, encoding="utf-8")
+    loaded(folder, "demo", demo=WATCHED_PROGRAM)
+    config = RunConfig(0, "Program", "async", 2, 1, folder)
+    return explore(config, checks=(f"{folder / 'watching.py'}:{name}",), strategy="bfs")
+
+
+def test_changes_that_no_property_watches_cost_no_states(tmp_path):
+    watched = search_with_watching_property(tmp_path, "Roles")
+    assert watched.holds
+    assert watched.states < search_with_watching_property(tmp_path, "Everything").states / 4
+
+
+def test_a_watched_change_is_seen_after_unwatched_ones(tmp_path):
+    answer = search_with_watching_property(tmp_path, "NoLeader")
+    assert answer.counterexample.violation.reason == "there is a leader"

@@ -41,6 +41,34 @@ class Chat(Device):
 
     def say_later(self, destination, text):
         self.medium.set_timer(60, lambda: self.say(destination, text))
+
+class Counts(Chat):
+    def run(self):
+        self.rounds = 0
+        while True:
+            for word in self.medium.receive_all():
+                self.heard += word.text
+            self.rounds += 1
+            self.medium.wait_for_next_round()
+
+class Maps(Chat):
+    links = None
+
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        Maps.links = Maps.links or [[1], [2], [0]]
+        self.neighbors = Maps.links[index]
+
+    def say(self, destination, texts):
+        super().say(destination, texts)
+        if texts == "!":
+            self.neighbors.append(destination)
+
+class Draws(Chat):
+    def run(self):
+        self.say(self.index, "x")
+        self.heard = str(random.randrange(10))
+        super().run()
 """
 BOTH_TYPES = pytest.mark.parametrize("kind", ["sync", "async"])
 
@@ -50,12 +78,12 @@ def search(tmp_path):
     """Return a function that grades a case with one search."""
     (tmp_path / "exercise1.py").write_text(PROGRAM)
 
-    def grade(story, *checks, **options):
+    def grade(story, *checks, algorithm="Chat", **options):
         def test_it(submission):
             """It holds."""
             submission.schedules(devices=3, story=story, **options).satisfy(*checks)
 
-        (only_case,) = cases_of(case("Chat")(test_it))
+        (only_case,) = cases_of(case(algorithm)(test_it))
         return judged(only_case, Submission(1, tmp_path, out=tmp_path / "out", pages=False))
 
     return grade
@@ -161,6 +189,28 @@ def test_a_running_timer_fires_unless_timers_are_ruled_out(search, timers, outco
         held("a")(stage)
 
     assert search(story, goals=[heard(1, "ta")], timers=timers).outcome is outcome
+
+
+def test_without_timers_a_device_that_counts_its_rounds_has_few_states(search):
+    verdict = search(held("ab"), goals=[heard(1, "c")], timers=0, algorithm="Counts")
+    assert "ran out of states" not in verdict.looked_at
+    assert "an incomplete search did not reach the goal" in verdict.looked_at
+
+
+def test_without_timers_a_device_that_counts_its_rounds_still_receives_in_any_order(search):
+    verdict = search(held("ab"), invariants=never_heard(1, "ba"), timers=0, algorithm="Counts")
+    assert verdict.outcome is Outcome.FAILED
+
+
+@pytest.mark.parametrize(("text", "extent"), [("a", "all schedules"), ("?", "inconclusive")])
+def test_devices_may_share_an_object_of_their_constructors_unless_it_changes(search, text, extent):
+    assert extent in search(held(text), "none", algorithm="Maps").looked_at
+
+
+def test_a_story_in_rounds_gives_all_decisions_to_the_program(search):
+    options = {"story_type": "sync", "decisions": [7, 8, 9], "algorithm": "Draws"}
+    verdict = search(held("ab"), goals={"b overtakes a": heard(1, "8xba")}, **options)
+    assert "some schedule reaches the goal: b overtakes a" in verdict.looked_at
 
 
 def test_a_message_from_before_the_search_can_be_duplicated(search):
