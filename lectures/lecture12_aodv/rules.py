@@ -87,6 +87,17 @@ class NeverACircle(NoLoops):
         """Forget the routes of a device."""
         self.hops.pop(event.device, None)
 
+    # By default, a search pickles a property that inspects devices. That is slow, and it tells
+    # tables apart by the order in which they were filled, which multiplies the states.
+
+    def fork(self) -> Property:
+        """Return a copy with tables of its own."""
+        return super().fork()
+
+    def state(self) -> Hashable:
+        """Return the contents of the tables, regardless of their order."""
+        return super().state()
+
     def _judge_route(self, device: int, last: int) -> None:
         way, here = [], device
         while here not in way and here != last and last in self.hops.get(here, ()):

@@ -1,9 +1,14 @@
-"""Lecture 12: the random network of the template."""
+"""Lecture 12: the random network of the template, and the rules for routes that pass."""
 
 import random
 
 import pytest
 
+from emulators.grading.grader import judged
+from emulators.grading.mutants import SOLUTIONS
+from emulators.grading.outcome import Outcome
+from emulators.grading.submission import Submission
+from emulators.grading.suites import suite
 from exercises import exercise12 as template
 from tests.running import run
 
@@ -56,3 +61,19 @@ def test_probability_arc_is_the_share_of_pairs_that_are_neighbors(probability):
     result = run(12, "AodvNode", "sync", devices=50, seed=1, max_rounds=1, settings=settings)
     share = sum(len(device.neighbors) for device in result.devices) / (50 * 49)
     assert share == pytest.approx(probability, abs=0.05)
+
+
+# -- the suite: loops
+
+
+@pytest.mark.parametrize("cost", ["(0, reply.hops)", "(-reply.sequence_number, 0)"])
+def test_ranking_routes_by_length_alone_or_by_age_alone_creates_no_loop(cost, tmp_path):
+    solution = (SOLUTIONS / "exercise12.py").read_text(encoding="utf-8")
+    variant = solution.replace("cost = (-reply.sequence_number, reply.hops)", f"cost = {cost}")
+    assert variant != solution
+    (tmp_path / "exercise12.py").write_text(variant, encoding="utf-8")
+    [case] = [case for case in suite(12) if case.name == "no_route_leads_in_a_circle"]
+    verdict = judged(case, Submission(12, tmp_path, seeds=1, evidence=False))
+    assert verdict.outcome is Outcome.PASSED
+    assert "all schedules of 6 devices" in verdict.looked_at
+    assert "all schedules of 8 devices" in verdict.looked_at

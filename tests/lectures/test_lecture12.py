@@ -3,12 +3,12 @@
 Judged are the messages: who asks whom, where data goes, and whether it arrives.
 """
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import wraps
-from itertools import combinations, product
+from itertools import combinations, pairwise, product
 
 from emulators.api.lectures import Liar, about, attribute, frozen, words
-from emulators.api.suites import Adversary, CouldNotRun, Failed, case
+from emulators.api.suites import CouldNotRun, Failed, case
 from lectures.lecture12_aodv import original
 from lectures.lecture12_aodv.discovery import (
     informed_replies,
@@ -328,58 +328,180 @@ def test_the_run_ends_by_itself(submission):
 # -- bonus
 
 
-KITE = {(0, 1), (1, 2), (1, 3), (2, 3)}  # a triangle with a tail
-LINE = {(0, 1), (1, 2), (2, 3)}
+DESTINATION = 0
+CHOSEN_NETWORK = {"probability_arc": 0.5}  # so that a draw of 0.0 makes a link, and 0.9 does not
 
 
-def draws(links, destinations):
-    """The draws for some links of four devices, and on each seed for other destinations.
+def kind_of(message):
+    """Return "request", "reply" or "data", or None for any other message."""
+    # Replies come first, because their class may extend that of the requests.
+    kinds = {"AodvRrepMessage": "reply", "AodvRreqMessage": "request", "DataMessage": "data"}
+    return next((kind for name, kind in kinds.items() if name in classes(message)), None)
 
-    A device draws the place of its destination among the three others.
+
+@dataclass(frozen=True)
+class Discoveries:
+    """A situation in which several devices look for a route to device 0 at the same time.
+
+    Their requests take the given `paths`, and the network consists of these paths. The story holds
+    back the messages of the kind `held` to the devices in `held_for`, and the search starts there.
+
+    To keep the search small, all other requests are dropped. They could just as well be slow, so a
+    loop that forms without them can also form in a network that loses nothing.
     """
-    of_links = [0.0 if pair in links else 0.9 for pair in combinations(range(4), 2)]
-    return lambda devices, seed: [*of_links, *destinations[seed % len(destinations)]]
+
+    paths: list[tuple[int, ...]]
+    held: str
+    held_for: set[int]
+    with_data: bool = True
+    """Whether the askers may send data to each other. That costs states, but it shows their loop
+    even if a program keeps its next hops elsewhere than in `forward_path`.
+    """
+
+    @property
+    def size(self):
+        """The number of devices."""
+        return max(max(path) for path in self.paths) + 1
+
+    @property
+    def askers(self):
+        """The devices that look for a route."""
+        return {path[0] for path in self.paths}
+
+    def neighbors(self, device):
+        """Return the neighbors of a device."""
+        links = [set(hop) for path in self.paths for hop in pairwise(path)]
+        return {other for other in range(self.size) if {device, other} in links}
+
+    def is_on_its_path(self, message):
+        """Return whether a message is one of the requests, on a link that it is meant to take."""
+        if kind_of(message) != "request" or attribute(message, "last") != DESTINATION:
+            return False
+        first = attribute(message, "first")
+        hop = (message.source, message.destination)
+        return any(path[0] == first and hop in pairwise(path) for path in self.paths)
+
+    def is_dropped(self, message):
+        """Return whether a message is kept out of the search."""
+        if kind_of(message) == "request":
+            return not self.is_on_its_path(message)
+        # On the original template, a device begins by sending its data to itself.
+        if kind_of(message) != "data" or message.source == message.destination:
+            return False
+        if not self.with_data or attribute(message, "last") != DESTINATION:
+            return True
+        # Data must never arrive, because a search cannot follow the counter that devices share.
+        return not {message.source, message.destination} <= self.askers
+
+    def is_held(self, message):
+        """Return whether a message waits for the search to begin."""
+        is_meant = kind_of(message) == self.held and message.destination in self.held_for
+        return is_meant and not self.is_dropped(message)
+
+    def story(self, stage):
+        """Let every discovery proceed until one of its messages is held back."""
+        paths = [" - ".join(map(str, path)) for path in self.paths]
+        stage.tell(f"requests take the paths {' and '.join(paths)}")
+        with stage.told_as("all other requests and most data are so slow that they count as lost"):
+            stage.lose(self.is_dropped, "the other messages")
+            rule = stage.hold(self.is_held, "the messages of the discoveries")
+
+        def all_are_held(devices):
+            return self.askers <= {attribute(event.message, "first") for event in rule.events}
+
+        situation = f"{stage.name(*self.askers)} all look for device {DESTINATION}"
+        stage.reach(all_are_held, 3, situation)
 
 
-class Detour(Adversary):
-    """Lets devices 2 and 3 ask through each other, and their replies cross before any data goes."""
+# No asker is a neighbor of device 0, because a program may reach its neighbors without a request.
 
-    def on_send(self, event):
-        """Hold back data, the requests that take no detour, and the replies between the two."""
-        sent = event.envelope
-        is_between = {sent.sender, sent.destination} == {2, 3}
-        if sent.is_a("AodvRrepMessage"):
-            if is_between:
-                self.hold(event, 0.5)
-        elif sent.is_a("DataMessage") or (sent.field("first") == sent.sender and not is_between):
-            self.hold(event, 1.5)
+CROSSING_REPLIES = Discoveries(
+    paths=[(1, 2, 3, 4, 5, 0), (2, 1, 5, 0)], held="request", held_for={DESTINATION}
+)
+"""Two replies go around a ring of five in opposite directions, and either may be the newer one.
+
+They offer device 1 a longer route through device 2, and device 2 a shorter one through device 1.
+"""
+
+THREE_REPLIES = Discoveries(
+    paths=[(2, 4, 5, 6, 0), (3, 7, 2, 1, 6, 0), (1, 2, 7, 4, 5, 6, 0)],
+    held="reply",
+    held_for={1, 2, 7},
+    with_data=False,
+)
+"""Two replies cross at device 2, where an older one may have left a route.
+
+This also exposes a rule that rejects too much, such as "newer and shorter": a device passes on a
+route that it has rejected, and its neighbor takes that route.
+"""
+
+LATE_REQUEST = Discoveries(
+    paths=[(2, 1, 4, 0), (3, 2), (1, 2), (1, 3)],
+    held="request",
+    held_for={1, 2, 3},
+    with_data=False,
+)
+"""Devices 2 and 3 learn routes through device 1, and may then get the request of that device."""
 
 
-class LateRequests(Adversary):
-    """Lets device 3 learn its route from device 2, and only then hear the requests of others."""
+def candidate_draws(discoveries):
+    """Yield lists of random numbers that set up `discoveries`, each for one style of program."""
+    devices = range(discoveries.size)
+    our_order = list(combinations(devices, 2))
+    original_order = sorted(our_order, key=lambda pair: pair[1])
+    for pairs, type_of_id in product((our_order, original_order), (None, float, int)):
+        draws = [0.0 if high in discoveries.neighbors(low) else 0.9 for low, high in pairs]
+        for device in devices:
+            # This is a position among the possible destinations, of which device 0 is the first.
+            draws.append(0 if device in discoveries.askers else 1)
+            # A broadcast id may be random, too.
+            if type_of_id is float:
+                draws.append(device / discoveries.size)
+            elif type_of_id is int:
+                draws.append(device + 1)
+        yield draws
 
-    def on_send(self, event):
-        """Hold back the requests of device 3, those to it, and the data: it would end the run."""
-        sent = event.envelope
-        if sent.is_a("DataMessage"):
-            self.hold(event, 2.0)
-        elif sent.is_a("AodvRreqMessage") and 3 in (sent.sender, sent.destination):
-            self.hold(event, 0.6 if sent.sender == 3 else 1.2)
 
-
-def to_the_same_device(submission, links, adversary, ends=(0,)):
-    """Runs in which devices 2 and 3 have data for one of some `ends`, the others for any device."""
-    destinations = [(*others, end, end) for end in ends for others in product(range(3), repeat=2)]
-    return submission.runs(
+def sets_up(submission, discoveries, draws):
+    """Return whether these random numbers give a program the network and askers that are meant."""
+    trial = replace(submission.aside(), seeds=None, in_turns=False)
+    [run] = trial.runs(
         types=("sync",),
-        devices=(4,),
-        seeds=len(destinations),
-        decisions=draws(links, destinations),
-        adversary=adversary,
-        settings={"probability_arc": 0.5},
-        max_rounds=50,
-        max_messages=1_000,
+        devices=(discoveries.size,),
+        seeds=1,
+        decisions=lambda size, seed: draws,
+        settings=CHOSEN_NETWORK,
+        max_rounds=3,
     )
+    devices = range(discoveries.size)
+    if any(neighbors(run, device) != discoveries.neighbors(device) for device in devices):
+        return False
+    sent = [event.message for event in run.trace.of("send")]
+    askers = {attribute(request, "first") for request in filter(discoveries.is_on_its_path, sent)}
+    return askers == discoveries.askers
+
+
+def require_no_loops(submission, discoveries):
+    """Demand that no order of the messages of some route discoveries leads to a loop."""
+    if submission.is_original and submission.needs_devices(10, few=discoveries.size):
+        return  # The program names a device that this network lacks.
+    # On the original template, `no_loops` reads the tables only at the end of a run.
+    submission = replace(submission, rests_on="ours")
+    for draws in candidate_draws(discoveries):
+        if sets_up(submission, discoveries, draws):
+            break
+    else:
+        submission.coverage.note("nothing was searched, because the devices look for other routes")
+        return
+    submission.schedules(
+        devices=discoveries.size,
+        story=discoveries.story,
+        story_type="sync",
+        decisions=draws,
+        settings=CHOSEN_NETWORK,
+        timers=0,
+        states=3_000,
+    ).satisfy("no_loops")
 
 
 @case(
@@ -394,10 +516,11 @@ def to_the_same_device(submission, links, adversary, ends=(0,)):
 def test_no_route_leads_in_a_circle(submission):
     """No route contains a loop, even when replies overtake each other."""
     require_discovered_routes(submission)
+    require_no_loops(submission, CROSSING_REPLIES)
+    require_no_loops(submission, THREE_REPLIES)
     if submission.is_original:
         submission.runs(devices=(12, 16), seeds=20, **SLOW).satisfy("no_loops")
     else:
-        to_the_same_device(submission, KITE, Detour, ends=(0, 1)).satisfy("no_loops")
         submission.stress(runs=20).satisfy("no_loops")
 
 
@@ -434,8 +557,8 @@ def test_others_may_answer(submission):
 )
 def test_answers_of_others_lead_in_no_circle(submission):
     """ImprovedAodvNode: no route contains a loop."""
-    to_the_same_device(submission, KITE, Detour).satisfy("no_loops")
-    to_the_same_device(submission, LINE, LateRequests).satisfy("no_loops")
+    require_no_loops(submission, LATE_REQUEST)
+    require_no_loops(submission, CROSSING_REPLIES)
     submission.runs(devices=(12,), seeds=12, **SLOW).satisfy("no_loops")
 
 
