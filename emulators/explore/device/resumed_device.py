@@ -163,7 +163,7 @@ class ResumedDevice(IsolatedDevice):
         self.sent_count = run.sent  # so that new serial numbers differ from all earlier ones
         self.in_critical_section = self.index in run.critical_section.inside
         self._has_begun = True
-        port.connect_medium_to(self)
+        self._take_over_medium()
 
         self.byzantine_behavior = port.byzantine_behavior
         port.byzantine_behavior = None
@@ -173,6 +173,17 @@ class ResumedDevice(IsolatedDevice):
         self.scheduler.continue_from(run.scheduler, self._state.time, self._state.tasks)
         if not port.ended:  # Otherwise its threads and timers have ended with it.
             self._adopt_waits()
+
+    def _take_over_medium(self) -> None:
+        """Let the medium's calls come here. Methods that the program has wrapped stay wrapped."""
+        attributes = vars(self._port.medium)
+        wrappers = {
+            name: value
+            for name, value in attributes.items()
+            if callable(value) and getattr(value, "__self__", None) is not self._port
+        }
+        self._port.connect_medium_to(self)
+        attributes.update(wrappers)
 
     def _adopt_waits(self) -> None:
         """Turn what the tasks wait for into requests, and set the timers again."""

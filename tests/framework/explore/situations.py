@@ -67,6 +67,15 @@ class Program(Player):
         self.keep(receive())
         send(Note(self.index, self.other(), "second"))
 
+    def wrap_send(self):
+        send = self.medium.send
+
+        def send_and_note(message):
+            self.note()
+            send(message)
+
+        self.medium.send = send_and_note
+
     def timer(self):
         self.medium.set_timer(0.15, self.ring)
 

@@ -30,6 +30,7 @@ STYLES = {
     "chosen senders": ["send, receive from itself", "send to itself, listen from the other"],
     "legacy syntax": ["send, listen in legacy syntax", "listen in legacy syntax, send"],
     "methods in variables": ["use kept methods", "send, listen"],
+    "a wrapped medium": ["wrap send, send, wait, send", "listen"],
     "threads": ["thread, locked, join", "listen"],
     "timers": ["timer, send, await event", "listen, listen"],
     "an event with a timeout": ["timer, await event for a time, await event", ""],
