@@ -116,6 +116,15 @@ def current_task() -> object:
     return _OUTSIDE_TASKS if task is None else task
 
 
+def _is_being_killed() -> bool:
+    """Return whether the running task is on its way out, as when its device crashes.
+
+    A wait for a condition may then fail to get its lock back, which is not the program's fault.
+    """
+    task = current_task()
+    return isinstance(task, Task) and not task.alive
+
+
 class Lock:
     """Stand-in for ``threading.Lock``. `release` hands it to the task that has waited longest."""
 
@@ -145,6 +154,8 @@ class Lock:
     def release(self) -> None:
         """Release the lock, and give it to the next waiting task."""
         if not self._locked:
+            if _is_being_killed():
+                return
             raise RuntimeError("release unlocked lock")
         self._locked = wake_next_waiter(self._waiters)  # it stays locked if a waiter takes over
         if self._has_switch_points:
@@ -191,6 +202,8 @@ class RLock:
     def release(self) -> None:
         """Undo one `acquire`; after the last one the lock is free."""
         if self._owner is not current_task():
+            if _is_being_killed():
+                return
             raise RuntimeError("cannot release un-acquired lock")
         self._depth -= 1
         if self._depth == 0:

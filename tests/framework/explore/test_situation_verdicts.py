@@ -186,6 +186,21 @@ def test_a_counterexample_replays_from_its_recording(asked, tmp_path):
     stepper.close()
 
 
+@pytest.mark.parametrize("lock", ["Lock", "RLock"])
+def test_a_crash_during_a_wait_for_a_condition_is_no_failure(lock, tmp_path):
+    source = f"""
+condition = threading.Condition(threading.{lock}())
+def hold():
+    with condition:
+        self.medium.wait_for_message()
+with condition:
+    threading.Thread(target=hold).start()
+    condition.wait()
+"""
+    options = SearchOptions(program(tmp_path, source), ("none",), faults=Faults(crashes=1))
+    assert not any(run.violations for run in Explorer(options).random_runs(10))
+
+
 def test_a_livelock_after_the_situation_is_found(tmp_path):
     source = """
 self.medium.send(Note(self.index, 1 - self.index))
