@@ -10,8 +10,8 @@ Start with `run_search`, the entry point, and then read `explorer`, which carrie
 - The question: `search_options`, `situation`, `promised_checks`, `fault_model`, `byzantine_values`
   and `budget`. `goals` asks the opposite one: whether some schedule gets somewhere.
 - The work: `device` turns each device into an automaton, `monitors` does the same for the
-  properties, `search` visits the combined states, and `counterexample` replays and shrinks a path
-  to a violation.
+  properties, `system_builder` combines them, `search` visits the combined states, and
+  `counterexample` replays and shrinks a path to a violation.
 - The result: `answer` holds the verdict, `untried` lists what it does not cover, and `report`
   formats it as text or JSON.
 """

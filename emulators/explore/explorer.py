@@ -1,4 +1,4 @@
-"""Carries out one search: builds the state space of a program, searches it, and gives a verdict.
+"""Carries out one search: visits the states of a program, and gives a verdict.
 
 The program runs unchanged. The search first assumes that its behavior does not depend on clocks,
 threads or shared variables. When a device does use one of them, the search starts over with a finer
@@ -11,10 +11,8 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
-from types import ModuleType
-from typing import Any, NamedTuple
 
 from emulators.base.errors import UsageError
 from emulators.base.outcomes import HOLDS as PROPERTY_HOLDS
@@ -37,13 +35,9 @@ from emulators.explore.counterexample.schedule_replay import (
 )
 from emulators.explore.counterexample.shrink import shortest_counterexample, shrink_path
 from emulators.explore.counterexample.single_schedule import answer_for_schedule
-from emulators.explore.device.batch_medium import BatchCallMedium, BatchMedium
-from emulators.explore.device.global_variables import SharedVariableStore, UnsupportedSharing
-from emulators.explore.device.program_model import ProgramModel
-from emulators.explore.device.situation_replay import SituationReplay
-from emulators.explore.fault_model import FaultModel, fault_model_of
-from emulators.explore.monitors.conditions import StateCondition, describe_condition_bounds
-from emulators.explore.monitors.property_monitors import NoFailure, PropertyMonitors
+from emulators.explore.fault_model import FaultModel
+from emulators.explore.monitors.conditions import describe_condition_bounds
+from emulators.explore.monitors.property_monitors import NoFailure
 from emulators.explore.monitors.vacuity import always_exempt_devices
 from emulators.explore.search.default_search import RandomPolicy, run_default_search
 from emulators.explore.search.global_states import TransitionSystem
@@ -54,7 +48,6 @@ from emulators.explore.search.limitations import (
 )
 from emulators.explore.search.livelock import find_livelock
 from emulators.explore.search.parallel import ParallelSearch
-from emulators.explore.search.round_based import RoundBasedSystem
 from emulators.explore.search.state_checker import StateChecker
 from emulators.explore.search.strategies import (
     MAX_OPAQUE_STATES,
@@ -66,8 +59,8 @@ from emulators.explore.search.strategies import (
     SearchStrategy,
 )
 from emulators.explore.search_options import CAN_FINISH, LIVELOCK, SearchOptions
+from emulators.explore.system_builder import SystemBuilder
 from emulators.explore.transition import (
-    Abstraction,
     Nondeterministic,
     RestartSearch,
     SearchInconclusive,
@@ -75,19 +68,10 @@ from emulators.explore.transition import (
     Transition,
 )
 from emulators.explore.untried import list_untried
-from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
-from emulators.kernel.decisions import Recording, Seeded
-from emulators.kernel.scheduler import Scheduler, activate_scheduler
-from emulators.Medium import CallMedium, Medium
-from emulators.properties.factories import exempt_byzantine
-from emulators.properties.method_calls import report_method_calls
 from emulators.properties.property import Property
 from emulators.properties.property_verdict import PropertyVerdict
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
-from emulators.runs.program import load
-from emulators.runs.run_network import build_network
-from emulators.scenarios.network import Network, fixed_byzantine_devices
 from emulators.simulation import watchdog
 from emulators.simulation.garbage_collection import rare_garbage_collection
 from emulators.stand_ins.loader import ProgramCode
@@ -119,7 +103,7 @@ def ignore_progress(states: int, depth: int, frontier: int) -> None:
 
 
 class Explorer:
-    """Builds the transition system of a program, searches it, and confirms any violation."""
+    """Searches the transition system of a program, and confirms any violation."""
 
     def __init__(
         self, options: SearchOptions, progress: ProgressCallback = ignore_progress
@@ -127,14 +111,16 @@ class Explorer:
         self.options = options
         self.on_progress = progress
         self._quiescent_checks = options.quiescent_checks
-        self._abstraction = Abstraction()
-        self._reached_todos: dict[str, None] = {}  # an ordered set, which the devices fill
+        self._builder = SystemBuilder(options)
         self._polls_outside_user_code = 0
-        self.fault_model = FaultModel(options.faults).with_victims(options.victims)
-        """The faults to try. Those of the scenario are added when the program is loaded."""
         self.system: TransitionSystem | None = None
         """The transition system of the latest search."""
         self._continuable_search: BreadthFirst | None = None
+
+    @property
+    def fault_model(self) -> FaultModel:
+        """The faults to try. Those of the scenario are added when the program is loaded."""
+        return self._builder.fault_model
 
     def search(self) -> ExploreAnswer:
         """Search all schedules with the chosen strategy, and return the answer."""
@@ -174,7 +160,7 @@ class Explorer:
         """Add the scenario's faults to `self.fault_model`, which building the system does."""
         # What a search cannot model is no obstacle to a single run.
         with contextlib.suppress(SearchInconclusive):
-            self._build_system(self.options).close()
+            self._builder.build(self.options).close()
 
     def progress(self) -> int:
         """Return a number that the watchdog polls to detect an endless loop in the user's code.
@@ -205,106 +191,6 @@ class Explorer:
         if answer.counterexample is not None and self.options.save is not None:
             save_recording(answer.counterexample, self.options.run_properties, self.options.save)
 
-    # -- building the transition system
-
-    def _build_system(self, options: SearchOptions) -> TransitionSystem:
-        """Load the program, and return its transition system with monitors for all properties."""
-        config = options.config
-        situation = None
-        if options.situation is not None:
-            situation = SituationReplay(options.situation, options.in_rounds)
-        device_class, modules, network, properties = _load_program(options, situation)
-        shared = SharedVariableStore(modules)
-        monitors = self._build_monitors(options, properties, shared)
-        if situation is not None:
-            shared = situation.observe(monitors, shared)
-            network = situation.network
-
-        fault_model = fault_model_of(network, options.faults, config.devices, config.seed or 0)
-        fault_model = fault_model.with_victims(options.victims)
-        if options.in_rounds:
-            fault_model = fault_model.for_rounds()
-        self.fault_model = fault_model
-        factory, byzantine = fault_model.device_factory(device_class, config.devices)
-
-        graph = fault_model.topology_graph(config.devices) if situation is None else situation.graph
-        program = ProgramModel(
-            factory,
-            config.devices,
-            self._abstraction,
-            medium_class=self._choose_medium(options, monitors, device_class),
-            bounds=options.bounds,
-            synchronous=options.in_rounds,
-            numbers_messages=monitors.observes_messages,
-            keeps_final_state=monitors.has_end_checks or bool(monitors.observed_states.conditions),
-            snapshots=monitors.snapshots,
-            graph=graph,
-            fifo_senders=fault_model.fifo_senders(config),
-            byzantine=byzantine,
-            faults=fault_model.faults,
-            fault_scope=fault_model.scope,
-            early_timeouts=options.timeouts or self._abstraction.has_threads,
-            reduced=self._may_join_steps(options) and not _needs_single_steps(options),
-            keeps_all_states=CAN_FINISH in options.checks,
-            reached_todos=self._reached_todos,
-            max_timeouts=options.timers,
-        )
-        system_class = RoundBasedSystem if options.in_rounds else TransitionSystem
-        return system_class(program, shared, monitors, situation)
-
-    def _build_monitors(
-        self, options: SearchOptions, properties: list[Property], shared: SharedVariableStore
-    ) -> PropertyMonitors:
-        """Return the monitors for all properties and conditions.
-
-        Raises `UnsupportedSharing` or `UsageError` if the search cannot provide what they read.
-        """
-        abstraction = self._abstraction
-        conditions = options.conditions() + options.guiding_conditions()
-        if abstraction.shares_variables:
-            _reject_shared_reads(conditions, shared)
-        monitors = PropertyMonitors(
-            properties, conditions, options.config.devices, options.in_rounds, abstraction
-        )
-        inspects_devices = monitors.snapshots is not None
-        if inspects_devices and abstraction.shares_variables:
-            names = ", ".join(sorted(shared.variable_names()))
-            raise UnsupportedSharing(f"{names}, which a property may look at")
-        if inspects_devices and options.symmetric:
-            raise UsageError(
-                "--symmetric cannot be combined with a property that looks at the devices"
-            )
-        return monitors
-
-    def _may_join_steps(self, options: SearchOptions) -> bool:
-        """Return whether consecutive steps of a device may be joined into one transition.
-
-        That is unsound if a thread, or a change to a shared variable, can come between them.
-        """
-        abstraction = self._abstraction
-        return options.reduced and not (abstraction.shares_variables or abstraction.has_threads)
-
-    def _choose_medium(
-        self, options: SearchOptions, monitors: PropertyMonitors, device_class: Any
-    ) -> type[Medium]:
-        """Return the class of the medium through which the devices send and receive.
-
-        A batch medium receives several messages in one step, which makes the search smaller. It is
-        used unless something depends on the individual receives. Each of the two kinds has a
-        ``Call`` variant for programs in the legacy syntax.
-        """
-        needs_single_receives = (
-            options.in_rounds
-            or monitors.snapshots is not None
-            or "receive" in monitors.observed_kinds
-            or self.fault_model.faults.restarts > 0
-            or options.situation is not None  # Its devices have an ordinary medium already.
-        )
-        uses_legacy_syntax = factory_uses_legacy_syntax(device_class)
-        if self._may_join_steps(options) and not needs_single_receives:
-            return BatchCallMedium if uses_legacy_syntax else BatchMedium
-        return CallMedium if uses_legacy_syntax else Medium
-
     # -- searching
 
     def _search_and_shorten(self) -> ExploreAnswer:
@@ -329,7 +215,7 @@ class Explorer:
             try:
                 search, answer = self._search_once(options)
             except RestartSearch as restart:
-                self._abstraction = restart.abstraction
+                self._builder.abstraction = restart.abstraction
                 continue
             except SearchStopped as stop:  # The limit was reached before the first state.
                 reason = str(stop)
@@ -340,8 +226,8 @@ class Explorer:
                 _copy_statistics(search, answer)
                 answer.left_out = list_untried(self.options, self.fault_model, search.system)
             answer.strategy = options.strategy
-            answer.todos = list(self._reached_todos)
-            answer.follows_counting_loops = self._abstraction.follows_counting_loops
+            answer.todos = list(self._builder.reached_todos)
+            answer.follows_counting_loops = self._builder.abstraction.follows_counting_loops
             return answer
 
     def _search_once(self, options: SearchOptions) -> tuple[SearchStrategy, ExploreAnswer]:
@@ -368,7 +254,7 @@ class Explorer:
             previous.extend_limits(options)
             return previous
         strategy = ParallelSearch if options.jobs > 1 else _STRATEGIES[options.strategy]
-        checker = StateChecker(self._build_system(options), self._quiescent_checks)
+        checker = StateChecker(self._builder.build(options), self._quiescent_checks)
         return strategy(checker, options, self.on_progress)
 
     def _answer_of(self, search: SearchStrategy) -> ExploreAnswer:
@@ -521,63 +407,6 @@ class Explorer:
         skipped = self.options.skipped_properties
         verdicts += [PropertyVerdict(name, "", UNDECIDED, NO_CLOCK_REASON) for name in skipped]
         return verdicts
-
-
-class _LoadedProgram(NamedTuple):
-    """The user's program, freshly loaded for one search."""
-
-    device_class: Any
-    modules: list[ModuleType]
-    network: Network | None
-    properties: list[Property]
-
-
-def _load_program(options: SearchOptions, situation: SituationReplay | None) -> _LoadedProgram:
-    """Load the program and its scenario, and create the properties that will watch it.
-
-    A `situation` has loaded them already, for the run that leads to it. Raises `UnsupportedSharing`
-    if loading draws random numbers, which a search cannot vary.
-    """
-    config = options.config
-    if situation is None:
-        draws = Recording(Seeded(config.seed or 0))
-        scheduler = Scheduler(draws)
-        scheduler.attach()
-        with activate_scheduler(scheduler), suppress_output():
-            loader, _, device_class = load(config)
-            network = build_network(config, loader)
-    else:
-        draws = situation.draws_while_loading
-        loaded = situation.loaded_run
-        loader, device_class, network = loaded.loader, loaded.device_class, loaded.network
-    properties = options.create_properties(loader.modules())
-    if draws.taken:
-        raise UnsupportedSharing("the file draws random numbers while it is loaded")
-    exempt_byzantine(properties, fixed_byzantine_devices(config.network, config.devices))
-    report_method_calls(loader.modules(), properties)
-    return _LoadedProgram(device_class, list(loader.modules()), network, properties)
-
-
-def _needs_single_steps(options: SearchOptions) -> bool:
-    """Return whether the options need every internal step of a device as a separate transition.
-
-    For example, a timeout may expire between two such steps, and a livelock may consist of them.
-    """
-    return options.timeouts or options.strategy in ("random", "pct") or LIVELOCK in options.checks
-
-
-def _reject_shared_reads(conditions: Iterable[StateCondition], shared: SharedVariableStore) -> None:
-    """Raise `UnsupportedSharing` if a condition may read a variable that the devices share.
-
-    A condition whose `attributes` are None may read any attribute.
-    """
-    for condition in conditions:
-        readable = shared.variable_names()
-        if condition.attributes is not None:
-            readable = readable & set(condition.attributes)
-        if readable:
-            names = ", ".join(sorted(readable))
-            raise UnsupportedSharing(f"{names}, which {condition.text!r} may look at")
 
 
 def _count_executed_steps(system: TransitionSystem) -> int:

@@ -49,7 +49,7 @@ class HistoryRecorder(Observer):
             self._append(event)
 
         on_quiet = self._append if snapshots.detects_quiet else None
-        self._watcher = RunWatcher(run, record_change, on_quiet)
+        self._watcher = RunWatcher(run, record_change, on_quiet, snapshots.watched)
         for index in self._watcher.indices():
             self._inspect_safely(record_snapshot, index)
         run.scheduler.after_step.append(partial(self._inspect_safely, self._watcher.after_step))

@@ -41,7 +41,7 @@ class SnapshotTable:
     def __init__(self, listens: bool, watched: tuple[str, ...] = ()) -> None:
         self.detects_quiet = listens
         # A change to any attribute means that a device is still active.
-        self._watched = () if listens else watched
+        self.watched = () if listens else watched
         self._numbers: Numbering[Hashable] = Numbering()
         self.by_number: list[ValueSnapshot] = []
 
@@ -61,9 +61,9 @@ class SnapshotTable:
         """Return the index and the watched values of a device, or else the whole device."""
         stored = getattr(device, "__dict__", {})
         # An attribute that is not stored may be computed from any of the others.
-        if not self._watched or any(name not in stored for name in self._watched):
+        if not self.watched or any(name not in stored for name in self.watched):
             return device
-        return [index_of(device), *(stored[name] for name in self._watched)]
+        return [index_of(device), *(stored[name] for name in self.watched)]
 
 
 class SnapshotReporter:

@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from emulators.explore import explorer
+from emulators.explore import system_builder
 from emulators.explore.answer import BOUNDED, HOLDS, VIOLATED
 from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.search import default_search as turns
@@ -56,8 +56,8 @@ def test_a_search_in_turns_visits_each_state_once_like_a_single_search(short_tur
 
 
 def test_a_later_turn_continues_without_loading_the_program_again(short_turns, monkeypatch):
-    load_program = Mock(wraps=explorer._load_program)
-    monkeypatch.setattr(explorer, "_load_program", load_program)
+    load_program = Mock(wraps=system_builder._load_program)
+    monkeypatch.setattr(system_builder, "_load_program", load_program)
     assert ask("SuzukiKasami", bounds=ONCE, states=100, moves=1).states >= 100
     assert load_program.call_count == 1
 

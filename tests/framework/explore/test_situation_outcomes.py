@@ -60,7 +60,8 @@ def test_a_synchronous_run_can_be_continued_in_rounds(style, tmp_path):
 @pytest.mark.parametrize("style", ["blocking", "polling", "timers"])
 def test_from_step_zero_the_search_is_the_ordinary_one(style, faults, tmp_path):
     config = written(tmp_path, STYLES[style])
-    ordinary, from_start = set(), set()
+    ordinary = set()
+    from_start = set()
     Explorer(
         SearchOptions(config, (), "bfs", faults=faults, invariants=(noting(ordinary),))
     ).search()
