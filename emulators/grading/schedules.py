@@ -198,6 +198,8 @@ def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
         schedules += " after the story"
     if not answer.holds:
         return f"a search of the {schedules} was inconclusive"
+    if options.states == 0:
+        return f"{answer.walks:,} random {schedules}"
     if answer.stop_reason == "states":
         return f"some {schedules} (the search ran out of states after {answer.states:,})"
     is_all = answer.verdict == HOLDS or (options.situation is not None and answer.is_complete)

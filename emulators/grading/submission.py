@@ -426,7 +426,7 @@ class Submission:
         - `invariants`: functions of the devices that must be true in every state.
         - `states`: the search stops after so many, so the verdict is the same on every machine.
         - `moves`: adds random runs with that many moves in total, for programs such as Paxos in
-          which a breadth-first search does not get far.
+          which a breadth-first search does not get far. With `states=0`, there are only these runs.
         - `faults`: the faults to try, as in `Faults(losses=1)`. Only the `victims` crash or
           restart, if you name any.
         - `bounds`: limits the random choices, as in `Bounds(work=1)`.

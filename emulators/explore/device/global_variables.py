@@ -19,6 +19,7 @@ import functools
 import operator
 import re
 from collections.abc import Hashable, Iterable, Iterator
+from functools import lru_cache
 from random import Random
 from types import (
     BuiltinFunctionType,
@@ -331,14 +332,21 @@ def _assigned_names(module: ModuleType) -> set[str]:
     """
     names: set[str] = set()
     for code in _code_objects_in(module):
-        for instruction in dis.get_instructions(code):
-            if instruction.opname in _ASSIGNING_INSTRUCTIONS:
-                names.add(instruction.argval)
+        names |= _names_assigned_in(code)
         if not _NAMES_THAT_ASSIGN_ANYTHING.isdisjoint(code.co_names):
             names.update(vars(module))
             for cls in _classes_defined_in(module):
                 names.update(vars(cls))
     return names
+
+
+@lru_cache(maxsize=4096)  # Disassembling is slow, and each search of a suite needs it again.
+def _names_assigned_in(code: CodeType) -> frozenset[str]:
+    return frozenset(
+        instruction.argval
+        for instruction in dis.get_instructions(code)
+        if instruction.opname in _ASSIGNING_INSTRUCTIONS
+    )
 
 
 def _code_objects_in(module: ModuleType) -> set[CodeType]:

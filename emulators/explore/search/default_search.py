@@ -160,7 +160,9 @@ def _answer_for_random_run(
     if violation is None:
         return ExploreAnswer(UNKNOWN, ["what a random run found cannot be reproduced"])
     counterexample = run.to_counterexample(violation)
-    state_limit = min(SHORTENING_STATES, options.states or SHORTENING_STATES)
+    state_limit = SHORTENING_STATES
+    if options.states is not None:
+        state_limit = min(state_limit, options.states)
     if not options.in_rounds and answer.states < state_limit:
         answer = search(replace(options, states=state_limit, jobs=1))
     return replace(

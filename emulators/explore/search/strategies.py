@@ -212,6 +212,8 @@ class BreadthFirst(SearchStrategy):
             violating_state = self._visit_initial_states()
             if violating_state is not None:
                 return violating_state
+        if self.options.states == 0:  # In a polling program, even one state takes long to expand.
+            raise SearchStopped("states")
         while self._frontier or self._next_frontier:
             if self._is_at_max_depth():
                 return self._check_last_level()

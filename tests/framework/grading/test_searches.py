@@ -132,6 +132,14 @@ def test_a_goal_needs_no_story_and_may_be_a_text(search, goal, outcome):
     assert search(None, goals=[goal]).outcome is outcome
 
 
+def test_without_states_only_random_schedules_are_tried(search):
+    random_only = {"states": 0, "moves": 500}
+    passed = search(held("ab"), invariants=never_heard(1, "c"), **random_only)
+    assert "random schedules of 3 devices after the story" in passed.looked_at
+    failed = search(held("ab"), invariants=never_heard(1, "ba"), **random_only)
+    assert failed.outcome is Outcome.FAILED
+
+
 def test_a_reached_goal_does_not_end_the_search_for_violations(search):
     verdict = search(held("ab"), goals=[heard(1, "a")], invariants=never_heard(1, "ba"))
     assert verdict.outcome is Outcome.FAILED
