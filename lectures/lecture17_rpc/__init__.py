@@ -30,9 +30,14 @@ def _of_polite_clients() -> Sequence[Declared]:
 
 
 def _of_replicas() -> Sequence[Declared]:
-    from lectures.lecture17_rpc import deadlines, replica_rules, view_rules
+    from lectures.lecture17_rpc import agreement, deadlines, replica_rules, view_rules
 
-    return [view_rules.ViewRules, replica_rules.ReplicaRules, deadlines.ReplicasInTime]
+    return [
+        view_rules.ViewRules,
+        replica_rules.ReplicaRules,
+        deadlines.ReplicasInTime,
+        agreement.BackupAgrees,
+    ]
 
 
 def _workload() -> Workload:

@@ -6,8 +6,8 @@ bonus, primary-backup replication.
 
 from collections import Counter
 
-from emulators.api.lectures import about
-from emulators.api.suites import Adversary, case, uses_request
+from emulators.api.lectures import about, frozen
+from emulators.api.suites import Adversary, Bounds, case, uses_request
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
     SERVER,
@@ -678,6 +678,85 @@ def replicated(submission, *stories):
         satisfy_replicated(submission, submission.runs(story=story, **options), *REPLICATED)
 
 
+# A search tries the orders in which the replicas can learn of a new view and receive requests. No
+# timer fires in it, so it needs only one copy of each message, and no more pings.
+
+CLEO = 6  # a third client
+
+
+def is_new_view_for_a_replica(message):
+    is_for_replica = message.destination in (PRIMARY, BACKUP, SPARE)
+    return is_for_replica and isinstance(message, ViewIs) and message.view[0] > FIRST_VIEW.number
+
+
+def is_late_request(message):
+    return is_request(message) and message.source in (ADA, BOB)
+
+
+def lose_repetitions(story):
+    """Drop each late request or new view that equals an earlier one, and return the rule."""
+    seen = set()
+
+    def is_repetition(message):
+        if not (is_late_request(message) or is_new_view_for_a_replica(message)):
+            return False
+        content = frozen(message)
+        was_seen = content in seen
+        seen.add(content)
+        return was_seen
+
+    return story.lose(is_repetition, "repetitions of held messages")
+
+
+def requests_race_with_a_new_view(story):
+    """The primary is replaced, but no replica knows that yet.
+
+    One client has a request in transit to both primaries, and another to the new one. Each can
+    arrive before, during or after the state transfer.
+    """
+    story.call("replica", (PRIMARY, BACKUP, SPARE))
+    story.call("client", (ADA, BOB, CLEO))
+    requests = story.hold(is_late_request, f"the requests of {story.name(ADA, BOB)}")
+    repetitions = lose_repetitions(story)
+    loses(story, BOB, PRIMARY)
+    # Without a first append, the spare would have the right state even before the transfer.
+    cleo = story.device(CLEO)
+    if not story.reach(lambda devices: cleo.calls_answered > 0, TAKEOVER, "a call is answered"):
+        return
+
+    views = story.hold(is_new_view_for_a_replica, "new views for the replicas")
+    loses(story, PRIMARY, SERVER)
+
+    def is_all_in_transit(devices):
+        held = [event.envelope for event in requests.events + views.events]
+        links = {(envelope.sender, envelope.destination) for envelope in held}
+        return links >= {(ADA, BACKUP), (BOB, BACKUP), (SERVER, BACKUP), (SERVER, SPARE)}
+
+    situation = f"the clients turn to {story.name(BACKUP)}, which has not heard that it is primary"
+    story.reach(is_all_in_transit, TAKEOVER, situation)
+    with story.told_as("the view server hears nothing more, and all held messages are in transit"):
+        story.lose(lambda message: message.destination == SERVER, "messages to the view server")
+        story.wait(0.1)  # for its last answers
+        repetitions.end()
+
+
+def search_change_of_view(submission):
+    """Check the orders of messages with which a new primary takes over during two appends.
+
+    There is no goal, because a correct program may need a timeout to answer a request.
+    """
+    schedules = submission.schedules(
+        story=requests_race_with_a_new_view,
+        devices=7,
+        settings={"OPERATIONS": 1, "PAUSE": 0.0},
+        timers=0,
+        bounds=Bounds(most=1),
+        states=2_500,
+        moves=1_000,  # Random orders follow if a program has more states than that.
+    )
+    schedules.satisfy("backup_agrees", "server_rules", "linearizable=store")
+
+
 @case(
     "PrimaryBackup",
     bonus=True,
@@ -709,6 +788,7 @@ def test_no_two_primaries_answer(submission):
     unaware = [the_primary_hears_of_no_view(*call) for call in (("get", "x"), ("append", "x", "q"))]
     replicated(submission, the_primary_is_cut_off, *unaware)
     replicated(submission, the_state_does_not_arrive, the_view_server_hears_nobody)
+    search_change_of_view(submission)
 
 
 @case(

@@ -25,6 +25,7 @@ MANY = {**LONG, "max_messages": 120_000}
 LATE = {**LONG, "latency": (0, 1)}
 ROUNDS = {"types": ("sync",), "max_rounds": 100, "max_messages": 20_000, **APART}
 TEN_VALUES = {"NUMBER_OF_VALUES": 10}  # as in the template, whatever the student has made of it
+LONGEST_WAIT = 15  # seconds that a story waits for a proposer
 SIDES = [[0, 1, 2], [3, 4]]  # of a partition
 ATTACKED = Limits(rounds=200, time=100, messages=20_000)
 STEPS = ("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage")
@@ -548,6 +549,90 @@ def in_vain(submission, seeds):
     return submission.runs(story=few_requests_arrive, **options)
 
 
+def hold_from(story, device, kind, what):
+    """Hold back the messages of one kind that a device sends, and return the rule."""
+    return story.hold(
+        lambda message: peek.is_a(message, kind) and message.source == device,
+        f"the {what} of device {device}",
+    )
+
+
+def is_accept_request_to_another(message):
+    return peek.is_a(message, "RequestAcceptMessage") and message.destination != message.source
+
+
+def next_proposer(story, prepares):
+    """Return the waiting proposer with the smallest number, or None if none asks for promises.
+
+    `prepares` maps each proposer that has not had its turn to the rule that holds it back.
+    """
+
+    def waiting_proposers(devices):
+        return [device for device, rule in prepares.items() if rule.events]
+
+    def latest_number(device):
+        return prepares[device].events[-1].envelope.required("uid")
+
+    story.wait(0.2, until=lambda devices: len(waiting_proposers(devices)) == len(prepares))
+    waiting = story.reach(waiting_proposers, LONGEST_WAIT, "a proposer asks for promises")
+    return min(waiting, key=latest_number) if waiting else None
+
+
+def has_sent_one_of(rule, device):
+    """Return the condition that a rule has applied to a message from a device."""
+    return lambda devices: any(event.device == device for event in rule.events)
+
+
+def proposers_duel(turns):
+    """Return a story in which so many proposers get a value accepted, but only by themselves.
+
+    At its end, their accept requests are in transit, and so are the prepare requests of a rival.
+    """
+
+    def prepares_and_accepts_cross(story):
+        story.set_latency(0.001)  # so that a turn is over before its proposer times out
+        requests = story.hold(is_accept_request_to_another, "accept requests to other devices")
+        prepares = {
+            device: hold_from(story, device, "PrepareMessage", "prepare requests")
+            for device in range(3)
+        }
+        for _ in range(turns):
+            proposer = next_proposer(story, prepares)
+            if proposer is None:
+                return
+            prepares.pop(proposer).end()
+            has_proposed = has_sent_one_of(requests, proposer)
+            if not story.reach(has_proposed, LONGEST_WAIT, "a value is proposed"):
+                return
+            hold_from(story, proposer, "PrepareMessage", "prepare requests")
+            # The next proposer must not hear of this value, so that it proposes another one.
+            hold_from(story, proposer, "PromiseMessage", "promises")
+        story.wait(0.1)  # The last proposer accepts its own value.
+
+    return prepares_and_accepts_cross
+
+
+def search_duels(submission, *guarantees):
+    """Check many orders in which the messages of dueling proposers can arrive.
+
+    The orders are random. A device counts rounds and reads its whole inbox at once, so a
+    breadth-first search would not get beyond the first few messages.
+    """
+    duels = partial(
+        submission.schedules,
+        devices=3,
+        settings=TEN_VALUES,
+        decisions=(7, 0, 4),  # The newer of two accepted values is the smaller one, and is 0.
+        states=0,
+    )
+    stories = [proposers_duel(turns=1), proposers_duel(turns=2)]
+    for story in stories:
+        duels(story=story, moves=4_000).satisfy(*guarantees, rules=RULES)
+    if submission.has_broken_a_rule:  # It takes more orders to see whether that does harm.
+        for story in stories:
+            duels(story=story, moves=12_000).satisfy(*guarantees)
+
+
 class CrashesTheRival(Adversary):
     """For ten seconds the messages of some kinds are late, all that go to one device, and in the
     end the promises.
@@ -709,6 +794,7 @@ def test_paxos_chooses_one_value(submission):
     satisfy(in_vain(submission, 3), *safe, rules=RULES)
     with_own_clocks = submission.stress(runs=60, limits=ATTACKED)
     satisfy(with_own_clocks, *safe, rules=RULES)
+    search_duels(submission, *safe)
     require_rivals(submission)
 
 

@@ -104,6 +104,14 @@ def test_a_king_may_propose_fewer_values(tmp_path):
     assert verdict_on("king_agrees", Submission(6, tmp_path, evidence=False)).earns
 
 
+def test_a_primary_may_execute_a_request_before_it_forwards_it(tmp_path):
+    forward = "                self.start_step(request)\n"
+    eager = {forward: f"                self.execute_once(request)\n{forward}"}
+    verdict = verdict_on("no_two_primaries_answer", edited(17, eager, tmp_path))
+    assert verdict.earns
+    assert "schedules of 7 devices after the story" in verdict.looked_at
+
+
 def test_a_commit_without_faults_needs_no_working_timeout(tmp_path):
     unprepared = edited(19, {"if message is None or (": "if message.source < 0 or ("}, tmp_path)
     assert verdict_on("all_commit", unprepared).earns

@@ -1,0 +1,99 @@
+"""The property that a backup is a true copy of its primary, in a form that a search can check.
+
+A client notices a backup with the wrong state only after that backup has taken over, which takes
+a crash and a timeout. The lines that `execute` logs show the difference at once. `replica_rules`
+compares them too, but it needs a clock, and a search has none.
+"""
+
+from __future__ import annotations
+
+from emulators.api.lectures import Event, about, words
+from lectures.lecture17_rpc.call_rules import NumberedCalls, kind_with_replicas
+from lectures.lecture17_rpc.given import FIRST_VIEW, Operation, Reply, Request, execution
+from lectures.lecture17_rpc.views import view_in
+
+
+class BackupAgrees(NumberedCalls):
+    """If the backup has executed an append, the primary replies with the same result.
+
+    Only a replica's first view as a backup is checked. In a later one, it may still be executing
+    requests of the earlier view, which the primary has abandoned.
+    """
+
+    name = "backup_agrees"
+    sentence = "An append has the same result on the primary and on its backup."
+    vacuous = ("_compared", "no append was executed by a backup and then answered")
+    events_only = True
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.view = FIRST_VIEW
+        self.former_members: set[int | None] = set()
+        """The primaries and backups of all earlier views."""
+        self.backup_lines: set[str] = set()
+        """What the backup has logged in this view."""
+        self.call_counts: dict[Operation, int] = {}
+        self._log_events: dict[str, Event] = {}
+        self._compared = 0
+
+    def on_invoke(self, event: Event) -> None:
+        """Count the calls of an operation, because the log cannot tell equal calls apart."""
+        super().on_invoke(event)
+        operation = self.open[event.device]
+        self.call_counts[operation] = self.call_counts.get(operation, 0) + 1
+
+    def on_log(self, event: Event) -> None:
+        """Note an execution by the backup."""
+        if event.device == self.view.backup and event.device not in self.former_members:
+            self.backup_lines.add(event.subject)
+            self._log_events[event.subject] = event
+
+    def on_send(self, event: Event) -> None:
+        """Note a new view or a request, or check a reply of the primary."""
+        envelope = event.envelope
+        kind = kind_with_replicas(envelope)
+        view = view_in(envelope)
+        if view is not None and view.number > self.view.number:
+            self.former_members |= {self.view.primary, self.view.backup}
+            self.backup_lines = set()
+            self.view = view
+        elif kind is Request:
+            self.note_request(event)
+        elif kind is Reply and event.device == self.view.primary:
+            self._check_reply(event)
+
+    def _check_reply(self, reply: Event) -> None:
+        client = reply.envelope.destination
+        if not self.is_open(client, reply):
+            return
+        operation = self.open[client]
+        if operation.name != "append" or self.call_counts[operation] > 1:
+            return
+        line_start = execution(operation, None).removesuffix("None")
+        backup_lines = [line for line in self.backup_lines if line.startswith(line_start)]
+        if not backup_lines:  # It may have received the result as a part of the state.
+            return
+
+        self._compared += 1
+        result = reply.envelope.field("result")
+        if execution(operation, result) in backup_lines:
+            return
+        backup_execution = self._log_events[min(backup_lines)]
+        backup = backup_execution.device
+        self.violated(
+            f"device {reply.device} answers {operation} with {words.format_value(result, 30)}, "
+            f"but its backup, device {backup}, {backup_execution.subject:.70}\n"
+            "  rules 14 to 16: primary and backup have the same state and execute in the same "
+            "order",
+            backup_execution,
+            reply,
+            hint="does the backup have the state before its first request, and does the primary "
+            "execute anything that is neither in that state nor forwarded?",
+            about=[
+                about.value(replica, "store", operation.key) for replica in (backup, reply.device)
+            ],
+        )
+
+    def looked_at(self) -> str:
+        """Return how many replies were compared."""
+        return f"{self._compared:,} compared"
