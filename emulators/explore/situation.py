@@ -36,6 +36,9 @@ class Situation:
             raise UsageError("a search cannot continue a run in real processes")
         if config.separate:
             raise UsageError("a search cannot give each device its own copy of a variable")
+        if config.attack is not None and config.attack.stays_open:
+            # A story may end in the middle of a round, which a search in rounds has to finish.
+            config = replace(config, attack=config.attack._replace(end=None))
         actions = [action for action in config.actions if action.step <= step]
         in_rounds = _is_in_rounds_after(config, actions)
         actions.append(Action(step, TAKEOVER, takeover=Takeover()))

@@ -6,7 +6,9 @@ from dataclasses import replace
 import pytest
 
 from emulators.base.errors import UsageError
+from emulators.base.time_units import ROUND
 from emulators.explore.answer import BOUNDED, UNKNOWN, VIOLATED
+from emulators.explore.counterexample.shrink import shrink_random_run
 from emulators.explore.explorer import Explorer
 from emulators.explore.fault_model import Faults
 from emulators.explore.goals import search_for_goal
@@ -17,6 +19,7 @@ from emulators.grading.mutants import SOLUTIONS
 from emulators.kernel.coroutines import GreenletCoroutine
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.run_in_steps import open_recording
+from emulators.scenarios.attack import Attack
 from tests.framework.explore import asking, test_what_properties_see
 from tests.framework.explore.situations import (
     branch,
@@ -210,6 +213,18 @@ while True:
 """
     answer = search_from(Situation.at_step(program(tmp_path, source), 5), checks=("livelock",))
     assert answer.counterexample.violation.property == "livelock"
+
+
+def test_a_random_run_from_a_situation_is_shrunk_after_the_situation_only(tmp_path):
+    options = options_from(Situation.at_step(written(tmp_path, RACE), 1), checks=(IN_ORDER,))
+    run = next(run for run in Explorer(options).random_runs(20) if run.violations)
+    assert str(shrink_random_run(run).schedule) == "1 1<0.1"
+
+
+def test_a_search_in_rounds_can_start_in_the_round_in_which_a_story_ends(tmp_path):
+    story = Attack(stays_open=True, end=ROUND + 1)
+    *_, last = situations(written(tmp_path, RACE, type="sync", attack=story))
+    assert search_from(last, in_rounds=True).is_complete
 
 
 def test_a_step_beyond_the_end_of_the_run_is_refused(tmp_path):
