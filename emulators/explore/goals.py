@@ -7,6 +7,7 @@ never get that deep. Only a complete search can show that it is out of reach.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -35,6 +36,8 @@ class GoalAnswer(NamedTuple):
     """A run in which a device fails, or any run if none reaches the goal."""
     stop_reason: str = ""
     """The limit that has stopped the search, as in `ExploreAnswer`."""
+    todos: Sequence[str] = ()
+    """The unfinished parts of the exercise that the search has reached instead of the goal."""
 
 
 def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer:
@@ -61,7 +64,9 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
         example = run.to_counterexample(_describe_missed_goal(run, answer, options.timers))
     if example is not None and options.save is not None:
         save_recording(example, (), options.save)
-    return GoalAnswer(condition.text, counterexample=example, stop_reason=answer.stop_reason)
+    return GoalAnswer(
+        condition.text, counterexample=example, stop_reason=answer.stop_reason, todos=answer.todos
+    )
 
 
 def _describe_missed_goal(

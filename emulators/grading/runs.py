@@ -98,6 +98,8 @@ class Runs:
     until_failure: bool = False
     smaller: Sequence[Callable[[], Runs]] = ()
     """Functions that return runs which may be shown instead of a long one."""
+    may_be_silent: bool = False
+    """Whether the case passes even if no run sends a message, because a search follows."""
 
     def __len__(self) -> int:
         return len(self.configs)
@@ -139,7 +141,7 @@ class Runs:
         situations = Situations()
         further = ([config] for config in situations.further_runs(self.configs))
         is_given = self.case is not None and self.case.given
-        silent = self.case is not None and not is_given
+        silent = self.case is not None and not is_given and not self.may_be_silent
         # Given code may be stuck by design in some runs: what its case has judged before counts.
         judged = self.coverage.judged & {*map(_name_of, judgements)} if is_given else set()
         unjudged: dict[str, str] = {}
@@ -482,6 +484,14 @@ def _not_yet(parts: Sequence[_OpenPart]) -> NotYetImplemented:
     return NotYetImplemented(text, gist=parts[0].gist, place=parts[0].place)
 
 
+def is_todo_of_case(text: str, case: CurrentCase | None) -> bool:
+    """Return whether the text of a `todo` names one of the parts of a case, if that has any."""
+    if case is None or not case.parts:
+        return True
+    method, _, _ = text.partition(":")
+    return any(part in method for part in case.parts)
+
+
 def _missing(
     run: GradedRun, failures: list[Failure], case: CurrentCase | None, repair: Repair | None
 ) -> list[_OpenPart]:
@@ -493,7 +503,7 @@ def _missing(
     todos = [
         todo
         for todo in (_OpenPart.at(*event.subject) for event in run.trace.of("todo"))
-        if not parts or any(part in todo.text.partition(":")[0] for part in parts)
+        if is_todo_of_case(todo.text, case)
     ]
     raised = dict.fromkeys(
         _OpenPart(f"{one.problem} ({one.place})", one.problem, one.place)

@@ -9,6 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from emulators.base import outcomes
 from emulators.base.errors import UsageError
 from emulators.base.phrases import plural
 from emulators.base.usage_error import closest_match
@@ -25,9 +26,9 @@ from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import replay_of, with_story
 from emulators.grading.failure_order import kind_of_property
 from emulators.grading.graded_run import FAILS
-from emulators.grading.outcome import CouldNotRun, Evidence, Failed
+from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotYetImplemented
 from emulators.grading.run_execution import graded_run
-from emulators.grading.runs import NO_FAILURE, Runs
+from emulators.grading.runs import NO_FAILURE, Runs, is_todo_of_case
 from emulators.grading.stories.story_ending import StoryEnding, tell_story
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.config import NO_CHECKS
@@ -38,7 +39,10 @@ _ORDINARY_RUNS = 10
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 200}
 _SET_BY_GRADER = ("config", "checks", "save", "situation")
 """The fields of `SearchOptions` that a suite cannot choose."""
-_OTHER_KEYWORDS = ("story", "type", "devices", "settings", "network", "fifo", "decisions")
+_OTHER_KEYWORDS = (
+    *("algorithm", "type", "devices", "settings", "network", "fifo", "byzantine"),
+    *("story", "story_type", "decisions"),
+)
 """The keywords of `Submission.schedules` that are no such fields."""
 
 Goal = str | Predicate
@@ -68,14 +72,16 @@ class Schedules:
         """Search all schedules. Raise `Failed` if one violates a property, or none reaches a goal.
 
         `checks` are names as after ``--check``, and `rules` work as in `Runs.satisfy`. Without any
-        checks or goals, the search looks for a deadlock. Raises `CouldNotRun` if the file cannot be
-        loaded.
+        checks, invariants or goals, the search looks for a deadlock. Raises `CouldNotRun` if the
+        file cannot be loaded, and `NotYetImplemented` if the program misses a goal and has
+        called `todo`.
         """
         self.coverage.rules.check(self._satisfy, checks, rules, self.config)
 
     def _satisfy(self, names: Sequence[str]) -> None:
         checks = tuple(names)
-        properties = SearchOptions(self.config, checks).run_properties
+        # Checks that are unknown or do not fit the options raise here, where that is a suite error.
+        properties = SearchOptions(self.config, checks, **self.asked).run_properties
         self.config.chosen_properties(properties)
         if self.goals and not checks:
             checks = (NO_CHECKS,)
@@ -101,13 +107,25 @@ class Schedules:
         if answer.counterexample is not None:
             raise _failure(answer.counterexample, ending)
         self.coverage.note(_describe_extent(answer, options))
+        if ending is not None:
+            # The story alone may have given these properties nothing to check.
+            checked = [
+                verdict.name for verdict in answer.judgements if verdict.outcome == outcomes.HOLDS
+            ]
+            self.coverage.add_judgements(checked, unjudged={})
 
         for goal in self.goals:
-            with _as_verdict():
-                goal_answer = search_for_goal(options, goal)
-            if goal_answer.counterexample is not None:
-                raise _failure(goal_answer.counterexample, ending)
-            self.coverage.note(_describe_goal(goal_answer))
+            self._require_goal(goal, options, ending)
+
+    def _require_goal(self, goal: Goal, options: SearchOptions, ending: StoryEnding | None) -> None:
+        with _as_verdict():
+            answer = search_for_goal(options, goal)
+        todos = [text for text in answer.todos if is_todo_of_case(text, self.case)]
+        if todos:
+            raise NotYetImplemented("; ".join(todos), gist=todos[0])
+        if answer.counterexample is not None:
+            raise _failure(answer.counterexample, ending)
+        self.coverage.note(_describe_goal(answer))
 
     def _options(self, checks: tuple[str, ...], ending: StoryEnding | None) -> SearchOptions:
         if self.recording is not None:
@@ -202,12 +220,18 @@ def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
         return f"{answer.walks:,} random {schedules}"
     if answer.stop_reason == "states":
         return f"some {schedules} (the search ran out of states after {answer.states:,})"
-    is_all = answer.verdict == HOLDS or (options.situation is not None and answer.is_complete)
-    if not is_all:
+    if not _covers_all_schedules(answer, options):
         return f"some {schedules} ({format_state_count(answer.states)})"
     if options.timers is None:
         return f"all {schedules}"
     return f"all {schedules} with at most {plural(options.timers, 'timeout')} per device"
+
+
+def _covers_all_schedules(answer: ExploreAnswer, options: SearchOptions) -> bool:
+    if options.situation is None:
+        return answer.verdict == HOLDS
+    # The verdict does not tell, because a situation always counts as one of its bounds.
+    return answer.is_complete and not options.prunes and not options.skipped_properties
 
 
 def _describe_goal(answer: GoalAnswer) -> str:

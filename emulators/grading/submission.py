@@ -414,17 +414,21 @@ class Submission:
         Call `satisfy` on the result with the names of properties. The search also checks that no
         device fails. Check only what must hold under arbitrary delays.
 
-        - `story`: a function that directs a run, as for `runs`. The search starts where it ends.
-          Messages that it holds back are then in transit. Its crashes, partitions and `lose` rules
-          stay in force. If it misses a situation of `Stage.reach`, nothing is searched.
+        - `type` and `devices`: one type of network, and one number of devices.
+        - `story`: a function that directs a run, as for `runs`. It is told with one seed, and the
+          search starts where it ends. Messages that it holds back are then in transit. Its crashes,
+          partitions and `lose` rules stay in force, but not those of `set_latency` and `set_loss`.
+          If it misses a situation of `Stage.reach`, nothing is searched.
         - `story_type`: `"sync"` tells the story in rounds, although the search is asynchronous. No
           delays are drawn in rounds, so all `decisions` then go to the program.
         - `goals`: conditions that some schedule has to reach, not necessarily the same schedule.
           Each is a text as after `--goal`, or a function of the devices that are not down. A
           dictionary gives each function a clause for the report, as in `{"a leader is elected":
           has_leader}`.
-        - `invariants`: functions of the devices that must be true in every state.
+        - `invariants`: functions of the devices that must be true in every state of the search. The
+          report quotes the first line of a function's docstring.
         - `states`: the search stops after so many, so the verdict is the same on every machine.
+          Each goal gets a few random runs, and then a search of this size.
         - `moves`: adds random runs with that many moves in total, for programs such as Paxos in
           which a breadth-first search does not get far. With `states=0`, there are only these runs.
         - `faults`: the faults to try, as in `Faults(losses=1)`. Only the `victims` crash or
@@ -435,13 +439,24 @@ class Submission:
           the rounds in which it receives nothing.
         - `timeouts`, `depth`, `prunes`, `stages`, `symmetric` and `byzantine` work like the options
           of `explore` with these names.
-        - `settings`, `network` and `fifo` work as they do for `runs`, except that `network` cannot
-          be a function. `decisions` are the first random numbers of the story's run.
+        - `settings` and `fifo` work as they do for `runs`.
+        - `network`: a scenario as a dictionary. The search treats its rates as `explore` does, so a
+          loss rate allows one loss unless `faults` allows more.
+        - `decisions`: the first random numbers of the story's run.
 
         A submission fails only if a violating run is found, or if a complete search does not reach
         a goal. If the search runs out of states or is inconclusive, the case passes with a note
-        that says so. You should therefore check ordinary runs first. An unknown keyword is a suite
-        error.
+        that says so. A goal is also left open if a device reads the clock, sleeps in a round, or
+        makes a random draw with outcomes that were not tried. Nor can a search tell whether a goal
+        is reached only because devices share memory. You should therefore check ordinary runs
+        first.
+
+        A goal does fail if it lies beyond `timers` or `prunes`. A correct program that ticks with
+        `wait_for_message(0.1)` uses up one timeout per tick, so with `timers`, demand only goals
+        that need no timeout.
+
+        An unknown keyword is a suite error. Those that earlier releases passed on to the search,
+        such as `seconds`, still work.
         """
         from emulators.explore.fault_model import Faults
         from emulators.grading.schedules import Schedules, check_search_options, named_goals

@@ -44,8 +44,7 @@ def tell_story(runs: Runs, checks: Sequence[str]) -> list[StoryEnding]:
         if all(run.reached.values()):
             endings.append(StoryEnding(Situation.after_story(run.config, runner.drops), run.story))
 
-    # Without a case, it is no failure if the devices have not sent anything yet.
-    observed_runs = replace(runs, adversary=create_and_keep_runner, case=None)
+    observed_runs = replace(runs, adversary=create_and_keep_runner, may_be_silent=True)
     try:
         observed_runs.satisfy(*checks, keep_ending)
     except NothingToCheck:

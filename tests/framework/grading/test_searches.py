@@ -12,7 +12,7 @@ from emulators.runs.stepping.run_in_steps import open_recording
 PROGRAM = """
 import random
 from dataclasses import dataclass
-from emulators.api.students import Device, MessageStub
+from emulators.api.students import Device, MessageStub, todo
 
 @dataclass
 class Word(MessageStub):
@@ -69,6 +69,23 @@ class Draws(Chat):
         self.say(self.index, "x")
         self.heard = str(random.randrange(10))
         super().run()
+
+class Unfinished(Chat):
+    def run(self):
+        self.medium.wait_for_message()
+        todo("Unfinished.run: remember the word")
+
+class HasLaterTask(Chat):
+    def run(self):
+        todo("HasLaterTask.greet: say hello")
+        super().run()
+
+class Ends(Chat):
+    serves = False
+
+    def run(self):
+        self.say((self.index + 1) % 3, "a")
+        self.medium.wait_for_message()
 """
 BOTH_TYPES = pytest.mark.parametrize("kind", ["sync", "async"])
 
@@ -78,12 +95,12 @@ def search(tmp_path):
     """Return a function that grades a case with one search."""
     (tmp_path / "exercise1.py").write_text(PROGRAM)
 
-    def grade(story, *checks, algorithm="Chat", **options):
+    def grade(story, *checks, algorithm="Chat", parts=(), rules=(), **options):
         def test_it(submission):
             """It holds."""
-            submission.schedules(devices=3, story=story, **options).satisfy(*checks)
+            submission.schedules(devices=3, story=story, **options).satisfy(*checks, rules=rules)
 
-        (only_case,) = cases_of(case(algorithm)(test_it))
+        (only_case,) = cases_of(case(algorithm, parts=parts)(test_it))
         return judged(only_case, Submission(1, tmp_path, out=tmp_path / "out", pages=False))
 
     return grade
@@ -98,6 +115,11 @@ def held(texts):
         stage.wait(1)
 
     return story
+
+
+def hold_everything(stage):
+    stage.hold(lambda message: True, "all messages")
+    stage.wait(1)
 
 
 def heard(index, text):
@@ -242,6 +264,59 @@ def test_nothing_is_demanded_if_the_story_misses_its_situation(search):
     )
     assert verdict.outcome is Outcome.PASSED
     assert "nothing was searched" in verdict.looked_at
+
+
+def test_a_program_that_misses_a_goal_at_a_todo_is_not_implemented_yet(search):
+    verdict = search(held("a"), goals=[heard(1, "a")], algorithm="Unfinished")
+    assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
+    assert "remember the word" in verdict.happened
+
+
+def test_a_todo_in_a_part_of_another_case_costs_nothing(search):
+    options = {"algorithm": "HasLaterTask", "parts": ("HasLaterTask.run",)}
+    assert search(held("a"), goals=[heard(1, "a")], **options).outcome is Outcome.PASSED
+
+
+def test_a_property_that_only_the_search_can_check_counts_as_checked(search):
+    verdict = search(hold_everything, "termination", algorithm="Ends")
+    assert verdict.looked_at.endswith("all schedules of 3 devices after the story")
+
+
+def test_a_pruned_search_does_not_claim_all_schedules(search):
+    verdict = search(held("ab"), "none", prunes=[heard(1, "a")])
+    assert "some schedules of 3 devices after the story" in verdict.looked_at
+
+
+@pytest.mark.parametrize(("text", "points"), [("a", 0.75), ("b", 0)])
+def test_a_goal_is_still_demanded_after_a_broken_rule(search, text, points):
+    def story(stage):
+        stage.lose(lambda message: message.source == 2, "the word of device 2")
+        hold_everything(stage)
+
+    goal = {"the word is right": lambda devices: text == "a"}
+    assert search(story, goals=goal, rules=["termination"], algorithm="Ends").points == points
+
+
+def test_the_latency_and_the_loss_of_a_story_end_with_it(search):
+    def story(stage):
+        stage.set_latency(5)
+        stage.cue(0, "say", 1, "?b")
+        stage.set_loss(1)
+
+    verdict = search(story, goals={"b overtakes": heard(1, "b?"), "answered": heard(2, "!")})
+    assert verdict.looked_at.count("some schedule reaches the goal") == 2
+
+
+def test_a_check_that_does_not_fit_the_options_is_a_suite_error(search):
+    assert search(held("a"), "can_finish", timers=1).outcome is Outcome.SUITE_ERROR
+
+
+@pytest.mark.parametrize(
+    "options", [{"seconds": 60}, {"reduced": False}, {"strategy": "dfs"}, {"progress": print}]
+)
+def test_the_keywords_of_earlier_releases_still_work(search, options):
+    verdict = search(None, "termination", algorithm="Ends", **options)
+    assert verdict.looked_at == "all schedules of 3 devices"
 
 
 def test_an_unknown_keyword_is_a_suite_error_with_a_suggestion(search):
