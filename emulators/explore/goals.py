@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from emulators.base.phrases import plural
-from emulators.explore.answer import Counterexample, ExploreAnswer
+from emulators.explore.answer import UNKNOWN, Counterexample, ExploreAnswer
 from emulators.explore.counterexample.schedule_replay import ScheduledRun, save_recording
 from emulators.explore.explorer import Explorer
 from emulators.explore.fault_model import Faults
@@ -78,11 +78,14 @@ def _describe_missed_goal(
     extent = f"a complete search of {plural(answer.states, 'state')}"
     if timers is not None:
         extent += f", with at most {plural(timers, 'timeout')} per device"
+    hint = "one of the runs is shown; which message is never sent, or has no effect?"
+    if answer.verdict == UNKNOWN:  # as when the goal reads an attribute that no device ever has
+        hint = answer.because[0]
     return Violation(
         UNREACHABLE_GOAL,
         f"Some order of messages reaches the goal: {condition.text}.",
         f"no order of messages reaches the goal: {condition.text} ({extent})",
-        hint="one of the runs is shown; which message is never sent, or has no effect?",
+        hint=hint,
         at_end=True,
         about=final_state.about,
     )

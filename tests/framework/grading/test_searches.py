@@ -154,6 +154,12 @@ def test_a_goal_needs_no_story_and_may_be_a_text(search, goal, outcome):
     assert search(None, goals=[goal]).outcome is outcome
 
 
+def test_a_goal_that_misspells_an_attribute_says_so(search):
+    verdict = search(held("a"), goals=["devices[1].herd == 'a'"])
+    assert "nothing ever had an attribute 'herd' (did you mean heard?)" in verdict.hint
+    assert "which message" in search(held("a"), goals=["devices[1].heard == 'b'"]).hint
+
+
 def test_without_states_only_random_schedules_are_tried(search):
     random_only = {"states": 0, "moves": 500}
     passed = search(held("ab"), invariants=never_heard(1, "c"), **random_only)
