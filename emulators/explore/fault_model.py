@@ -79,7 +79,10 @@ class FaultModel:
     def schedule_options(self, bounds: Bounds) -> ScheduleOptions:
         """Return the options of an untimed run in which these faults may happen."""
         limits = self.faults._asdict()
-        return ScheduleOptions(bounds, where=self.scope, thread_switches=True, **limits)
+        strict_fifo = self.faults.duplicates > 0  # Without duplicates, it makes no difference.
+        return ScheduleOptions(
+            bounds, where=self.scope, thread_switches=True, strict_fifo=strict_fifo, **limits
+        )
 
     def with_victims(self, victims: Collection[int]) -> FaultModel:
         """Return a model in which only `victims` crash or restart, if any are named."""

@@ -124,12 +124,17 @@ class ScheduleOptions(NamedTuple):
     restarts: int = 0
     thread_switches: bool = False
     """Whether the schedule also decides which thread continues at a switch point."""
+    strict_fifo: bool = False
+    """Whether a FIFO channel keeps its order even if a fault rearranges the inbox.
+
+    Up to release 1.3, a duplicate could reorder it, and the recordings of those runs rely on that.
+    """
 
     def to_json(self) -> dict[str, Any]:
         """Return these options in the form in which a recording stores them."""
         stored = {**self._asdict(), "bounds": list(self.bounds), "where": list(self.where)}
         # Earlier releases lack these options, and can open the recording only without them.
-        for name in ("restarts", "thread_switches"):
+        for name in ("restarts", "thread_switches", "strict_fifo"):
             if not stored[name]:
                 del stored[name]
         return stored

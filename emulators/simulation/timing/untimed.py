@@ -319,7 +319,8 @@ class UntimedTiming(EventTiming):
 
     def begin_schedule(self, plan: ScheduleOptions, earlier_messages: list[RawEnvelope]) -> None:
         """Let a new schedule continue the run, which has already delivered or lost messages."""
-        self._start_counting(plan)
+        # These messages have times of arrival, by which even a loss would rearrange an inbox.
+        self._start_counting(plan._replace(strict_fifo=True))
         self.earlier_messages = earlier_messages
         self.begin()
 
@@ -496,12 +497,13 @@ class UntimedTiming(EventTiming):
                 continue
             if sender in offered_fifo_senders:
                 continue
+            serial = envelope[SERIAL]
             if self.simulation.is_fifo_channel(sender, port.index):
                 offered_fifo_senders.add(sender)
-                # The oldest need not be the first: a fault turns the inbox into a heap.
-                serials.append(min(sent[SERIAL] for sent in port.inbox if sent[SENDER] == sender))
-            else:
-                serials.append(envelope[SERIAL])
+                if self.options.strict_fifo:
+                    # The oldest need not be the first: a fault turns the inbox into a heap.
+                    serial = min(sent[SERIAL] for sent in port.inbox if sent[SENDER] == sender)
+            serials.append(serial)
         return serials
 
     def _message_faults(self) -> list[EnabledAction]:
