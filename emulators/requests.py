@@ -6,6 +6,7 @@ This is the request-reply protocol ([CDK] 5.2) with at-least-once semantics.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from types import CodeType
 from typing import Any
 
 from emulators.base.blame import calls_program
@@ -123,6 +124,11 @@ def reply(server: Device, message: MessageStub | int, answer: MessageStub) -> No
 def uses_request(device: Device) -> bool:
     """Return whether a device has called `request`."""
     return LAST_REQUEST in vars(device)
+
+
+def only_times_retries(code: CodeType) -> bool:
+    """Return whether this is the code in which `request` reads the clock, for its timeout."""
+    return code is _attempt.__code__
 
 
 def _check_message(function_name: str, message: object) -> None:

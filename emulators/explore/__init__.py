@@ -7,8 +7,8 @@ and random draw. docs/design/model-checker.md explains the design.
 Start with `run_search`, the entry point, and then read `explorer`, which carries out one search.
 `transition` defines the vocabulary that all parts share.
 
-- The question: `search_options`, `situation`, `promised_checks`, `fault_model`, `byzantine_values`
-  and `budget`. `goals` asks the opposite one: whether some schedule gets somewhere.
+- The question: `search_options`, `situation`, `promised_checks`, `fault_model`, `byzantine_values`,
+  `budget` and `work_limit`. `goals` asks the opposite one: whether some schedule gets somewhere.
 - The work: `device` turns each device into an automaton, `monitors` does the same for the
   properties, `system_builder` combines them, `search` visits the combined states, and
   `counterexample` replays and shrinks a path to a violation.

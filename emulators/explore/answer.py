@@ -28,6 +28,9 @@ UNKNOWN = outcomes.UNDECIDED
 VIOLATED = outcomes.VIOLATED
 REACHED = "reached"
 
+STATE_LIMITS = ("states", "work")
+"""The values of `ExploreAnswer.stop_reason` that a higher limit on states would avoid."""
+
 
 @dataclass(frozen=True)
 class EventLine:
@@ -120,8 +123,8 @@ class ExploreAnswer:
     stop_reason: str = ""
     """What stopped the search early, or "" if nothing did.
 
-    It is a limit (``depth``, ``states``, ``history``, ``time`` or ``memory``), ``interrupted`` for
-    Ctrl-C, or ``gone`` if a process of the search was killed.
+    It is a limit (``depth``, ``states``, ``work``, ``history``, ``time`` or ``memory``),
+    ``interrupted`` for Ctrl-C, or ``gone`` if a process of the search was killed.
     """
     is_complete: bool = False
     """Whether the search has visited every state within the bounds that it was given."""
@@ -182,7 +185,7 @@ class ExploreAnswer:
         if not self.holds:
             return
         was_aborted = self.stop_reason in ("interrupted", "gone")  # by Ctrl-C, or a killed process
-        ran_out_of_resources = self.stop_reason in ("states", "time", "memory")
+        ran_out_of_resources = self.stop_reason in (*STATE_LIMITS, "time", "memory")
         if self.todos:
             self.verdict = UNKNOWN
             self.because = [f"{NOT_IMPLEMENTED}: {text}" for text in self.todos]
@@ -199,7 +202,10 @@ class ExploreAnswer:
             else:
                 self.verdict = UNKNOWN
                 extent = "nothing was searched"
-            self.because[0] = f"{extent}: there are too many schedules, and time or memory ran out"
+            cause = "time or memory ran out"
+            if self.stop_reason in STATE_LIMITS:
+                cause = "--states is too low"
+            self.because[0] = f"{extent}: there are too many schedules, and {cause}"
 
     def dismiss_if_too_delayed(self) -> None:
         """Change a violation to `UNKNOWN` if it needs delays that the algorithm rules out."""

@@ -89,6 +89,7 @@ _SHORTENING_STATES = 100_000
 _STOP_DESCRIPTIONS = {
     "depth": "stopped at --depth",
     "states": "stopped at --states",
+    "work": "stopped after the work that --states allows",
     "time": "stopped by --budget",
     "history": f"stopped after {MAX_OPAQUE_STATES:,} histories or ten times as many states",
     "memory": "stopped because memory ran low",

@@ -21,9 +21,8 @@ from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search.round_based import RoundBasedSystem
 from emulators.explore.search_options import CAN_FINISH, LIVELOCK, SearchOptions
-from emulators.explore.transition import (
-    Abstraction,
-)
+from emulators.explore.transition import Abstraction
+from emulators.explore.work_limit import WorkLimit
 from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
@@ -47,6 +46,8 @@ class SystemBuilder:
         """An ordered set of the unimplemented parts that devices have reached."""
         self.fault_model = FaultModel(options.faults).with_victims(options.victims)
         """The faults to try. Those of the scenario are added when the program is loaded."""
+        # The user's limit counts, and not that of a turn in the default strategy.
+        self._states_that_limit_work = None if options.situation is None else options.states
 
     def build(self, options: SearchOptions) -> TransitionSystem:
         """Load the program, and return its transition system with monitors for all properties."""
@@ -88,6 +89,7 @@ class SystemBuilder:
             reduced=self._may_join_steps(options) and not _needs_single_steps(options),
             keeps_all_states=CAN_FINISH in options.checks,
             reached_todos=self.reached_todos,
+            work_limit=WorkLimit(self._states_that_limit_work),
             max_timeouts=options.timers,
         )
         system_class = RoundBasedSystem if options.in_rounds else TransitionSystem

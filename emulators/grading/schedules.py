@@ -14,7 +14,7 @@ from emulators.base.errors import UsageError
 from emulators.base.phrases import plural
 from emulators.base.usage_error import closest_match
 from emulators.explanation.answer import Why
-from emulators.explore.answer import HOLDS, Counterexample, ExploreAnswer
+from emulators.explore.answer import HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
 from emulators.explore.goals import GoalAnswer, search_for_goal
 from emulators.explore.monitors.conditions import ConditionError, Predicate
@@ -33,7 +33,7 @@ from emulators.grading.stories.story_ending import StoryEnding, tell_story
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.config import NO_CHECKS
 from emulators.runs.run import RunConfig
-from emulators.simulation.watchdog import strict_watchdog
+from emulators.simulation.watchdog import strict_watchdog_for_search
 
 _ORDINARY_RUNS = 10
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 200}
@@ -198,7 +198,7 @@ def _with_description(goal: Predicate, description: str) -> Predicate:
 def _as_verdict() -> Iterator[None]:
     """Context manager for a search, in which a file that cannot be used raises `CouldNotRun`."""
     try:
-        with strict_watchdog():
+        with strict_watchdog_for_search():
             yield
     except PropertyMistake:
         raise
@@ -214,18 +214,21 @@ def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
     schedules = f"schedules of {options.config.devices} devices"
     if options.situation is not None:
         schedules += " after the story"
+    has_run_out = answer.stop_reason in STATE_LIMITS
     if not answer.holds:
-        return f"a search of the {schedules} was inconclusive"
+        outcome = "ran out of states too early to tell" if has_run_out else "was inconclusive"
+        return f"a search of the {schedules} {outcome}"
     if options.states == 0:
         return f"{answer.walks:,} random {schedules}"
     if answer.stop_reason == "states":
         return f"some {schedules} (the search ran out of states after {answer.states:,})"
+    if answer.stop_reason == "work":
+        states = format_state_count(answer.states)
+        return f"some {schedules} (the search ran out of steps after {states})"
     if not _covers_all_schedules(answer, options):
         return f"some {schedules} ({format_state_count(answer.states)})"
     if options.timers is None:
         return f"all {schedules}"
-    if options.timers == 0:
-        return f"all {schedules} without timeouts"
     return f"all {schedules} with at most {plural(options.timers, 'timeout')} per device"
 
 
@@ -240,7 +243,7 @@ def _describe_goal(answer: GoalAnswer) -> str:
     """Return that a goal was reached, or why the search could not tell."""
     if answer.is_reached:
         return f"some schedule reaches the goal: {answer.goal}"
-    if answer.stop_reason == "states":
+    if answer.stop_reason in STATE_LIMITS:
         return f"the search ran out of states before it reached the goal: {answer.goal}"
     return f"an incomplete search did not reach the goal: {answer.goal}"
 

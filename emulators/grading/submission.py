@@ -428,6 +428,7 @@ class Submission:
         - `invariants`: functions of the devices that must be true in every state of the search. The
           report quotes the first line of a function's docstring.
         - `states`: the search stops after so many, so the verdict is the same on every machine.
+          After a story, it also stops after a number of device steps in proportion to `states`.
           Each goal gets a few random runs, and then a search of this size.
         - `moves`: adds random runs with that many moves in total, for programs such as Paxos in
           which a breadth-first search does not get far. With `states=0`, there are only these runs.

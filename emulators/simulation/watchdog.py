@@ -116,6 +116,24 @@ def strict_watchdog(on_look: Callable[[], object] | None = None) -> Iterator[Cal
             _on_progress = previous_callback
 
 
+@contextmanager
+def strict_watchdog_for_search() -> Iterator[None]:
+    """Like `strict_watchdog`, but only memory that is taken without any progress counts.
+
+    A search fills the memory with its own tables, for which the program is not to blame.
+    """
+    global _memory_growth
+    growth_at_progress = 0
+
+    def note_progress() -> None:
+        nonlocal growth_at_progress
+        growth_at_progress = total_growth()
+
+    with track_memory_growth() as total_growth, strict_watchdog(on_look=note_progress):
+        _memory_growth = lambda: total_growth() - growth_at_progress  # noqa: E731
+        yield
+
+
 def notify_run_started() -> None:
     """Tell the watchdog of a suite, if there is one, that a run begins. Raises `SuiteTooSlow`."""
     if _monitor.suite is not None:

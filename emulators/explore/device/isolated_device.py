@@ -87,6 +87,7 @@ from emulators.kernel.scheduler import (
     set_active_scheduler,
 )
 from emulators.MessageStub import MessageStub
+from emulators.requests import only_times_retries
 from emulators.scenarios.schedule_options import (
     HAS_WORK_CHOICES,
     WORK_LENGTH_CHOICES,
@@ -159,6 +160,7 @@ class IsolatedDevice(EmulatorStub):
         # The search checks these after each step, because they refute its assumptions.
         self.unsupported_reason = ""
         self.has_read_clock = False
+        self.has_seen_time = False  # by the program's own code, and not only by `request`
         self.has_slept_in_round = False
         self.left_lazy_loop = False
 
@@ -527,7 +529,13 @@ class IsolatedDevice(EmulatorStub):
 
     def now(self) -> float:
         """Return the sum of the device's waits: as a round number if synchronous, else seconds."""
-        now = self.scheduler.now
+        caller = sys._getframe(2)  # of `Medium.now`
+        if only_times_retries(caller.f_code):
+            # The result only says when a wait times out, and a search can try that at any time.
+            self.has_read_clock = True
+            now = self.scheduler.time
+        else:
+            now = self.scheduler.now
         if self.program.synchronous:
             return now // ROUND + 1  # rounds are numbered from 1
         return seconds(now)

@@ -17,6 +17,7 @@ class _SchedulerOwner(Protocol):
 
     program: ProgramModel
     has_read_clock: bool
+    has_seen_time: bool
 
     def decide(self, count: int) -> int:
         """Return an integer from 0 to `count` - 1, chosen by the search."""
@@ -42,6 +43,8 @@ class IsolatedScheduler(Scheduler):
         """The local time of the device in ticks: the sum of its waits."""
         self.alarms: list[_PendingTimer] = []
         """The pending timers, in the order in which they will fire."""
+        self.has_reordered_timers = False
+        """Whether a timer was set to fire before an older one."""
         max_outcomes = isolated.program.bounds.most
         self.bounded_decisions = BoundedDecisions(isolated.decide, max_outcomes)
         super().__init__(self.bounded_decisions)
@@ -50,6 +53,7 @@ class IsolatedScheduler(Scheduler):
     def now(self) -> int:
         """The local time of the device in ticks. Reading it makes the clock part of the state."""
         self._isolated.has_read_clock = True
+        self._isolated.has_seen_time = True
         return self.time
 
     @now.setter
@@ -80,6 +84,8 @@ class IsolatedScheduler(Scheduler):
 
     def add_timer(self, time: int, timer: TimerHandle) -> None:
         """Let a timer be due at a local time."""
+        if self.alarms and time < self.alarms[-1].due_time:
+            self.has_reordered_timers = True
         self.alarms.append(_PendingTimer(time, self.next_serial(), timer))
         self.alarms.sort(key=attrgetter("due_time", "serial"))
 

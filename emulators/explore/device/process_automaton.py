@@ -52,6 +52,7 @@ from emulators.explore.transition import (
     Transition,
     Unsupported,
 )
+from emulators.explore.work_limit import LOOKUP_COST, STEP_COST
 
 _MAX_SUSPENDED_DEVICES = 3000
 """How many suspended devices are kept for a next step, and how many more for inspection."""
@@ -153,6 +154,8 @@ class ProcessAutomaton:
         self.is_server = False
         self.has_drawn_float = False
         self.has_slept_in_round = False
+        self.has_seen_time = False
+        self.has_reordered_timers = False
         self.max_work_count = 0
         self.executed_steps = 0
         self.opaque_reason = ""
@@ -168,8 +171,9 @@ class ProcessAutomaton:
         """The devices that `inspect` has returned, by state, the least recently used first."""
 
     def check_deadline(self) -> None:
-        """Raise `SearchStopped` if the time budget of the search is used up."""
+        """Raise `SearchStopped` if the search has used up its time or its work."""
         budget.raise_if_canceled()
+        self.program.work_limit.spend(LOOKUP_COST)
         if time.monotonic() > self.deadline:
             raise SearchStopped("time")
 
@@ -214,6 +218,7 @@ class ProcessAutomaton:
         transition = self.step_cache.get(stimulus)
         if transition is None:
             self.check_deadline()
+            self.program.work_limit.spend(STEP_COST)
             isolated = None if state == ABSENT else self._claim_device(state)
             isolated = self._execute(isolated, stimulus)
             try:
@@ -273,10 +278,11 @@ class ProcessAutomaton:
         _, step, shared = stimulus
         self.executed_steps += 1 + len(past_responses)
         self.shared.restore(shared)
-        self.shared.is_device_running = True
         if isolated is None and self.situation is not None and step == _CONSTRUCT:
-            isolated = self.situation.take_device(self.index, self.program)
-        elif isolated is None:
+            # This may take a whole run, which has its own watchdog. It must not count as one step.
+            return self.situation.take_device(self.index, self.program)
+        self.shared.is_device_running = True
+        if isolated is None:
             # In a construction step, `task` holds the number of the incarnation.
             incarnation = self.incarnations.by_number[step.task]
             isolated = IsolatedDevice(self.program, self.index, past_responses, incarnation)
@@ -300,6 +306,7 @@ class ProcessAutomaton:
         state = self._number_state(isolated, stimulus)
         outputs = self._number_outputs(isolated, stimulus)
         self._check_assumptions(isolated, shared)
+        self._note_uses_of_time(isolated)
         observed = self.states[state].observed
         if observed != self.states[previous_state].observed:  # conditions see new values
             outputs.append(DeviceOutput(OBSERVE, observed))
@@ -346,10 +353,17 @@ class ProcessAutomaton:
             abstraction.require(has_threads=True)
         if isolated.left_lazy_loop:
             abstraction.require(lazy_loops=False)
-        if isolated.has_slept_in_round:
-            self.has_slept_in_round = True
         if isolated.has_read_clock:
             abstraction.require(reads_clock=True)
+
+    def _note_uses_of_time(self, isolated: IsolatedDevice) -> None:
+        """Remember what a device has done that a search without a clock models only roughly."""
+        if isolated.has_slept_in_round:
+            self.has_slept_in_round = True
+        if isolated.has_seen_time:
+            self.has_seen_time = True
+        if isolated.scheduler.has_reordered_timers:
+            self.has_reordered_timers = True
 
     def _number_outputs(self, isolated: IsolatedDevice, stimulus: Stimulus) -> list[DeviceOutput]:
         """Return the events of a device's last step, with messages and incarnations as numbers."""
@@ -627,6 +641,7 @@ class ProcessAutomaton:
         Raises `Nondeterministic` if the device does not arrive in that state.
         """
         history = self._history_of(state)
+        self.program.work_limit.spend(STEP_COST * len(history))
         self._replay_count += 1
         if self._can_replay_at_once(history):
             return self._replay_at_once(history, self.states[state])

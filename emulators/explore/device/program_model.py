@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.device_snapshots import SnapshotTable
 from emulators.explore.transition import Abstraction
+from emulators.explore.work_limit import WorkLimit
 from emulators.Medium import Medium
 from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.schedule_options import Bounds, FaultScope
@@ -51,6 +52,7 @@ class ProgramModel(NamedTuple):
     """Whether to keep even the transitions that another transition subsumes."""
     reached_todos: dict[str, None]
     """An ordered set that collects the unimplemented parts that devices have reached."""
+    work_limit: WorkLimit
     max_timeouts: int | None = None
     """How often the timers and timeouts of each device may expire. None means no limit."""
 

@@ -24,6 +24,7 @@ from emulators.explore.device.resumed_device import ResumedDevice, check_resumab
 from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.situation import Situation
 from emulators.explore.transition import Observations, Unsupported
+from emulators.explore.work_limit import REPLAY_COST
 from emulators.kernel.decisions import DecisionSource, Recording, Seeded
 from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.loaded_run import LoadedRun
@@ -155,6 +156,7 @@ class SituationReplay:
             # The search would construct the device anew, and give it the usual workload.
             raise Unsupported("a device restarts in a live run, or in one with a mix")
         if not self._spares[index]:
+            program.work_limit.spend(REPLAY_COST)
             self._variables_at_start.reset()
             devices = resume_devices(self._run_to_situation(), program)
             self._variables_at_start.remember_assigned_objects()

@@ -59,6 +59,10 @@ _FAULT_STEP_DIVISOR = 10
 """A run's fault rate, divided by this, is the weight of a fault among the enabled actions."""
 _FAULT_AT_SEND_DIVISOR = 5
 """A run's fault rate, divided by this, is the probability that a device stops at a send."""
+_IDLE_MOVES = 6
+"""A device is idle after this many moves without a message, which are three rounds of polling."""
+_RUNS_PER_PATIENT_RUN = 4
+"""From a situation, only one run out of this many lets idle devices go on counting their rounds."""
 
 
 def run_default_search(
@@ -80,7 +84,7 @@ def run_default_search(
         return search(options)
 
     first = search(_options_for_turn(options, FIRST_SEARCH_STATES))
-    is_unfinished = first.verdict == UNKNOWN or first.stop_reason in ("states", "time")
+    is_unfinished = first.verdict == UNKNOWN or first.stop_reason in ("states", "work", "time")
     if first.interrupted or not is_unfinished:
         return first
 
@@ -262,6 +266,9 @@ class RandomPolicy(SchedulingPolicy):
     swarm testing (Groce, Zhang, Eide, Chen and Regehr, ISSTA 2012).
 
     Unless `timeouts` is true, timers and timeouts expire only when nothing else can happen.
+
+    A run from a situation is about the messages in transit there. So most such runs skip the moves
+    of devices that keep polling in vain, and end when there are no others.
     """
 
     def __init__(
@@ -277,6 +284,10 @@ class RandomPolicy(SchedulingPolicy):
         self._allows_early_timeouts = timeouts
         self._max_timeouts = timers
         self._timeout_counts: Counter[int] = Counter()  # by device
+        is_patient = timers != 0 and (timeouts or (number + 1) % _RUNS_PER_PATIENT_RUN == 0)
+        self._skips_idling = config.takeover is not None and not is_patient
+        self._idle_moves: Counter[int] = Counter()  # by device
+        self._messages_sent = 0
         self._rng = random.Random(f"{config.seed or 0} {number}")
         self._speeds: dict[tuple[str, Any], float] = {}
         """The speed of each device, channel and message that has been drawn so far."""
@@ -327,28 +338,53 @@ class RandomPolicy(SchedulingPolicy):
         if self._rng.random() < self._redraw_probability:
             self._speeds.clear()
         weights = [self._weight_of(action) for action in menu]
-        if not self._allows_early_timeouts:
-            timeouts = set(self.emulator.timing.enabled_timeouts())
-            weights = _without_timeouts(weights, menu, timeouts)
-        if self._max_timeouts is not None:
-            return self._draw_within_timeout_limit(menu, weights, self._max_timeouts)
+        timeouts = set(self.emulator.timing.enabled_timeouts())
+        excluded = self._timeouts_beyond_limit(timeouts)
+        if self._skips_idling:
+            excluded |= self._idle_actions(menu) - timeouts
+        if not self._allows_early_timeouts and _can_act_without(timeouts | excluded, menu):
+            excluded |= timeouts
+        if excluded:
+            weights = _without(excluded, weights, menu)
+            if not any(weights):
+                raise EndOfSchedule
         [index] = self._rng.choices(range(len(menu)), weights)
+        self._count_move(menu[index], is_timeout=menu[index] in timeouts)
         return index
 
-    def _draw_within_timeout_limit(
-        self, menu: Sequence[EnabledAction], weights: list[float], limit: int
-    ) -> int:
-        """Draw an action that is no timeout beyond the limit, or end the run if there is none."""
-        timeouts = set(self.emulator.timing.enabled_timeouts())
-        for index, action in enumerate(menu):
-            if action in timeouts and self._timeout_counts[action.device] >= limit:
-                weights[index] = 0.0
-        if not any(weights):
-            raise EndOfSchedule
-        [index] = self._rng.choices(range(len(menu)), weights)
-        if menu[index] in timeouts:
-            self._timeout_counts[menu[index].device] += 1
-        return index
+    def _timeouts_beyond_limit(self, timeouts: set[EnabledAction]) -> set[EnabledAction]:
+        limit = self._max_timeouts
+        if limit is None:
+            return set()
+        return {action for action in timeouts if self._timeout_counts[action.device] >= limit}
+
+    def _idle_actions(self, menu: Sequence[EnabledAction]) -> set[EnabledAction]:
+        """Return the actions of devices that have had nothing to send or receive for a while."""
+        if self.emulator.sent != self._messages_sent:  # The device of the last move has sent.
+            self._messages_sent = self.emulator.sent
+            del self._idle_moves[self.steps[-1].device]
+        receivers = {action.device for action in menu if action.kind == "message"}
+        idle_actions = set()
+        for action in menu:
+            if (
+                action.kind not in ("go", "nothing")
+                or self._idle_moves[action.device] < _IDLE_MOVES
+            ):
+                continue
+            # A device with a message in transit has to go on until it can receive that.
+            is_needless_poll = action.kind == "nothing" and action.device in receivers
+            if is_needless_poll or not self.emulator.ports[action.device].inbox:
+                idle_actions.add(action)
+        return idle_actions
+
+    def _count_move(self, action: EnabledAction, is_timeout: bool) -> None:
+        """Count an action toward the limits on the timeouts and on the idling of its device."""
+        if is_timeout:
+            self._timeout_counts[action.device] += 1
+        if action.kind in ("go", "nothing") and not is_timeout:
+            self._idle_moves[action.device] += 1
+        else:
+            self._idle_moves[action.device] = 0
 
     def _weight_of(self, action: EnabledAction) -> float:
         """Return the relative probability of an action, from the speeds of all that it involves."""
@@ -391,15 +427,15 @@ def _sender_of(serial: int, inbox: Iterable[RawEnvelope]) -> int:
     raise AssertionError(f"message {serial} is not in the inbox")
 
 
-def _without_timeouts(
-    weights: list[float], menu: Sequence[EnabledAction], timeouts: Collection[EnabledAction]
-) -> list[float]:
-    """Return the weights of the actions in `menu`, with those of `timeouts` set to 0.
+def _can_act_without(actions: Collection[EnabledAction], menu: Sequence[EnabledAction]) -> bool:
+    """Return whether anything but these actions and faults can happen."""
+    return any(action not in actions and action.kind not in FAULT_STEP_KINDS for action in menu)
 
-    If only timeouts and faults are enabled, a timeout may expire, so the weights stay as they are.
-    """
-    if all(action in timeouts or action.kind in FAULT_STEP_KINDS for action in menu):
-        return weights
+
+def _without(
+    excluded: Collection[EnabledAction], weights: list[float], menu: Sequence[EnabledAction]
+) -> list[float]:
+    """Return the weights of the actions in `menu`, with those of the `excluded` ones set to 0."""
     return [
-        0.0 if action in timeouts else weight for action, weight in zip(menu, weights, strict=True)
+        0.0 if action in excluded else weight for action, weight in zip(menu, weights, strict=True)
     ]

@@ -66,6 +66,8 @@ def has_gaps(system: TransitionSystem) -> bool:
         return True
     if _has_simplified_clock(system) or _has_slept_in_round(system):
         return True
+    if _has_assumed_order_of_timers(system):
+        return True
     return any(
         local_states.truncated_states
         or local_states.stopped_counts
@@ -76,7 +78,15 @@ def has_gaps(system: TransitionSystem) -> bool:
 
 def _has_simplified_clock(system: TransitionSystem) -> bool:
     """Return whether a device reads a clock that stands still while it waits for a message."""
-    return system.program.abstraction.reads_clock and not system.program.synchronous
+    has_seen_time = any(automaton.has_seen_time for automaton in system.automata)
+    return has_seen_time and not system.program.synchronous
+
+
+def _has_assumed_order_of_timers(system: TransitionSystem) -> bool:
+    """Return whether a timer has overtaken an older one, which a slow message might prevent."""
+    if system.program.max_timeouts == 0:
+        return False
+    return any(automaton.has_reordered_timers for automaton in system.automata)
 
 
 def _has_slept_in_round(system: TransitionSystem) -> bool:

@@ -55,7 +55,14 @@ from emulators.explore.device.requests import (
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.conditions import OBSERVE, UNOBSERVED
 from emulators.explore.search.graphs import bottom_components, nodes_not_reaching
-from emulators.explore.transition import DeviceOutput, Numbering, ScheduleStep, Transition
+from emulators.explore.transition import (
+    DeviceOutput,
+    Numbering,
+    ScheduleStep,
+    SearchStopped,
+    Transition,
+)
+from emulators.explore.work_limit import LOOKUP_COST
 from emulators.simulation.timing.untimed import RESTART_AFTER
 
 Inbox = tuple[Any, ...]
@@ -275,6 +282,7 @@ class LocalStates:
                 longer_batch = (*batch, message)
                 batches.append((longer_batch, rest))
                 to_extend.append((longer_batch, rest))
+        self.program.work_limit.spend(LOOKUP_COST * len(batches))
         return batches
 
     def _transitions_starting_with(
@@ -440,9 +448,20 @@ class LocalStates:
         itself. If it grows too large, it is cut off, and `local` is added to `truncated_states`.
         The device is then assumed to be in a counting loop, unless it cannot be inspected.
         """
+        paths = {local: Transition(local)}
+        try:
+            self._add_internal_paths(paths, local)
+        except SearchStopped as stop:
+            # With little work allowed, the search stops before it can recognize a counting loop.
+            if str(stop) == "work" and len(paths) > MAX_COUNTING_STATES:
+                self.program.abstraction.require(has_counting_loops=True)
+            raise
+        return paths
+
+    def _add_internal_paths(self, paths: dict[int, Transition], local: int) -> None:
+        """Add the internal closure of `local` to `paths`, breadth first."""
         abstraction = self.program.abstraction
         limit = MAX_COUNTING_STATES if abstraction.has_counting_loops else MAX_INTERNAL_STATES
-        paths = {local: Transition(local)}
         queue = deque([local])
         while queue:
             source = queue.popleft()
@@ -460,7 +479,6 @@ class LocalStates:
                 self.truncated_states.add(local)
                 break
             self.automaton.check_deadline()
-        return paths
 
     def _implied_states(self, local: int) -> dict[int, Transition]:
         """Return the local states that `local` stands for in this search, with a path to each.

@@ -92,6 +92,7 @@ class SearchStrategy:
         """Search until the end, the first violation or a limit, and return the result."""
         for automaton in self.system.automata:
             automaton.deadline = self._deadline
+        self.system.program.work_limit.is_enforced = True
         try:
             self.search()
         except SearchStopped as stopped:
@@ -103,6 +104,7 @@ class SearchStrategy:
         # The automata are still needed after the deadline, to shrink a counterexample.
         for automaton in self.system.automata:
             automaton.deadline = inf
+        self.system.program.work_limit.is_enforced = False
         return self.result
 
     def search(self) -> None:

@@ -243,6 +243,35 @@ def test_a_search_leaves_no_suspended_device_behind(tmp_path):
     assert count_suspended() <= before
 
 
+# -- the cost
+
+COUNTS_ROUNDS = """
+self.rounds = 0
+for text in range({messages}):
+    self.medium.send(Note(self.index, 1 - self.index, text))
+while True:
+    self.got = [message.text for message in self.medium.receive_all()]
+    self.rounds += 1
+    self.medium.wait_for_next_round()
+"""
+
+
+def test_a_limit_on_states_also_limits_the_steps_of_the_devices(tmp_path):
+    situation = Situation.at_step(program(tmp_path, COUNTS_ROUNDS.format(messages=6)), 12)
+    answer = search_from(situation, checks=("none",), states=10)
+    assert (answer.stop_reason, answer.is_complete) == ("work", False)
+    assert answer.steps <= 1_040
+    assert "--states" in answer.because[0]
+
+
+def test_a_random_run_from_a_situation_ends_when_the_devices_only_poll(tmp_path):
+    situation = Situation.at_step(program(tmp_path, COUNTS_ROUNDS.format(messages=2)), 4)
+    for run in Explorer(options_from(situation, timers=0)).random_runs(4):
+        kinds = [step.kind for step in run.schedule.steps]
+        assert kinds.count("message") == 4
+        assert len(kinds) < 100
+
+
 # -- goals
 
 
@@ -270,6 +299,32 @@ self.is_late = self.medium.now > 0
 """
     answer = search_for_goal(SearchOptions(program(tmp_path, source)), "device[0].is_late")
     assert answer.counterexample is None
+
+
+def test_the_clock_that_times_the_retries_of_a_request_leaves_no_goal_open(tmp_path):
+    source = """
+from emulators.requests import request
+self.is_answered = False
+if self.index == 0:
+    self.is_answered = request(self, Note(0, 1), timeout=1, attempts=2) is not None
+"""
+    answer = search_for_goal(SearchOptions(program(tmp_path, source)), "device[0].is_answered")
+    assert "no order of messages reaches the goal" in answer.counterexample.violation.reason
+
+
+def test_a_goal_that_may_depend_on_the_order_of_timers_is_left_open(tmp_path):
+    source = """
+self.fired = ""
+def fire(name):
+    self.fired += name
+self.medium.set_timer(1, lambda: fire("a"))
+self.medium.send(Note(self.index, 1 - self.index))
+self.medium.wait_for_message()
+self.medium.set_timer(0.99, lambda: fire("b"))
+self.medium.wait_for_message()
+"""
+    goal = "device[0].fired == 'ab'"
+    assert search_for_goal(SearchOptions(program(tmp_path, source)), goal).counterexample is None
 
 
 def test_a_search_in_rounds_is_not_complete_if_a_device_sleeps(tmp_path):

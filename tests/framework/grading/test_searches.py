@@ -8,7 +8,6 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
 from emulators.runs.stepping.run_in_steps import open_recording
-from tests.framework.command_line import command
 
 PROGRAM = """
 import random
@@ -180,6 +179,10 @@ def test_a_search_that_runs_out_of_states_says_so_and_passes(search):
     assert "ran out of states before it reached the goal: x arrives" in verdict.looked_at
 
 
+def test_a_search_that_runs_out_of_states_at_once_says_so(search):
+    assert "ran out of states too early" in search(held("abc"), "none", states=1).looked_at
+
+
 def test_a_goal_is_left_open_if_it_may_depend_on_an_untried_draw(search):
     verdict = search(held("#"), goals=[heard(1, "#5")])
     assert verdict.outcome is Outcome.PASSED
@@ -219,24 +222,6 @@ def test_the_faults_at_the_end_of_a_story_stay_in_force(search, fault, outcome):
     assert search(story, goals=[heard(2, "!")]).outcome is outcome
 
 
-def crashed_and_held(stage):
-    stage.crash(2)
-    held("ab")(stage)
-
-
-def test_a_replay_does_not_blame_the_faults_of_a_story(search, tmp_path):
-    recording = search(crashed_and_held, invariants=never_heard(1, "ba")).evidence.recording
-    status, out, _ = command("--replay", recording, "--exercises", tmp_path, "--check", "deadlock")
-    assert (status, "not meant to survive" in out) == (1, False)
-
-
-def test_the_faults_of_a_story_count_in_a_search_that_its_case_has_not_made(search, tmp_path):
-    recording = search(crashed_and_held, invariants=never_heard(1, "ba")).evidence.recording
-    replay = ("--replay", recording, "--exercises", tmp_path, "--step", 2)
-    out = command("explore", *replay, "--check", "device[1].heard != 'ab'").out
-    assert out.rstrip().endswith("Chat is not meant to survive crashes")
-
-
 @pytest.mark.parametrize(("timers", "outcome"), [(1, Outcome.PASSED), (0, Outcome.FAILED)])
 def test_a_running_timer_fires_unless_timers_are_ruled_out(search, timers, outcome):
     def story(stage):
@@ -250,6 +235,12 @@ def test_without_timers_a_device_that_counts_its_rounds_has_few_states(search):
     verdict = search(held("ab"), goals=[heard(1, "c")], timers=0, algorithm="Counts")
     assert "ran out of states" not in verdict.looked_at
     assert "an incomplete search did not reach the goal" in verdict.looked_at
+
+
+def test_the_limit_on_states_also_stops_a_search_whose_states_are_expensive(search):
+    verdict = search(held("abcdefgh"), goals=[heard(1, "x")], states=1, algorithm="Counts")
+    assert verdict.outcome is Outcome.PASSED
+    assert "ran out of states before it reached the goal" in verdict.looked_at
 
 
 def test_without_timers_a_device_that_counts_its_rounds_still_receives_in_any_order(search):

@@ -8,6 +8,7 @@ import sys
 import threading
 import time
 import weakref
+from contextlib import nullcontext
 from typing import Any
 
 import pytest
@@ -264,6 +265,16 @@ def watchdog_threads():
 def test_runs_within_each_other_share_one_thread():
     with watchdog.Watchdog(Still()), watchdog.Watchdog(Still()):
         assert len(watchdog_threads()) == 1
+
+
+def test_the_memory_that_a_search_has_taken_is_not_blamed_on_the_next_step(monkeypatch):
+    taken = [0]
+    monkeypatch.setattr(watchdog, "track_memory_growth", lambda: nullcontext(lambda: sum(taken)))
+    with watchdog.strict_watchdog_for_search():
+        taken.append(watchdog.MAX_MEMORY_GROWTH)
+        watchdog.Watchdog(Still()).check()  # The first check counts as progress.
+        taken.append(7)
+        assert watchdog._memory_growth() == 7
 
 
 def loop_until_interrupted():
