@@ -33,7 +33,10 @@ class Takeover:
     in_rounds: bool = False
     """Whether the run stays synchronous. The schedule then begins with the next round."""
     lost: tuple[int, ...] = ()
-    """The serial numbers of the messages that the rules of a story drop after the takeover."""
+    """The serial numbers of the messages that the rules of a story drop after the takeover.
+
+    A message from before the takeover is listed if the rules would drop its duplicates.
+    """
     story_drops: MessageFilter | None = field(default=None, compare=False)
     """Those rules. A recording cannot hold code, so it stores their effect in `lost` instead."""
 

@@ -64,6 +64,22 @@ class _SentMessages:
         self.on_send = self.events.append
         self.on_duplicate = self.events.append
         self.on_corrupt = self.events.append
+        self.receipts: list[RawEvent] = []
+        self.on_receive = self.receipts.append
+
+    def received_messages(self) -> list[RawEnvelope]:
+        """Return the messages that were received, themselves or as a duplicate, oldest first."""
+        by_serial: dict[int, RawEnvelope] = {}
+        originals: dict[int, int] = {}  # by the serial number of a duplicate
+        for kind, _, _, envelope in self.events:
+            serial = envelope[SERIAL]
+            if kind == "duplicate":
+                originals[serial] = originals.get(envelope.original, envelope.original)
+            elif kind == "send" or serial in by_serial:
+                by_serial[serial] = envelope
+        serials = [envelope[SERIAL] for _, _, _, envelope in self.receipts]
+        received = {originals.get(serial, serial) for serial in serials}
+        return [envelope for serial, envelope in by_serial.items() if serial in received]
 
 
 class SteppingEmulator(Simulation):
@@ -460,14 +476,9 @@ class SteppingEmulator(Simulation):
         """Return whether one of the user's rules drops a message if it is sent now."""
         return any(rule.kind == "lose" for rule in self._interventions.rules_for(envelope))
 
-    def sent_messages(self) -> list[RawEnvelope]:
-        """Return the messages sent so far, oldest first, each as it was after its last change."""
-        by_serial: dict[int, RawEnvelope] = {}
-        for kind, _, _, envelope in self._sent_messages.events:
-            serial = envelope[SERIAL]
-            if kind == "send" or (kind == "corrupt" and serial in by_serial):
-                by_serial[serial] = envelope
-        return list(by_serial.values())
+    def received_messages(self) -> list[RawEnvelope]:
+        """Return the messages received so far, oldest first, each as after its last change."""
+        return self._sent_messages.received_messages()
 
     def replace_timing(self, timing: EventTiming) -> None:
         """Continue under another timing model, which the caller has prepared."""

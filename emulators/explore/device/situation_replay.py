@@ -69,7 +69,7 @@ class SituationReplay:
         self.inboxes: list[list[int]] = []
         """For each device, the numbers of the messages in transit to it, oldest first."""
         self.earlier_messages: list[list[int]] = []
-        """For each device, those of the messages that are gone, but could be duplicated."""
+        """For each device, those of the messages that it has received, and may get again."""
         self.crashed_devices: set[int] = set()
         self.graph: TopologyGraph | None = None
         self.network: Network | None = None

@@ -587,7 +587,8 @@ class LocalStates:
             if faults_left.losses and scope.allows_on_channel("lose", sender, self.index):
                 index = inbox.index(message)
                 yield build_fault("lose", message, inbox[:index] + inbox[index + 1 :])
-            if faults_left.duplicates and scope.allows_on_channel("duplicate", sender, self.index):
+            may_repeat = faults_left.duplicates > 0 and message not in self.message_table.blocked
+            if may_repeat and scope.allows_on_channel("duplicate", sender, self.index):
                 yield build_fault("duplicate", message, self.inbox_with(inbox, message))
 
         situation = self.automaton.situation

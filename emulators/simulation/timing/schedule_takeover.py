@@ -4,7 +4,7 @@ The devices stay as they are, suspended wherever they happen to be. What changes
 
 - Messages in transit, including those that were held back, may arrive in any order.
 - A timer or a timeout keeps the time that it has left, on the clock of its own device.
-- Partitions, rules that drop messages, and crashes stay in force for good.
+- Partitions, rules that drop messages, and crashes stay in force for good, also for duplicates.
 - Pauses end, because any device may be slow anyway. Faults that were planned for later never come.
 
 A search and the replay of its counterexample both begin with this, so they start in the same state.
@@ -74,7 +74,7 @@ class ScheduleTakeover:
         self.has_begun = False
         """Whether the schedule decides by now."""
         self.lost: list[int] = []
-        """The serial numbers of the messages that the rules of a story have dropped since."""
+        """What a replay of the run so far needs as `Takeover.lost`."""
         self._run = run
         self._is_canceled = False
 
@@ -179,15 +179,22 @@ class ScheduleTakeover:
         """Let the schedule choose the first move, now that all devices wait."""
         run = self._run
         assert isinstance(run.timing, UntimedTiming)
-        in_transit = {envelope[SERIAL] for envelope in run.raw_in_transit()}
+        in_transit = {envelope[SERIAL]: envelope for envelope in run.raw_in_transit()}
+        run.timing.unrepeatable_serials = {
+            serial for serial, envelope in in_transit.items() if self._blocks_copies_of(envelope)
+        }
         earlier_messages = [
             envelope
-            for envelope in run.sent_messages()
-            if envelope[SERIAL] not in in_transit and not self._is_blocked_in_run(envelope)
+            for envelope in run.received_messages()
+            if envelope[SERIAL] not in in_transit and not self._blocks_copies_of(envelope)
         ]
         run.timing.begin_schedule(self.takeover.plan, earlier_messages)
         run.detects_deadlock = False
         self._begin()
+
+    def _blocks_copies_of(self, envelope: RawEnvelope) -> bool:
+        """Like `blocks`, but gives the same answer in a replay, whose choices depend on it."""
+        return self._is_blocked_in_run(envelope) or self._record_if_lost(envelope)
 
     def _begin(self) -> None:
         """Switch to the decisions of the schedule, and let the run end as any other does."""
@@ -209,7 +216,7 @@ class ScheduleTakeover:
         return story_drops is not None and bool(story_drops(open_envelope(envelope)))
 
     def _record_if_lost(self, envelope: RawEnvelope) -> bool:
-        """Return whether the story drops a message that is being sent, and if so, note that."""
+        """Return whether the story drops a message if it is sent now, and if so, note that."""
         serial = envelope[SERIAL]
         if self.takeover.story_drops is None:  # This is a replay.
             is_lost = serial in self.takeover.lost

@@ -275,7 +275,9 @@ class UntimedTiming(EventTiming):
         self.ports = simulation.ports
         self._start_counting(plan)
         self.earlier_messages: list[RawEnvelope] = []
-        """The messages that were gone when the schedule took over. Each can still be duplicated."""
+        """The messages that were received before the schedule took over, and can be duplicated."""
+        self.unrepeatable_serials: set[int] = set()
+        """The messages in transit at that time whose duplicates a partition or rule would drop."""
         self.lasting_tasks: list[Task] = []
         """The cues and requests that were under way when the schedule took over.
 
@@ -525,7 +527,8 @@ class UntimedTiming(EventTiming):
         if fault == "lose":
             return port.inbox
         earlier = [sent for sent in self.earlier_messages if sent[DESTINATION] == port.index]
-        return port.inbox + earlier
+        waiting = [sent for sent in port.inbox if sent[SERIAL] not in self.unrepeatable_serials]
+        return waiting + earlier
 
     def _device_faults(self) -> list[EnabledAction]:
         """Return the crashes and restarts that the options still allow."""

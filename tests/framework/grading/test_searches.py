@@ -268,6 +268,49 @@ def test_a_message_from_before_the_search_can_be_duplicated(search):
     assert verdict.outcome is Outcome.FAILED
 
 
+def lost_a(stage):
+    rule = stage.lose(lambda message: message.text == "a", "the a's")
+    stage.cue(0, "say", 1, "a")
+    stage.wait(1)
+    rule.end()
+
+
+def received_a_and_then_a_rule(stage):
+    stage.cue(0, "say", 1, "a")
+    stage.wait(1)
+    stage.lose(lambda message: message.text == "a", "the a's")
+
+
+def held_a_and_then_a_rule(stage):
+    held("a")(stage)
+    stage.lose(lambda message: message.text == "a", "the a's")
+
+
+@pytest.mark.parametrize("limits", [{}, {"states": 0, "moves": 1_000}], ids=["search", "runs"])
+@pytest.mark.parametrize(
+    ("story", "text"),
+    [(lost_a, "a"), (received_a_and_then_a_rule, "aa"), (held_a_and_then_a_rule, "aa")],
+)
+def test_a_duplicate_undoes_no_loss_and_passes_no_rule(search, story, text, limits):
+    verdict = search(story, invariants=never_heard(1, text), faults=Faults(duplicates=1), **limits)
+    assert verdict.outcome is Outcome.PASSED
+    assert "inconclusive" not in verdict.looked_at
+
+
+def test_a_recording_duplicates_the_same_message_without_the_rules(search, tmp_path):
+    def story(stage):
+        stage.cue(0, "say", 1, "ab")
+        stage.wait(1)
+        held("a")(stage)
+        stage.lose(lambda message: message.text == "a", "the a's")
+
+    invariants = [lambda devices: devices[1].heard.count("b") < 2]
+    verdict = search(story, invariants=invariants, faults=Faults(duplicates=1))
+    _, stepper = open_recording(verdict.evidence.recording, tmp_path)
+    assert [event.message.text for event in stepper.trace.of("duplicate")] == ["b"]
+    stepper.close()
+
+
 def test_an_expectation_of_the_story_still_counts(search):
     verdict = search(lambda stage: stage.expect(False, "the moon is green"))
     assert verdict.outcome is Outcome.FAILED
