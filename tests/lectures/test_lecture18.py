@@ -1101,7 +1101,7 @@ def check_read(submission, situation, clients):
         story=situation,
         devices=devices,
         settings=settings,
-        states=100,
+        states=15,  # A server that blocks needs about 6. One that polls has many, and slow ones.
         timers=0,
         bounds=Bounds(most=1),  # The length of a timeout does not matter, because none expires.
     )
