@@ -19,10 +19,12 @@ from emulators.commands.example_commands import used_up
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.stress_request import StressRequest
+from emulators.events.header_schema import StoredViolation
 from emulators.explanation.answer import Why
 from emulators.processes.child_process import available_cores
-from emulators.runs.config import RunConfig
+from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.failure_model import FailureModel
+from emulators.runs.recording_header import with_recorded_violation
 from emulators.runs.recording_reader import read_recording, with_recorded_decisions
 from emulators.runs.replay_hint import replay_hint_lines
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals, suspend_process
@@ -189,17 +191,14 @@ class _Stress:
 
     def shrink(self) -> StressResult:
         """Shrink the run of a seed or of a recording."""
-        config = _given_run(self._request)
+        config, stored_violation = _given_run(self._request)
         prepare_data(config)
         self._listener.announce(f"{config.heading}: shrinking a run of {config.devices} devices")
         with self._counting(_SHRINKING) as go_on:
             find = shrink_run(config, go_on=go_on, **self._request.bounds())
             find = find and truncate_at_repetition(find)
         if find is None:
-            text = "That run does not fail, so there is nothing to shrink."
-            if not config.checks:
-                text += " Use --check to name a property that the algorithm does not promise."
-            return StressResult(report.NOT_BROKEN, text, OPEN)
+            return _nothing_to_shrink(config, stored_violation)
         result = StressResult(report.BROKEN, report.summarize_counterexample(find), BAD)
         self._show(result, find, self._request.without("record").command_line())
         return result
@@ -254,11 +253,27 @@ class _Stress:
             yield go_on
 
 
-def _given_run(request: StressRequest) -> RunConfig:
+def _given_run(request: StressRequest) -> tuple[RunConfig, StoredViolation | None]:
+    """Return the run to shrink, and the violation that its recording stores, if any."""
     if request.replay is None:
-        return config_for(request)
+        return config_for(request), None
     with contextlib.closing(read_recording(request.replay, request.program)) as recorded:
-        return with_recorded_decisions(config_for(request, recorded), recorded)
+        config = with_recorded_decisions(config_for(request, recorded), recorded)
+        return config, with_recorded_violation(config, recorded.header).finding
+
+
+def _nothing_to_shrink(config: RunConfig, stored_violation: StoredViolation | None) -> StressResult:
+    """Return the result for a run in which the shrinker has found no defect."""
+    if stored_violation is not None and stored_violation.program == program_digest(config):
+        text = (
+            "That run fails, but cannot be shrunk: only the test case or the search that found it "
+            "can check whether a shorter run fails too."
+        )
+        return StressResult(report.UNKNOWN, text, OPEN)
+    text = "That run does not fail, so there is nothing to shrink."
+    if not config.checks:
+        text += " Use --check to name a property that the algorithm does not promise."
+    return StressResult(report.NOT_BROKEN, text, OPEN)
 
 
 def _models(request: StressRequest) -> list[FailureModel]:

@@ -16,27 +16,14 @@ from emulators.options.run_options import ConfigOptions
 from emulators.options.values import BadValue
 from emulators.scenarios.actions import Action
 from emulators.scenarios.attack import Attack
+from emulators.scenarios.schedule_schema import StoredPlan
+from emulators.scenarios.takeover import TAKEOVER
 
 _Count = Annotated[int, msgspec.Meta(ge=0)]
 _Limit = Annotated[float, msgspec.Meta(ge=0)]
 _Time = Annotated[float, msgspec.Meta(ge=0, le=MAX_DURATION)]
 PROPERTY_NAME = r"\A\w+(?:=[0-9]+)?\Z"
 """A check that a recording may store. That cannot be a file, as a recording never loads code."""
-_Channels = list[tuple[_Count, _Count]] | None
-
-
-class _SearchPlan(msgspec.Struct, forbid_unknown_fields=True):
-    """The bounds and fault budgets of the model checker's search that found the run."""
-
-    bounds: tuple[_Count | None, bool, Annotated[int, msgspec.Meta(ge=1)]]
-    losses: _Count = 0
-    duplicates: _Count = 0
-    crashes: _Count = 0
-    moves: _Count | None = None
-    where: tuple[_Channels, _Channels, list[_Count] | None] = (None, None, None)
-    restarts: _Count = 0
-    thread_switches: bool = False
-    strict_fifo: bool = False
 
 
 class StoredAction(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
@@ -94,7 +81,7 @@ class _Options(msgspec.Struct):
     time: Annotated[float, msgspec.Meta(ge=0, le=1e100)] | None = None
     messages: _Limit | None = None
     network: dict[str, Any] | None = None
-    plan: _SearchPlan | msgspec.UnsetType = msgspec.UNSET
+    plan: StoredPlan | msgspec.UnsetType = msgspec.UNSET
     attack: dict[str, Any] | msgspec.UnsetType = msgspec.UNSET
     lives: list[_Incarnation] | msgspec.UnsetType = msgspec.UNSET
     end: _Count | msgspec.UnsetType = msgspec.UNSET
@@ -161,7 +148,11 @@ def _has_consistent_schedule(header: _Header) -> bool:
 
     A header has at most one of them: the `plan` of a search, the `attack` of an adversary, or the
     `lives` (incarnations) of real processes. A run with real processes must have `lives`.
+    Only a run in steps can be taken over by a search.
     """
+    if header.type != "stepping" and any(action.kind == TAKEOVER for action in header.actions):
+        return False
+
     options = header.options
     has_plan = options.plan is not msgspec.UNSET
     has_attack = options.attack is not msgspec.UNSET

@@ -30,7 +30,7 @@ def describe_untolerated_faults(
     `liars` are the Byzantine devices. `too_late` are the kinds of events that first happened after
     the run had already gone wrong, and so cannot be to blame.
     """
-    if config.lecture == NO_LECTURE:
+    if config.lecture == NO_LECTURE or _is_run_of_story(config):
         return ""
     declared = config.declared_algorithm
     late_faults = {FAULT_BY_EVENT[kind].name for kind in too_late if kind in FAULT_BY_EVENT}
@@ -66,6 +66,16 @@ def describe_untolerated_action(config: RunConfig, action: Action) -> str:
     if is_tolerated:
         return ""
     return f"{config.algorithm} is not meant to survive {FAULT_KINDS[fault_name].label}"
+
+
+def _is_run_of_story(config: RunConfig) -> bool:
+    """Return whether the story of a test case has directed a run, and nobody has changed it since.
+
+    The case demands that the program copes with the faults of this very run, even if it need not
+    survive such faults in general. So they are no excuse for a violation.
+    """
+    has_story = config.attack is not None and config.attack.stays_open
+    return has_story and all(action.ends_story for action in config.actions)
 
 
 def _needs_timely_messages(declared: Algorithm) -> bool:

@@ -22,6 +22,7 @@ actions          what the user does while stepping
 attack           what an adversary does
 schedule_options what the schedule of a search may choose
 takeover         where a search continues a run, and with which decisions
+schedule_schema  validates these two in a recording
 message_parts    finds and replaces the nested values of a message
 
 What a lecture declares about the work in its runs:

@@ -152,6 +152,11 @@ class Action:
         return (self.step, self.kind, self.subject)
 
     @property
+    def ends_story(self) -> bool:
+        """Whether this is the takeover by the search that a test case starts after its story."""
+        return self.takeover is not None and self.takeover.ends_story
+
+    @property
     def fault_name(self) -> str:
         """The fault that an algorithm must tolerate to survive this action, or an empty string."""
         if self.kind == "pause":  # to the others, a paused device's messages are just late

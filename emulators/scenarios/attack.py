@@ -155,7 +155,7 @@ class Attack(NamedTuple):
     alarms: tuple[_Count, ...] = ()
     """Times at which nothing happens, but up to which the rounds go on."""
     stays_open: bool = False
-    """Whether the run is kept from finishing before `end`."""
+    """Whether the run is kept from finishing before `end`. Only a story does that."""
     latency: _Count = 0
     """If not 0, how long every message takes until the attack has healed."""
     recovery: _Count = 0

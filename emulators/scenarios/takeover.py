@@ -60,14 +60,16 @@ class Takeover:
         """Create a takeover from the result of `to_json`. Raises `ValueError` if it is invalid."""
         import msgspec
 
+        from emulators.scenarios.schedule_schema import StoredTakeover
+
         try:
-            plan = ScheduleOptions.parse(stored["plan"])
-            return cls(
-                plan=msgspec.convert(msgspec.to_builtins(plan), ScheduleOptions),
-                decisions=msgspec.convert(stored["decisions"], tuple[int | float, ...]),
-                time=msgspec.convert(stored["time"], int),
-                in_rounds=msgspec.convert(stored["in_rounds"], bool),
-                lost=msgspec.convert(stored["lost"], tuple[int, ...]),
-            )
-        except (KeyError, TypeError, msgspec.ValidationError) as error:
+            validated = msgspec.convert(stored, StoredTakeover)
+        except msgspec.ValidationError as error:
             raise ValueError(str(error)) from None
+        return cls(
+            plan=ScheduleOptions.parse(stored["plan"]),
+            decisions=validated.decisions,
+            time=validated.time,
+            in_rounds=validated.in_rounds,
+            lost=validated.lost,
+        )

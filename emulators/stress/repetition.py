@@ -189,7 +189,8 @@ def truncate_at_repetition(counterexample: StressCounterexample) -> StressCounte
     original_config, defect, size = counterexample.run
     is_long = size.messages > MAX_READABLE_MESSAGES
     is_long_liveness_failure = defect.violation.at_end and is_long
-    if not is_long_liveness_failure or original_config.has_own_clocks:
+    can_end_at_a_time = not original_config.has_own_clocks and original_config.takeover is None
+    if not is_long_liveness_failure or not can_end_at_a_time:
         return counterexample
 
     config = replace(original_config, checks=counterexample.checks)

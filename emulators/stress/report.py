@@ -41,6 +41,9 @@ NOT_BROKEN = "not broken"
 UNKNOWN = UNDECIDED
 SEVERITY_BY_VERDICT = {BROKEN: BAD, NOT_BROKEN: GOOD, UNKNOWN: OPEN}
 _MAX_LISTED_FAULTS = 3
+_KEPT_WHOLE_NOTE = (
+    "; it is kept whole, because a search has already shrunk its end, which needs this beginning"
+)
 
 
 class _PropertyCoverage(NamedTuple):
@@ -154,6 +157,8 @@ def summarize_counterexample(find: StressCounterexample, beginning: str = "Broke
         size = f"The run has {find.run.size}"
     if find.is_truncated:
         size += REPETITION_NOTE
+    if find.run.config.takeover is not None:
+        size += _KEPT_WHOLE_NOTE
     return f"{beginning}: {reason.rstrip('.:; ')}. {size}."
 
 

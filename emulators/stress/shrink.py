@@ -272,7 +272,8 @@ class Shrinker:
             recorder.close(trial.last_device)
             recorder.mark_offending(defect.violation.events)
             moves = recorder.moves
-        replay_config = _replay_config(trial, draws)
+        # A takeover cancels the attack, so the trial no longer knows the one that it began with.
+        replay_config = _replay_config(trial, draws) if config.takeover is None else config
         only_records_original = record_moves and player is None
         if self._confirms is not None and not only_records_original:
             self._budget -= trial_cost(trial)  # `_confirms` performs the run once more

@@ -145,8 +145,7 @@ class UndoHistory:
         actions = tuple(action for action in here.actions if action.step <= here.position)
         if not actions or actions[-1] == _LIVE_FROM_START:  # `--live` is an option, not an edit
             return None
-        takeover = actions[-1].takeover
-        if takeover is not None and takeover.ends_story:  # Nobody has done that at its step.
+        if actions[-1].ends_story:  # Nobody has done that at its step.
             return None
         before = Checkpoint(here.branch, actions[:-1], actions[-1].step)
         return RunEdit(describe_action(actions[-1]), before, here)

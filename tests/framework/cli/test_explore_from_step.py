@@ -16,7 +16,7 @@ from emulators.scenarios.actions import Action
 from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.scenarios.takeover import Takeover
 from emulators.website.handles import handle_of
-from tests.framework.command_line import ROOT, command
+from tests.framework.command_line import ROOT, command, refusal
 from tests.framework.explore.race import A_COMES_FIRST, FAILS, HANGS, HARMLESS, SEED
 from tests.framework.website import page
 
@@ -163,8 +163,37 @@ def test_a_violation_before_the_step_is_still_reported(walk):
 
 def test_stress_keeps_the_schedule_of_a_counterexample(walk):
     walk(FAILS, "goto 2", "explore", "goto 99", "save run.jsonl")
-    assert command("stress", *REPLAY, "--record", "short.jsonl").status == 1
+    status, out, _ = command("stress", *REPLAY, "--record", "short.jsonl")
+    assert (status, "it is kept whole" in out.splitlines()[-1]) == (1, True)
     assert "b came first" in command("--replay", "short.jsonl", *PROGRAM).out.splitlines()[-1]
+
+
+def test_stress_does_not_deny_a_failure_that_only_the_search_can_check(walk):
+    walk(HARMLESS, "goto 2", f"explore {A_COMES_FIRST}", "goto 99", "save run.jsonl")
+    status, out, _ = command("stress", *REPLAY)
+    assert (status, "That run fails, but cannot be shrunk" in out) == (3, True)
+
+
+@pytest.mark.parametrize(
+    ("intact", "damaged"),
+    [
+        ('"type":"stepping"', '"type":"async"'),
+        ('"time":0,', '"time":-5,'),
+        ('"time":0,', f'"time":{10**30},'),
+        ('"moves":3', '"moves":-1'),
+        ('"moves":3', '"moves":null'),
+        ('"moves":3', f'"moves":{10**30}'),
+        ('"decisions":[', '"decisions":[-1,'),
+        ('"decisions":[', '"decisions":[1e300,'),
+        ('"lost":[]', '"lost":"all"'),
+        ('"lost":[]', '"lost":[],"plan":[]'),
+    ],
+)
+def test_a_damaged_takeover_is_refused_in_one_line(walk, intact, damaged):
+    walk(FAILS, "goto 2", "explore", "goto 99", "save run.jsonl")
+    recording = Path("run.jsonl")
+    recording.write_bytes(recording.read_bytes().replace(intact.encode(), damaged.encode(), 1))
+    assert "line 1 is damaged" in refusal(*REPLAY)
 
 
 def test_the_site_acts_in_a_counterexample_after_the_takeover(walk):

@@ -8,6 +8,7 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
 from emulators.runs.stepping.run_in_steps import open_recording
+from tests.framework.command_line import command
 
 PROGRAM = """
 import random
@@ -220,6 +221,24 @@ def test_the_faults_at_the_end_of_a_story_stay_in_force(search, fault, outcome):
         fault(stage)
 
     assert search(story, goals=[heard(2, "!")]).outcome is outcome
+
+
+def crashed_and_held(stage):
+    stage.crash(2)
+    held("ab")(stage)
+
+
+def test_a_replay_does_not_blame_the_faults_of_a_story(search, tmp_path):
+    recording = search(crashed_and_held, invariants=never_heard(1, "ba")).evidence.recording
+    status, out, _ = command("--replay", recording, "--exercises", tmp_path, "--check", "deadlock")
+    assert (status, "not meant to survive" in out) == (1, False)
+
+
+def test_the_faults_of_a_story_count_in_a_search_that_its_case_has_not_made(search, tmp_path):
+    recording = search(crashed_and_held, invariants=never_heard(1, "ba")).evidence.recording
+    replay = ("--replay", recording, "--exercises", tmp_path, "--step", 2)
+    out = command("explore", *replay, "--check", "device[1].heard != 'ab'").out
+    assert out.rstrip().endswith("Chat is not meant to survive crashes")
 
 
 @pytest.mark.parametrize(("timers", "outcome"), [(1, Outcome.PASSED), (0, Outcome.FAILED)])
