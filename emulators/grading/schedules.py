@@ -229,6 +229,8 @@ def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
         return f"some {schedules} ({format_state_count(answer.states)})"
     if options.timers is None:
         return f"all {schedules}"
+    if options.timers == 0:
+        return f"all {schedules} without timeouts"
     return f"all {schedules} with at most {plural(options.timers, 'timeout')} per device"
 
 

@@ -5,7 +5,7 @@ Judged are the messages: who asks whom, where data goes, and whether it arrives.
 
 from dataclasses import dataclass, replace
 from functools import wraps
-from itertools import combinations, pairwise, product
+from itertools import chain, combinations, pairwise
 
 from emulators.api.lectures import Liar, about, attribute, frozen, words
 from emulators.api.suites import CouldNotRun, Failed, case
@@ -449,17 +449,17 @@ def candidate_draws(discoveries):
     devices = range(discoveries.size)
     our_order = list(combinations(devices, 2))
     original_order = sorted(our_order, key=lambda pair: pair[1])
-    for pairs, type_of_id in product((our_order, original_order), (None, float, int)):
-        draws = [0.0 if high in discoveries.neighbors(low) else 0.9 for low, high in pairs]
-        for device in devices:
-            # This is a position among the possible destinations, of which device 0 is the first.
-            draws.append(0 if device in discoveries.askers else 1)
-            # A broadcast id may be random, too.
-            if type_of_id is float:
-                draws.append(device / discoveries.size)
-            elif type_of_id is int:
-                draws.append(device + 1)
-        yield draws
+    # These are positions among the possible destinations, of which device 0 is the first.
+    destinations = [0 if device in discoveries.askers else 1 for device in devices]
+    float_ids = [device / discoveries.size for device in devices]
+    integer_ids = [device + 1 for device in devices]
+    for pairs in (our_order, original_order):
+        links = [0.0 if high in discoveries.neighbors(low) else 0.9 for low, high in pairs]
+        yield links + destinations
+        # A broadcast id may be random, too. It is drawn for the request, or in the constructor.
+        for ids in (float_ids, integer_ids):
+            yield links + list(chain.from_iterable(zip(destinations, ids, strict=True)))
+            yield links + ids + destinations
 
 
 def sets_up(submission, discoveries, draws):

@@ -590,6 +590,40 @@ def the_backups_take_turns(story):
     the_store_is_whole(story)
 
 
+def a_replaced_backup_acknowledges_late(story):
+    """Its acknowledgment arrives while the primary waits for the new backup to execute the call."""
+    begins(story)
+    unheard = loses(story, BACKUP, PRIMARY)
+    answered_before = story.device(ADA).calls_answered
+    is_answered = calls(story, ADA, "append", "x", "p")
+    story.reach(lambda devices: unheard.events, TAKEOVER, "an acknowledgment is lost")
+    isolates(story, BACKUP)
+    patient = isolates(story, ADA)
+
+    # The spare gets the state and nothing after it, because a primary may forward the call at once.
+    acknowledgments = story.hold(
+        lambda sent: (sent.source, sent.destination) == (SPARE, PRIMARY),
+        f"the messages from {story.name(SPARE)} to {story.name(PRIMARY)}",
+    )
+    view_comes(story, PRIMARY, SPARE, confirmed=False)
+    story.reach(lambda devices: acknowledgments.events, TAKEOVER, "the state is acknowledged")
+    updates = loses(story, PRIMARY, SPARE)
+    acknowledgments.end()
+    patient.end()
+    story.wait(0.2)
+    for _ in range(2):  # The request has to arrive before the acknowledgment.
+        old_messages_reach(story, PRIMARY)
+    updates.end()
+
+    # An answer is not wrong in itself, because the call may have been a part of the state.
+    if story.device(ADA).calls_answered > answered_before:
+        view_comes(story, PRIMARY, SPARE)
+        story.crash(PRIMARY)
+        the_store_is_whole(story)
+    else:
+        is_answered()
+
+
 # Each second costs a dozen pings and their answers. So the stories of the smaller runs have one
 # client, begin with their faults, and expect nothing but the promises.
 
@@ -803,5 +837,6 @@ def test_no_two_primaries_answer(submission):
 def test_the_replicated_store_is_linearizable(submission):
     """The replicated store is linearizable despite losses, delays, partitions and crashes."""
     replicated(submission, the_backup_is_not_heard, the_backups_take_turns)
+    replicated(submission, a_replaced_backup_acknowledges_late)
     attacked = submission.stress(runs=10)
     satisfy_replicated(submission, attacked, *REPLICATED, "answered_unless_stuck")

@@ -561,6 +561,14 @@ def is_accept_request_to_another(message):
     return peek.is_a(message, "RequestAcceptMessage") and message.destination != message.source
 
 
+def hold_prepares(story):
+    """Hold back all prepare requests, and return the rule for each device."""
+    return {
+        device.index: hold_from(story, device.index, "PrepareMessage", "prepare requests")
+        for device in story.devices
+    }
+
+
 def next_proposer(story, prepares):
     """Return the waiting proposer with the smallest number, or None if none asks for promises.
 
@@ -578,9 +586,20 @@ def next_proposer(story, prepares):
     return min(waiting, key=latest_number) if waiting else None
 
 
-def has_sent_one_of(rule, device):
-    """Return the condition that a rule has applied to a message from a device."""
-    return lambda devices: any(event.device == device for event in rule.events)
+def take_turn(story, proposer, prepares, requests):
+    """Let a proposer's prepare requests through until it proposes, and return whether it does.
+
+    `requests` is a rule that catches at least one of its accept requests.
+    """
+
+    def has_proposed(devices):
+        return any(event.device == proposer for event in requests.events)
+
+    prepares.pop(proposer).end()
+    if not story.reach(has_proposed, LONGEST_WAIT, "a value is proposed"):
+        return False
+    hold_from(story, proposer, "PrepareMessage", "prepare requests")
+    return True
 
 
 def proposers_duel(turns):
@@ -592,19 +611,11 @@ def proposers_duel(turns):
     def prepares_and_accepts_cross(story):
         story.set_latency(0.001)  # so that a turn is over before its proposer times out
         requests = story.hold(is_accept_request_to_another, "accept requests to other devices")
-        prepares = {
-            device: hold_from(story, device, "PrepareMessage", "prepare requests")
-            for device in range(3)
-        }
+        prepares = hold_prepares(story)
         for _ in range(turns):
             proposer = next_proposer(story, prepares)
-            if proposer is None:
+            if proposer is None or not take_turn(story, proposer, prepares, requests):
                 return
-            prepares.pop(proposer).end()
-            has_proposed = has_sent_one_of(requests, proposer)
-            if not story.reach(has_proposed, LONGEST_WAIT, "a value is proposed"):
-                return
-            hold_from(story, proposer, "PrepareMessage", "prepare requests")
             # The next proposer must not hear of this value, so that it proposes another one.
             hold_from(story, proposer, "PromiseMessage", "promises")
         story.wait(0.1)  # The last proposer accepts its own value.
@@ -631,6 +642,67 @@ def search_duels(submission, *guarantees):
     if submission.has_broken_a_rule:  # It takes more orders to see whether that does harm.
         for story in stories:
             duels(story=story, moves=12_000).satisfy(*guarantees)
+
+
+def hold_promises(story, senders, proposer):
+    """Hold back the promises that some devices send to a proposer."""
+
+    def is_meant(message):
+        is_on_link = message.source in senders and message.destination == proposer
+        return is_on_link and peek.is_a(message, "PromiseMessage")
+
+    story.hold(is_meant, f"the promises of {story.name(*senders)} to device {proposer}")
+
+
+def the_chosen_value_is_outnumbered(story):
+    """Two of five acceptors accept one value, and then the other three choose another.
+
+    A third proposer hears of the old value twice, and of the chosen one only once.
+    """
+    story.set_latency(0.001)  # so that a turn is over before its proposer times out
+    story.hold(lambda message: peek.is_a(message, "AcceptMessage"), "all acceptances")
+    prepares = hold_prepares(story)
+    first = next_proposer(story, prepares)
+    if first is None:
+        return
+    partner = (first + 1) % 5
+    del prepares[partner]  # It never gets a turn.
+    minority = {first, partner}
+    majority = set(range(5)) - minority
+
+    def is_request_to_other_side(message):
+        is_crossing = (message.source in minority) != (message.destination in minority)
+        return is_crossing and peek.is_a(message, "RequestAcceptMessage")
+
+    sides = f"{story.name(*minority)} and the others"
+    requests = story.hold(is_request_to_other_side, f"accept requests between {sides}")
+    if not take_turn(story, first, prepares, requests):
+        return
+
+    second = next_proposer(story, prepares)
+    if second is None:
+        return
+    hold_promises(story, minority, second)
+    if not take_turn(story, second, prepares, requests):
+        return
+
+    third = next_proposer(story, prepares)
+    if third is None:
+        return
+    hold_promises(story, majority - {third}, third)
+    take_turn(story, third, prepares, requests)
+
+
+def outnumbered(submission):
+    """A run of Paxos in which most promises report a value that is not the newest."""
+    return submission.runs(
+        story=the_chosen_value_is_outnumbered,
+        devices=(5,),
+        seeds=1,
+        settings=TEN_VALUES,
+        decisions=lambda devices, seed: range(devices),  # Each device prefers another value.
+        **LONG,
+    )
 
 
 class CrashesTheRival(Adversary):
@@ -766,6 +838,7 @@ def test_paxos_proposers_follow_the_rules(submission):
     if submission.has_broken_a_rule:  # it takes more runs to see whether that does harm
         satisfy(in_vain(replace(submission, first=submission.first + 8), 16))
     require_rivals(submission)
+    satisfy(outnumbered(submission))
 
 
 def a_value_is_proposed(run):
