@@ -16,6 +16,7 @@ from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explore.counterexample.schedule_notation import StepSchedule
+from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.kernel.decisions import Decision
 from emulators.properties.property_verdict import PropertyVerdict, are_passing
 from emulators.properties.violation import Violation
@@ -144,6 +145,10 @@ class ExploreAnswer:
     """The verdict on each property, if none is violated."""
     checked_in_walks: set[str] = field(default_factory=set)
     """The properties that had something to check in a random run."""
+    unevaluated: dict[str, UnevaluatedCondition] = field(default_factory=dict)
+    """By name, the conditions that could not be evaluated in any state."""
+    missed_goals: list[str] = field(default_factory=list)
+    """The goals of a search that has reached none of them, and has found nothing wrong."""
     unchecked_note: str = ""
     """A note that says which promises of the algorithm were not checked."""
     delay_warning: str = ""

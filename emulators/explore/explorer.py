@@ -37,6 +37,7 @@ from emulators.explore.counterexample.shrink import shortest_counterexample, shr
 from emulators.explore.counterexample.single_schedule import answer_for_schedule
 from emulators.explore.fault_model import FaultModel
 from emulators.explore.monitors.conditions import describe_condition_bounds
+from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.monitors.property_monitors import NoFailure
 from emulators.explore.monitors.vacuity import always_exempt_devices
 from emulators.explore.search.default_search import RandomPolicy, run_default_search
@@ -147,15 +148,22 @@ class Explorer:
         self._save_counterexample(answer)
         return answer
 
-    def random_runs(self, count: int) -> Iterator[ScheduledRun]:
-        """Yield recorded runs with random schedules, which are the same each time."""
+    def random_runs(self, count: int, record: bool = True) -> Iterator[ScheduledRun]:
+        """Yield runs with random schedules, which are the same each time.
+
+        A run ends at its first violation, goal or prune. Without `record`, it is faster, but cannot
+        become a counterexample.
+        """
         self._load_fault_model()
         options = self.options
         config = self._run_config()
+        guiding = options.guiding_conditions()
+        prunes = [condition for condition in guiding if condition.role == "prune"]
+        checks = options.replay_checks._replace(conditions=(*options.conditions(), *prunes))
         program = ProgramCode()
         for number in range(count):
             policy = RandomPolicy(config, number, options.timeouts, options.timers)
-            yield ScheduledRun(config, options.replay_checks, policy, record=True, program=program)
+            yield ScheduledRun(config, checks, policy, record=record, program=program)
 
     def _load_fault_model(self) -> None:
         """Add the scenario's faults to `self.fault_model`, which building the system does."""
@@ -243,6 +251,8 @@ class Explorer:
             if system.situation is not None:
                 system.situation.reject_shared_changes()
             answer = self._answer_of(search)
+            if answer.counterexample is None:
+                answer.unevaluated = _find_unevaluated(system)
         if isinstance(search, BreadthFirst) and search.result.stop_reason == "states":
             self._continuable_search = search
         return search, answer
@@ -365,6 +375,7 @@ class Explorer:
         if options.usual_delays:  # Only delays that the algorithm is meant to survive count.
             answer.dismiss_if_too_delayed()
         answer.weaken_if_incomplete()
+        answer.weaken_if_doubtful([str(reason.error) for reason in answer.unevaluated.values()])
 
         doubts: list[str] = []
         properties: list[Property] = []
@@ -380,6 +391,9 @@ class Explorer:
         answer.weaken_if_no_run_ended(options.end_property_names(properties), is_asked)
         if is_asked:
             answer.weaken_if_vacuous()
+        if answer.holds:
+            goals = [condition for condition in options.conditions() if condition.role == "goal"]
+            answer.missed_goals = [goal.text for goal in goals]
 
     def _property_verdicts(self, answer: ExploreAnswer, doubts: list[str]) -> list[PropertyVerdict]:
         """Return the verdict on each property, after a search that has found no violation."""
@@ -436,13 +450,24 @@ def _describe_doubts(search: SearchStrategy) -> list[str]:
     if search.symmetry is not None:
         doubts.append(search.symmetry.describe_asymmetry())
     doubts.append(search.checker.doubt)
-    conditions = search.system.monitors.observed_states.conditions
-    if conditions:
-        # A condition may read an attribute that no device has. The message about it suggests a
-        # similar name from these devices.
-        devices = search.system.sample_devices()
-        doubts += [condition.describe_unknown_attribute(devices) for condition in conditions]
+    # A typo is reported at once. Any other value may still appear in a later turn of the search.
+    errors = [reason.error for reason in _find_unevaluated(search.system).values()]
+    doubts += [str(error) for error in errors if isinstance(error, AttributeError)]
     return [doubt for doubt in doubts if doubt]
+
+
+def _find_unevaluated(system: TransitionSystem) -> dict[str, UnevaluatedCondition]:
+    """Return, by name, the conditions that a search could not evaluate in any of its states."""
+    conditions = system.monitors.observed_states.conditions
+    devices = system.sample_devices() if conditions else []
+    unevaluated = {}
+    for condition in conditions:
+        reason = condition.missing_values.explain(devices)
+        # A prune whose value never exists just cuts nothing off, so only a typo in it matters.
+        is_harmless = condition.role == "prune" and not condition.missing_values.unknown_attributes
+        if reason is not None and not is_harmless:
+            unevaluated[condition.name] = reason
+    return unevaluated
 
 
 def _find_doubt_about(name: str, doubts: list[str]) -> str | None:

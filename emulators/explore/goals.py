@@ -7,16 +7,17 @@ never get that deep. Only a complete search can show that it is out of reach.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
 from emulators.base.phrases import plural
-from emulators.explore.answer import UNKNOWN, Counterexample, ExploreAnswer
+from emulators.explore.answer import Counterexample, ExploreAnswer
 from emulators.explore.counterexample.schedule_replay import ScheduledRun, save_recording
 from emulators.explore.explorer import Explorer
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.conditions import Predicate
+from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.search_options import SearchOptions
 from emulators.explore.untried import EARLY_TIMEOUTS
 from emulators.properties.violation import Violation
@@ -24,6 +25,8 @@ from emulators.properties.violation import Violation
 UNREACHABLE_GOAL = "goal"
 """What an unreachable goal is called among the violations of a run."""
 _RANDOM_RUNS = 5
+_RUNS_WITHOUT_LIMIT = 40
+"""How many random runs may exceed a limit on timers, before a goal counts as out of reach."""
 
 
 class GoalAnswer(NamedTuple):
@@ -38,6 +41,10 @@ class GoalAnswer(NamedTuple):
     """The limit that has stopped the search, as in `ExploreAnswer`."""
     todos: Sequence[str] = ()
     """The unfinished parts of the exercise that the search has reached instead of the goal."""
+    unevaluated: UnevaluatedCondition | None = None
+    """Why the goal could not be evaluated in any state."""
+    is_complete: bool = False
+    """Whether the search has visited every state without reaching the goal."""
 
 
 def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer:
@@ -47,10 +54,9 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
     """
     question = replace(options, checks=(), invariants=(), goals=(goal,), strategy="bfs", save=None)
     [condition] = question.conditions()
-    if not question.prunes:  # A random run does not stop at a pruned state.
-        for run in Explorer(question).random_runs(_RANDOM_RUNS):
-            if run.has_triggered(condition.name):
-                return GoalAnswer(condition.text, is_reached=True)
+    runs = _GoalRuns(condition.name)
+    if runs.any_reaches_goal(Explorer(question).random_runs(_RANDOM_RUNS, record=False)):
+        return GoalAnswer(condition.text, is_reached=True)
 
     answer = Explorer(question).search()
     if answer.is_complete and EARLY_TIMEOUTS in answer.left_out:
@@ -59,14 +65,53 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
     example = answer.counterexample
     if example is not None and example.is_goal:
         return GoalAnswer(condition.text, is_reached=True)
-    if example is None and answer.is_complete and not answer.todos:
-        [run] = Explorer(replace(question, faults=Faults(), victims=())).random_runs(1)
+    is_missed = example is None and answer.is_complete and not answer.todos
+    if is_missed and runs.any_reaches_goal(_runs_beyond_timer_limit(question)):
+        return GoalAnswer(condition.text, is_reached=True)
+
+    unevaluated = None if runs.have_evaluated_goal else answer.unevaluated.get(condition.name)
+    if is_missed and unevaluated is None:
+        without_faults = replace(question, faults=Faults(), victims=(), prunes=())
+        [run] = Explorer(without_faults).random_runs(1)
         example = run.to_counterexample(_describe_missed_goal(run, answer, options.timers))
     if example is not None and options.save is not None:
         save_recording(example, (), options.save)
     return GoalAnswer(
-        condition.text, counterexample=example, stop_reason=answer.stop_reason, todos=answer.todos
+        condition.text,
+        counterexample=example,
+        stop_reason=answer.stop_reason,
+        todos=answer.todos,
+        unevaluated=unevaluated,
+        is_complete=answer.is_complete,
     )
+
+
+class _GoalRuns:
+    """Watches random runs for the goal with this name, which is their first condition."""
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+        self.have_evaluated_goal = False
+
+    def any_reaches_goal(self, runs: Iterator[ScheduledRun]) -> bool:
+        for run in runs:
+            if run.has_triggered(self._name):
+                return True
+            if run.checks.conditions[0].missing_values.is_evaluated:
+                self.have_evaluated_goal = True
+        return False
+
+
+def _runs_beyond_timer_limit(question: SearchOptions) -> Iterator[ScheduledRun]:
+    """Yield random runs without the limit on timers, if there is one.
+
+    That limit only makes a search finite. A correct program may need more timeouts.
+    """
+    if question.timers is None:
+        return
+    for are_early in (False, True):
+        unlimited = replace(question, timers=None, timeouts=are_early)
+        yield from Explorer(unlimited).random_runs(_RUNS_WITHOUT_LIMIT // 2, record=False)
 
 
 def _describe_missed_goal(
@@ -78,14 +123,12 @@ def _describe_missed_goal(
     extent = f"a complete search of {plural(answer.states, 'state')}"
     if timers is not None:
         extent += f", with at most {plural(timers, 'timeout')} per device"
-    hint = "one of the runs is shown; which message is never sent, or has no effect?"
-    if answer.verdict == UNKNOWN:  # as when the goal reads an attribute that no device ever has
-        hint = answer.because[0]
+        extent += f", and {_RUNS_WITHOUT_LIMIT} random runs without that limit"
     return Violation(
         UNREACHABLE_GOAL,
         f"Some order of messages reaches the goal: {condition.text}.",
         f"no order of messages reaches the goal: {condition.text} ({extent})",
-        hint=hint,
+        hint="one of the runs is shown; which message is never sent, or has no effect?",
         at_end=True,
         about=final_state.about,
     )

@@ -172,7 +172,9 @@ def format_verdict(answer: ExploreAnswer) -> str:
         return f"Failed: {answer.because[0]}"
     if answer.verdict == UNKNOWN:
         return format_cannot_tell(answer.because[0])
+    missed = "is never reached" if answer.verdict == HOLDS else "was not reached"
     notes = [
+        *(f"the goal {missed}: {goal}" for goal in answer.missed_goals),
         describe_exemptions(*answer.judgements),
         answer.unchecked_note,
         _describe_untried(answer),

@@ -30,6 +30,8 @@ class Coverage:
         self.judged: set[str] = set()
         self._unjudged: dict[str, str] = {}
         self._notes: dict[str, None] = {}
+        self.caveats: dict[str, None] = {}
+        """An ordered set of the remarks that even a brief report shows if the case passes."""
         self._situations = Situations()
         self.rules = Rules()
         self._tried: list[tuple[object, list[TriedRun]]] = []
@@ -63,6 +65,11 @@ class Coverage:
     def note(self, words: str) -> None:
         """Add a remark, such as how far a search got."""
         self._notes[words] = None
+
+    def add_caveat(self, words: str) -> None:
+        """Add a remark that says that a demand of the case was left undecided."""
+        self.note(words)
+        self.caveats[words] = None
 
     def __str__(self) -> str:
         idle = (

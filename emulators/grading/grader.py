@@ -377,6 +377,10 @@ def _test_without_sharing(case: Case, submission: Submission) -> Verdict:
 def _test_once(case: Case, submission: Submission) -> Verdict:
     submission = submission.judged_by(case)
     verdict = _verdict(case, submission)
+    if verdict.outcome is Outcome.PASSED:
+        sentence = verdict.case.sentence.strip().rstrip(".")
+        notes = [f"“{sentence}” passed, but {caveat}" for caveat in submission.coverage.caveats]
+        verdict = replace(verdict, notes=tuple(notes))
     has_runs = verdict.outcome in (Outcome.PASSED, Outcome.FAILED)
     return replace(verdict, looked_at=str(submission.coverage)) if has_runs else verdict
 

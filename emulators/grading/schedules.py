@@ -17,7 +17,8 @@ from emulators.explanation.answer import Why
 from emulators.explore.answer import HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
 from emulators.explore.goals import GoalAnswer, search_for_goal
-from emulators.explore.monitors.conditions import ConditionError, Predicate
+from emulators.explore.monitors.conditions import DOES_NOT_HOLD, ConditionError, Predicate
+from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.report import format_state_count
 from emulators.explore.run_search import run_search
 from emulators.explore.search_options import SearchOptions
@@ -94,7 +95,8 @@ class Schedules:
             with contextlib.suppress(UsageError):
                 graded_run(replace(self.config, **_BRIEF))  # shows the variables that devices share
         elif not endings:
-            self.coverage.note("nothing was searched, because the story missed its situation")
+            note = self.coverage.add_caveat if self.goals else self.coverage.note
+            note("nothing was searched, because the story missed its situation")
         else:
             for ending in endings:
                 self._search(checks, ending)
@@ -105,8 +107,12 @@ class Schedules:
             options = self._options(checks, ending)
             _, answer = run_search(options)
         if answer.counterexample is not None:
-            raise _failure(answer.counterexample, ending)
+            raise _failure(answer.counterexample, options, ending)
         self.coverage.note(_describe_extent(answer, options))
+        if not answer.todos:  # An unfinished program may lack anything.
+            for unevaluated in answer.unevaluated.values():
+                _raise_unless_too_early(unevaluated, answer.is_complete)
+                self.coverage.add_caveat(f"in an incomplete search, {unevaluated.error}")
         if ending is not None:
             # The story alone may have given these properties nothing to check.
             checked = [
@@ -124,8 +130,13 @@ class Schedules:
         if todos:
             raise NotYetImplemented("; ".join(todos), gist=todos[0])
         if answer.counterexample is not None:
-            raise _failure(answer.counterexample, ending)
-        self.coverage.note(_describe_goal(answer))
+            raise _failure(answer.counterexample, options, ending)
+        if answer.unevaluated is not None and not answer.todos:
+            _raise_unless_too_early(answer.unevaluated, answer.is_complete)
+        if answer.is_reached:
+            self.coverage.note(f"some schedule reaches the goal: {answer.goal}")
+        else:
+            self.coverage.add_caveat(_describe_open_goal(answer))
 
     def _options(self, checks: tuple[str, ...], ending: StoryEnding | None) -> SearchOptions:
         if self.recording is not None:
@@ -168,28 +179,34 @@ def check_search_options(
         raise ValueError(f"schedules: {error}") from None
 
 
-def named_goals(goals: Sequence[Goal] | Mapping[str, Predicate]) -> list[Goal]:
-    """Return the goals of a case as a list, in which every function has a name for the report.
+def named_conditions(
+    conditions: Sequence[Goal] | Mapping[str, Predicate], keyword: str
+) -> list[Goal]:
+    """Return the goals or invariants of a case, with a name for each function in the report.
 
-    Raises `TypeError` for anything that is not a goal.
+    `keyword` is the argument of `schedules` that has them. Raises `TypeError` for anything else.
     """
-    if isinstance(goals, Mapping):
-        return [_with_description(goal, description) for description, goal in goals.items()]
-    if isinstance(goals, str) or callable(goals):
-        raise TypeError("goals takes a list of conditions, or a dictionary that describes each")
+    if isinstance(conditions, Mapping):
+        return [
+            _with_description(function, description, keyword)
+            for description, function in conditions.items()
+        ]
+    if isinstance(conditions, str) or callable(conditions):
+        raise TypeError(f"{keyword} takes a list of conditions, or a dictionary that names each")
     named: list[Goal] = []
-    for number, goal in enumerate(goals, start=1):
-        if isinstance(goal, str) or getattr(goal, "__name__", "") not in ("", "<lambda>"):
-            named.append(goal)
+    for number, condition in enumerate(conditions, start=1):
+        if isinstance(condition, str) or getattr(condition, "__name__", "") not in ("", "<lambda>"):
+            named.append(condition)
         else:
-            named.append(_with_description(goal, f"condition {number} of the case is true"))
+            description = f"condition {number} of the case is true"
+            named.append(_with_description(condition, description, keyword))
     return named
 
 
-def _with_description(goal: Predicate, description: str) -> Predicate:
-    if not callable(goal):
-        raise TypeError(f"a goal is a function of the devices, not {goal!r}")
-    described = partial(goal)
+def _with_description(function: Predicate, description: str, keyword: str) -> Predicate:
+    if not callable(function):
+        raise TypeError(f"{keyword}: expected a function of the devices, not {function!r}")
+    described = partial(function)
     described.__doc__ = description
     return described
 
@@ -207,6 +224,15 @@ def _as_verdict() -> Iterator[None]:
         raise error.__cause__ or error from None
     except UsageError as error:
         raise CouldNotRun(str(error)) from None
+
+
+def _raise_unless_too_early(unevaluated: UnevaluatedCondition, is_complete: bool) -> None:
+    """Raise the error of a condition, unless the search may have stopped before its value exists.
+
+    As for any code of a suite, the grader then works out whether the program is to blame.
+    """
+    if is_complete or not unevaluated.may_appear_later:
+        raise unevaluated.error
 
 
 def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
@@ -241,17 +267,20 @@ def _covers_all_schedules(answer: ExploreAnswer, options: SearchOptions) -> bool
     return answer.is_complete and not options.prunes and not options.skipped_properties
 
 
-def _describe_goal(answer: GoalAnswer) -> str:
-    """Return that a goal was reached, or why the search could not tell."""
-    if answer.is_reached:
-        return f"some schedule reaches the goal: {answer.goal}"
+def _describe_open_goal(answer: GoalAnswer) -> str:
+    """Return why a search could not tell whether a goal can be reached."""
     if answer.stop_reason in STATE_LIMITS:
         return f"the search ran out of states before it reached the goal: {answer.goal}"
     return f"an incomplete search did not reach the goal: {answer.goal}"
 
 
-def _failure(example: Counterexample, ending: StoryEnding | None) -> Failed:
+def _failure(example: Counterexample, options: SearchOptions, ending: StoryEnding | None) -> Failed:
     violation = example.violation
+    if any(invariant.name == violation.property for invariant in options.conditions()):
+        values = "" if violation.reason == DOES_NOT_HOLD else f": {violation.reason}"
+        reason = f"the invariant “{violation.property}” does not hold{values}"
+        violation = replace(violation, reason=reason)
+        example = replace(example, violation=violation)
     sentence = NO_FAILURE if violation.property == FAILS else violation.sentence
     evidence = _evidence(example, ending)
     failure = Failed(violation.reason, sentence, violation.hint, evidence, check=violation.property)

@@ -392,7 +392,7 @@ class Submission:
         story: Callable[[Stage], object] | None = None,
         story_type: str = "",
         goals: Sequence[Goal] | Mapping[str, Predicate] = (),
-        invariants: Sequence[Predicate] = (),
+        invariants: Sequence[Goal] | Mapping[str, Predicate] = (),
         prunes: Sequence[Goal] = (),
         stages: Sequence[Goal] = (),
         faults: Faults | None = None,
@@ -422,11 +422,12 @@ class Submission:
         - `story_type`: `"sync"` tells the story in rounds, although the search is asynchronous. No
           delays are drawn in rounds, so all `decisions` then go to the program.
         - `goals`: conditions that some schedule has to reach, not necessarily the same schedule.
-          Each is a text as after `--goal`, or a function of the devices that are not down. A
-          dictionary gives each function a clause for the report, as in `{"a leader is elected":
-          has_leader}`.
-        - `invariants`: functions of the devices that must be true in every state of the search. The
-          report quotes the first line of a function's docstring.
+          Each is a text as after `--goal`, or a function of the list `devices`. That list leaves
+          out devices that are down, so `devices[3]` need not be device 3; in a text, `device[3]`
+          goes by index. The report quotes the first line of a function's docstring, or its key in
+          a dictionary such as `{"a leader is elected": has_leader}`.
+        - `invariants`: conditions that must be true in every state of the search, in the same
+          forms.
         - `states`: the search stops after so many, so the verdict is the same on every machine.
           After a story, it also stops after a number of device steps in proportion to `states`.
           Each goal gets a few random runs, and then a search of this size.
@@ -452,15 +453,19 @@ class Submission:
         is reached only because devices share memory. You should therefore check ordinary runs
         first.
 
-        A goal does fail if it lies beyond `timers` or `prunes`. A correct program that ticks with
-        `wait_for_message(0.1)` uses up one timeout per tick, so with `timers`, demand only goals
-        that need no timeout.
+        A goal does fail if it lies beyond `prunes`. Before it fails under a limit on `timers`, 40
+        random runs without that limit may still reach it. A goal needs only some schedule, so with
+        `Faults(losses=1)` it does not prove recovery from a loss; let the story lose the message.
+
+        A text that could not be evaluated in any state, such as one with a misspelled attribute,
+        counts like an exception in the case: it is a suite error, unless the program lacks
+        something that the reference solution has.
 
         An unknown keyword is a suite error. Those that earlier releases passed on to the search,
         such as `seconds`, still work.
         """
         from emulators.explore.fault_model import Faults
-        from emulators.grading.schedules import Schedules, check_search_options, named_goals
+        from emulators.grading.schedules import Schedules, check_search_options, named_conditions
 
         decisions = tuple(decisions)
         if story is None and decisions:
@@ -486,7 +491,7 @@ class Submission:
             "strategy": "auto" if moves else "bfs",
             "states": states,
             "moves": moves,
-            "invariants": tuple(invariants),
+            "invariants": tuple(named_conditions(invariants, "invariants")),
             "prunes": tuple(prunes),
             "stages": tuple(stages),
             "faults": faults or Faults(),
@@ -498,7 +503,7 @@ class Submission:
             "timers": timers,
         }
         options.pop("progress", None)  # Earlier releases accepted it, but nobody watches a grader.
-        goal_list = named_goals(goals)
+        goal_list = named_conditions(goals, "goals")
         check_search_options(config, options, goal_list, has_story=story is not None)
         return Schedules(
             config,

@@ -6,6 +6,7 @@ property at each branch, and compare the copies to recognize states that it has 
 Start with `property_monitors`, which numbers the combined states of all properties. It uses:
 
 - `conditions`, for invariants, goals, prunes and stages over the attributes of devices;
+- `missing_values`, to find the conditions that could never be evaluated;
 - `property_caller`, to call, copy and compare properties that users have written;
 - `device_snapshots`, for properties that inspect devices or wait for the network to be quiet;
 - `vacuity`, to find the properties that never had anything to check.

@@ -13,13 +13,12 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from emulators.base.errors import Unresponsive, UsageError, describe
-from emulators.base.usage_error import closest_match
 from emulators.Device import Device
 from emulators.events.model import RawEvent
 from emulators.events.value_text import format_value
 from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import FingerprintEncoder
-from emulators.inspection.attributes import variables_of
+from emulators.explore.monitors.missing_values import MissingValues
 from emulators.properties import subjects
 from emulators.properties.property import Property
 from emulators.properties.read_tracking import subjects_read_by
@@ -34,6 +33,8 @@ OBSERVE = "observe"
 """The kind of output that says that the attributes which conditions read have changed."""
 UNOBSERVED = -1
 """The number for the attributes of a device that is not constructed yet, or is gone for good."""
+DOES_NOT_HOLD = "it does not hold"
+"""The reason of a violated invariant if there are no values to show."""
 
 _VARIABLE_NAMES = ("device", "devices")
 """The variables that the text of a condition can use."""
@@ -72,14 +73,13 @@ class StateCondition:
         """``goal``, ``prune`` or ``stage``, or "" for an invariant."""
         self._function: Predicate | None = None
         self._expression: ConditionExpression | None = None
-        self._found_attributes: set[str] = set()
-        self._missing_attributes: set[str] = set()
         if isinstance(source, str):
             self.text = source.strip()
             self._expression = _parse_condition(self.text, devices)
         else:
             self.text = _describe_function(source)
             self._function = source
+        self.missing_values = MissingValues(self.text)
 
     @property
     def attributes(self) -> list[str] | None:
@@ -119,33 +119,17 @@ class StateCondition:
             value = self._expression.evaluate(evaluation)
         except (Exception, SystemExit, Unresponsive) as error:
             raise UsageError(f"the condition {self.text}: {describe(error)}") from None
-        self._found_attributes |= evaluation.found_attributes
-        self._missing_attributes |= evaluation.unknown_attributes
-        return None if evaluation.has_missing_value else bool(value)
-
-    def describe_unknown_attribute(self, devices: Iterable[Device]) -> str:
-        """Return an error message if the condition reads an attribute that never existed, or "".
-
-        That is probably a typo, so the message suggests a similar attribute of `devices`.
-        """
-        never_found = self._missing_attributes - self._found_attributes
-        if not never_found:
-            return ""
-        name = min(never_found)
-        message = f"the condition {self.text}: nothing ever had an attribute {name!r}"
-        existing = {attribute: None for device in devices for attribute in variables_of(device)}
-        suggestion = closest_match(name, existing)
-        if suggestion:
-            message += f" (did you mean {suggestion.lstrip('_')}?)"
-        return message
+        self.missing_values.add(evaluation)
+        return bool(value) if evaluation.missing_node is None else None
 
     def build_violation(self, devices: DevicesByIndex) -> Violation:
         """Return the violation of the condition, with the attribute values that it has read."""
         is_invariant = not self.role
         sentence = f"In every state: {self.text}." if is_invariant else f"{self.text}."
+        plain_reason = DOES_NOT_HOLD if is_invariant else "it holds"
         if self._function is not None:
             values_read = subjects_read_by(self._function, devices.values())
-            return Violation(self.name, sentence, "it does not hold", about=tuple(values_read))
+            return Violation(self.name, sentence, plain_reason, about=tuple(values_read))
 
         assert self._expression is not None
         named_indices = self._expression.device_indices
@@ -159,7 +143,7 @@ class StateCondition:
             if values:
                 descriptions.append(f"device {index} has {_format_attributes(values)}")
                 values_read += [subjects.value(index, name) for name in values]
-        reason = "; ".join(descriptions) or "it does not hold"
+        reason = "; ".join(descriptions) or plain_reason
         return Violation(self.name, sentence, reason, about=tuple(values_read))
 
 

@@ -250,11 +250,16 @@ class _RandomRuns:
 
     def with_statistics(self, answer: ExploreAnswer) -> ExploreAnswer:
         """Return the answer of a search with the counts of these runs, which it calls *walks*."""
+        unevaluated = dict(answer.unevaluated)
+        for condition in self._checks.conditions:
+            if condition.missing_values.is_evaluated:  # A run gets further than the search.
+                unevaluated.pop(condition.name, None)
         return replace(
             answer,
             walks=self._run_count,
             completed_runs=answer.completed_runs + self._completed_runs,
             checked_in_walks=self._checked_properties,
+            unevaluated=unevaluated,
         )
 
 

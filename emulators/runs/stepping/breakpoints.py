@@ -150,7 +150,7 @@ class BreakCondition:
             holds = self.is_broken
         self._last_error = evaluation.error
         self._found_attributes |= evaluation.found_attributes
-        self._unknown_attributes |= evaluation.unknown_attributes
+        self._unknown_attributes.update(evaluation.unknown_attributes)
         return holds
 
     def validate(self, emulator: SteppingEmulator) -> None:

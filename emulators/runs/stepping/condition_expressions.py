@@ -81,12 +81,12 @@ class Evaluation:
         """The values of the loop variables, and of the names that were used so far."""
         self.error = ""
         """A description of the first exception, or an empty string."""
-        self.has_missing_value = False
-        """Whether any part of the expression was `MISSING`."""
+        self.missing_node: ast.expr | None = None
+        """The first part of the expression that was `MISSING`, if any."""
         self.found_attributes: set[str] = set()
         """The names of the attributes that were read successfully."""
-        self.unknown_attributes: set[str] = set()
-        """The names of the attributes that some object did not have."""
+        self.unknown_attributes: dict[str, Any] = {}
+        """The names of the attributes that some object did not have, each with that object."""
         self._step_count = 0
 
     def count_step(self) -> None:
@@ -156,8 +156,8 @@ class ConditionExpression:
                 if not evaluation.error:
                     evaluation.error = describe(error)
                 value = MISSING
-            if value is MISSING:
-                evaluation.has_missing_value = True
+            if value is MISSING and evaluation.missing_node is None:
+                evaluation.missing_node = node
             return value
 
         return evaluate_safely
@@ -207,7 +207,7 @@ class ConditionExpression:
                 return MISSING
             value = read_attribute(owner, name)
             if value is MISSING:
-                evaluation.unknown_attributes.add(name)
+                evaluation.unknown_attributes[name] = owner
             else:
                 evaluation.found_attributes.add(name)
             return value

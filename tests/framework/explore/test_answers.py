@@ -421,6 +421,24 @@ def test_invariants_and_goals_may_be_functions():
     assert answer.because == ["never reached: Two leaders are known"]
 
 
+@pytest.mark.parametrize(
+    ("limit", "sentence"),
+    [("", "The goal is never reached"), ("--depth 2", "The goal was not reached")],
+)
+def test_the_last_line_says_that_a_goal_is_missed(limit, sentence, tmp_path):
+    answer = searched(f"ChangRoberts --goal 'device[0].leader == 1' {limit}", tmp_path)
+    assert f"{sentence}: device[0].leader == 1." in answer["text"]
+
+
+@pytest.mark.parametrize(
+    ("option", "verdict"),
+    [("--check", "cannot tell"), ("--goal", "cannot tell"), ("--prune", "holds within bounds")],
+)
+def test_a_condition_that_can_never_be_evaluated_proves_nothing(option, verdict, tmp_path):
+    answer = searched(f"ChangRoberts {option} 'devices[3].leader == 1'", tmp_path)
+    assert answer["verdict"] == verdict
+
+
 def test_an_event_names_the_line_of_the_student_and_a_loss_has_none(tmp_path):
     lines = ask_about(tmp_path, SOURCES["BOTH_ENTER"]).counterexample.lines
     assert {line.location.source for line in lines} == {"if self.has_work:", "self.do_work()"}

@@ -334,7 +334,7 @@ def test_a_search_in_rounds_is_not_complete_if_a_device_sleeps(tmp_path):
 
 def test_a_missed_goal_names_the_limit_on_timeouts(tmp_path):
     options = SearchOptions(written(tmp_path, ["timer, await event", "listen"]), timers=0)
-    answer = search_for_goal(options, "len(device[1].got) > 0")
+    answer = search_for_goal(options, "len(device[1].got) > 5")
     assert "at most 0 timeouts per device" in answer.counterexample.violation.reason
 
 

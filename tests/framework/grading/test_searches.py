@@ -96,13 +96,15 @@ def search(tmp_path):
     """Return a function that grades a case with one search."""
     (tmp_path / "exercise1.py").write_text(PROGRAM)
 
-    def grade(story, *checks, algorithm="Chat", parts=(), rules=(), **options):
+    def grade(story, *checks, algorithm="Chat", parts=(), rules=(), sound_cases=None, **options):
         def test_it(submission):
             """It holds."""
             submission.schedules(devices=3, story=story, **options).satisfy(*checks, rules=rules)
 
         (only_case,) = cases_of(case(algorithm, parts=parts)(test_it))
-        return judged(only_case, Submission(1, tmp_path, out=tmp_path / "out", pages=False))
+        out = tmp_path / "out"
+        submission = Submission(1, tmp_path, out=out, pages=False, sound_cases=sound_cases)
+        return judged(only_case, submission)
 
     return grade
 
@@ -155,10 +157,56 @@ def test_a_goal_needs_no_story_and_may_be_a_text(search, goal, outcome):
     assert search(None, goals=[goal]).outcome is outcome
 
 
-def test_a_goal_that_misspells_an_attribute_says_so(search):
-    verdict = search(held("a"), goals=["devices[1].herd == 'a'"])
-    assert "nothing ever had an attribute 'herd' (did you mean heard?)" in verdict.hint
-    assert "which message" in search(held("a"), goals=["devices[1].heard == 'b'"]).hint
+def crashed_0(stage):
+    held("a")(stage)
+    stage.crash(0)
+
+
+@pytest.mark.parametrize("keyword", ["goals", "invariants"])
+@pytest.mark.parametrize(
+    ("text", "reason"),
+    [
+        ("device[1].herd == 'a'", "nothing ever had an attribute 'herd' (did you mean heard?)"),
+        ("devices[2].heard == ''", "its length is 2; device[2] goes by index"),
+        ("device[0].heard == ''", "device 0 is down"),
+        ("device[1].heard[5] == 'a'", "device[1].heard[5] does not exist"),
+    ],
+)
+def test_a_text_that_can_never_be_evaluated_is_a_suite_error(search, keyword, text, reason):
+    verdict = search(crashed_0, **{keyword: [text]})
+    assert verdict.outcome is Outcome.SUITE_ERROR
+    assert reason in verdict.happened
+
+
+def test_the_program_is_blamed_if_it_lacks_an_attribute_that_the_reference_has(search):
+    verdict = search(held("a"), goals=["device[1].term == 2"], sound_cases=["it"])
+    assert verdict.outcome is Outcome.COULD_NOT_RUN
+    assert "Chat has no attribute term" in verdict.happened
+
+
+@pytest.mark.parametrize("keyword", ["goals", "invariants"])
+def test_a_value_that_a_stopped_search_has_not_seen_yet_costs_nothing(search, keyword):
+    verdict = search(held("abcdef"), states=20, **{keyword: ["device[1].heard[9] == 'x'"]})
+    assert verdict.outcome is Outcome.PASSED
+    assert verdict.notes
+
+
+def test_a_condition_that_only_random_runs_can_evaluate_counts_as_checked(search):
+    verdict = search(held("abcdef"), invariants=["device[1].heard[5] != 'x'"], states=0, moves=200)
+    assert (verdict.outcome, verdict.notes) == (Outcome.PASSED, ())
+
+
+def test_a_failed_invariant_is_named(search):
+    [function] = never_heard(1, "ba")
+    verdict = search(held("ab"), invariants={"a comes first": function})
+    assert verdict.happened == "the invariant “a comes first” does not hold"
+
+
+def test_only_an_open_goal_gets_a_note_in_the_brief_report(search):
+    assert search(held("abcdef"), "none", states=20).notes == ()
+    assert search(held("abcdef"), goals={"x arrives": heard(1, "x")}, states=20).notes == (
+        "“It holds” passed, but the search ran out of states before it reached the goal: x arrives",
+    )
 
 
 def test_without_states_only_random_schedules_are_tried(search):
@@ -188,6 +236,7 @@ def test_a_goal_is_left_open_if_it_may_depend_on_an_untried_draw(search):
     verdict = search(held("#"), goals=[heard(1, "#5")])
     assert verdict.outcome is Outcome.PASSED
     assert "an incomplete search did not reach the goal" in verdict.looked_at
+    assert "an incomplete search did not reach the goal" in verdict.notes[0]
 
 
 @BOTH_TYPES
@@ -241,13 +290,26 @@ def test_the_faults_of_a_story_count_in_a_search_that_its_case_has_not_made(sear
     assert out.rstrip().endswith("Chat is not meant to survive crashes")
 
 
-@pytest.mark.parametrize(("timers", "outcome"), [(1, Outcome.PASSED), (0, Outcome.FAILED)])
-def test_a_running_timer_fires_unless_timers_are_ruled_out(search, timers, outcome):
-    def story(stage):
-        stage.cue(2, "say_later", 1, "t")
-        held("a")(stage)
+def running_timer(stage):
+    stage.cue(2, "say_later", 1, "t")
+    held("a")(stage)
 
-    assert search(story, goals=[heard(1, "ta")], timers=timers).outcome is outcome
+
+@pytest.mark.parametrize(("timers", "outcome"), [(1, Outcome.FAILED), (0, Outcome.PASSED)])
+def test_a_running_timer_fires_unless_timers_are_ruled_out(search, timers, outcome):
+    assert search(running_timer, invariants=never_heard(1, "at"), timers=timers).outcome is outcome
+
+
+@pytest.mark.parametrize("text", ["at", "ta"], ids=["late", "early"])
+def test_a_goal_may_need_more_timeouts_than_the_search_allows(search, text):
+    verdict = search(running_timer, goals=[heard(1, text)], timers=0)
+    assert "some schedule reaches the goal" in verdict.looked_at
+
+
+def test_a_goal_fails_if_the_runs_without_a_limit_on_timers_are_pruned_before_it(search):
+    verdict = search(running_timer, goals=[heard(1, "at")], prunes=[heard(1, "a")], timers=0)
+    assert verdict.outcome is Outcome.FAILED
+    assert "40 random runs without that limit" in verdict.happened
 
 
 def test_without_timers_a_device_that_counts_its_rounds_has_few_states(search):
@@ -342,6 +404,7 @@ def test_nothing_is_demanded_if_the_story_misses_its_situation(search):
     )
     assert verdict.outcome is Outcome.PASSED
     assert "nothing was searched" in verdict.looked_at
+    assert "nothing was searched" in verdict.notes[0]
 
 
 def test_a_program_that_misses_a_goal_at_a_todo_is_not_implemented_yet(search):
@@ -408,6 +471,7 @@ def test_an_unknown_keyword_is_a_suite_error_with_a_suggestion(search):
     [
         {"goals": heard(1, "a")},
         {"goals": [3]},
+        {"invariants": heard(1, "a")},
         {"goals": ["device[7].heard"]},
         {"goals": [lambda devices: 1 / 0]},
         {"timers": -1},
