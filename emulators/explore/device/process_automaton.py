@@ -579,7 +579,32 @@ class ProcessAutomaton:
         if is_cycle or is_constructed or self._must_stop_at_wait(state):
             return []
         after_wait = self.take_step(state, steps[0], shared)
-        return [] if after_wait.observed else [after_wait]
+        if after_wait.observed:
+            return []
+        has_visible_effect = bool(transition.messages or transition.observed)
+        if has_visible_effect and self._is_observed_after_draws(after_wait):
+            return []
+        return [after_wait]
+
+    def _is_observed_after_draws(self, transition: Transition) -> bool:
+        """Return whether a monitor may observe the random draws that have to follow a transition.
+
+        If there are too many of them to tell, the answer is yes.
+        """
+        shared = transition.shared_state
+        pending = [transition.device_state]
+        seen = set(pending)
+        while pending and len(seen) <= _MAX_JOINED_STEPS:
+            state = pending.pop()
+            draws = [step for step in self.spontaneous_steps(state) if step.kind == "draw"]
+            for draw in draws:
+                after_draw = self.take_step(state, draw, shared)
+                if after_draw.observed:
+                    return True
+                if after_draw.device_state not in seen:
+                    seen.add(after_draw.device_state)
+                    pending.append(after_draw.device_state)
+        return bool(pending)
 
     def _must_stop_at_wait(self, state: int) -> bool:
         """Return whether a thread, timer, shared variable or restart could intervene in a wait."""

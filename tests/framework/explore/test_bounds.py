@@ -44,6 +44,10 @@ def small_subject(folder, rng, faults=NONE, devices=2, in_rounds=False):
                 return subject
 
 
+def test_another_device_may_act_before_a_step_that_shows_only_after_a_draw(tmp_path):
+    Subject(tmp_path, [["send", "wait", "draw"], ["listen"]]).check()
+
+
 @pytest.mark.slow
 @pytest.mark.sampled_in_ci(every=12)
 @pytest.mark.parametrize("seed", range(12))
