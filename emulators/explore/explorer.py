@@ -451,8 +451,9 @@ def _describe_doubts(search: SearchStrategy) -> list[str]:
         doubts.append(search.symmetry.describe_asymmetry())
     doubts.append(search.checker.doubt)
     # A typo is reported at once. Any other value may still appear in a later turn of the search.
-    errors = [reason.error for reason in _find_unevaluated(search.system).values()]
-    doubts += [str(error) for error in errors if isinstance(error, AttributeError)]
+    conditions = search.system.monitors.observed_states.conditions
+    devices = search.system.sample_devices() if conditions else []
+    doubts += [condition.describe_unknown_attribute(devices) for condition in conditions]
     return [doubt for doubt in doubts if doubt]
 
 

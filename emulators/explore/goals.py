@@ -42,7 +42,7 @@ class GoalAnswer(NamedTuple):
     todos: Sequence[str] = ()
     """The unfinished parts of the exercise that the search has reached instead of the goal."""
     unevaluated: UnevaluatedCondition | None = None
-    """Why the goal could not be evaluated in any state."""
+    """What is wrong with the goal, if it names a device or an attribute that never existed."""
     is_complete: bool = False
     """Whether the search has visited every state without reaching the goal."""
 
@@ -70,10 +70,12 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
         return GoalAnswer(condition.text, is_reached=True)
 
     unevaluated = None if runs.have_evaluated_goal else answer.unevaluated.get(condition.name)
+    if unevaluated is not None and unevaluated.may_appear_later:
+        unevaluated = None  # A goal whose value has not come about is simply not reached.
     if is_missed and unevaluated is None:
         without_faults = replace(question, faults=Faults(), victims=(), prunes=())
         [run] = Explorer(without_faults).random_runs(1)
-        example = run.to_counterexample(_describe_missed_goal(run, answer, options.timers))
+        example = run.to_counterexample(_describe_missed_goal(run, answer, options))
     if example is not None and options.save is not None:
         save_recording(example, (), options.save)
     return GoalAnswer(
@@ -115,14 +117,16 @@ def _runs_beyond_timer_limit(question: SearchOptions) -> Iterator[ScheduledRun]:
 
 
 def _describe_missed_goal(
-    run: ScheduledRun, answer: ExploreAnswer, timers: int | None
+    run: ScheduledRun, answer: ExploreAnswer, options: SearchOptions
 ) -> Violation:
     """Return the violation of a goal that is out of reach, with one run as an example."""
     [condition] = run.checks.conditions
     final_state = run.describe_final_state(condition)
     extent = f"a complete search of {plural(answer.states, 'state')}"
-    if timers is not None:
-        extent += f", with at most {plural(timers, 'timeout')} per device"
+    if options.prunes:
+        extent += ", without those that the case prunes"
+    if options.timers is not None:
+        extent += f", with at most {plural(options.timers, 'timeout')} per device"
         extent += f", and {_RUNS_WITHOUT_LIMIT} random runs without that limit"
     return Violation(
         UNREACHABLE_GOAL,

@@ -110,9 +110,9 @@ class Schedules:
             raise _failure(answer.counterexample, options, ending)
         self.coverage.note(_describe_extent(answer, options))
         if not answer.todos:  # An unfinished program may lack anything.
+            has_seen_everything = answer.is_complete and options.timers is None
             for unevaluated in answer.unevaluated.values():
-                _raise_unless_too_early(unevaluated, answer.is_complete)
-                self.coverage.add_caveat(f"in an incomplete search, {unevaluated.error}")
+                self._report_unevaluated(unevaluated, has_seen_everything)
         if ending is not None:
             # The story alone may have given these properties nothing to check.
             checked = [
@@ -132,11 +132,20 @@ class Schedules:
         if answer.counterexample is not None:
             raise _failure(answer.counterexample, options, ending)
         if answer.unevaluated is not None and not answer.todos:
-            _raise_unless_too_early(answer.unevaluated, answer.is_complete)
+            self._report_unevaluated(answer.unevaluated, answer.is_complete)
         if answer.is_reached:
             self.coverage.note(f"some schedule reaches the goal: {answer.goal}")
         else:
             self.coverage.add_caveat(_describe_open_goal(answer))
+
+    def _report_unevaluated(self, condition: UnevaluatedCondition, is_complete: bool) -> None:
+        """Raise the error of a condition that names something which cannot exist, or else note it.
+
+        As for any code of a suite, the grader then works out whether the program is to blame.
+        """
+        if is_complete and not condition.may_appear_later:
+            raise condition.error
+        self.coverage.add_caveat(str(condition.error))
 
     def _options(self, checks: tuple[str, ...], ending: StoryEnding | None) -> SearchOptions:
         if self.recording is not None:
@@ -224,15 +233,6 @@ def _as_verdict() -> Iterator[None]:
         raise error.__cause__ or error from None
     except UsageError as error:
         raise CouldNotRun(str(error)) from None
-
-
-def _raise_unless_too_early(unevaluated: UnevaluatedCondition, is_complete: bool) -> None:
-    """Raise the error of a condition, unless the search may have stopped before its value exists.
-
-    As for any code of a suite, the grader then works out whether the program is to blame.
-    """
-    if is_complete or not unevaluated.may_appear_later:
-        raise unevaluated.error
 
 
 def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:

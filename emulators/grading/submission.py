@@ -457,9 +457,10 @@ class Submission:
         random runs without that limit may still reach it. A goal needs only some schedule, so with
         `Faults(losses=1)` it does not prove recovery from a loss; let the story lose the message.
 
-        A text that could not be evaluated in any state, such as one with a misspelled attribute,
+        If a text names an attribute or a device that exists in no state of a complete search, that
         counts like an exception in the case: it is a suite error, unless the program lacks
-        something that the reference solution has.
+        something that the reference solution has. Any other invariant that could never be
+        evaluated gets a note.
 
         An unknown keyword is a suite error. Those that earlier releases passed on to the search,
         such as `seconds`, still work.

@@ -202,7 +202,7 @@ class SchedulingPolicy:
         return EnabledAction(step.kind, step.device, step.task, serial)
 
     def _earlier_messages(self, device: int) -> list[RawEnvelope]:
-        """Return the messages to a device that were gone when the schedule took over the run."""
+        """Return the messages that a device had received when the schedule took over the run."""
         earlier = () if self.in_rounds else self.emulator.timing.earlier_messages
         return [envelope for envelope in earlier if envelope[DESTINATION] == device]
 

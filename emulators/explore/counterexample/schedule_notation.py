@@ -67,7 +67,7 @@ class MessagePosition(NamedTuple):
     index_in_channel: int
     """How many older messages from the same sender to the same device are still in transit.
 
-    A negative index counts backward through the messages that were gone when the search began.
+    A negative index counts backward through the messages that were received before the search.
     """
     class_name: str = ""
     """If this is set, the message is identified by `index_in_class` instead.
@@ -109,7 +109,7 @@ def schedule_from_path(
 ) -> StepSchedule:
     """Convert a path of the search to a schedule that an ordinary run can follow.
 
-    `earlier_messages` has, for each device, those that were gone when the search began.
+    `earlier_messages` has, for each device, those that it had received before the search.
     """
     builder = _ScheduleBuilder(table, in_rounds, earlier_messages)
     for transition in path:
@@ -177,7 +177,7 @@ class _ScheduleBuilder:
         self.steps.append(step._replace(message=position))
 
     def _add_duplicate_of_earlier_message(self, step: ScheduleStep) -> None:
-        """Add a step that duplicates a message which was gone when the search began."""
+        """Add a step that duplicates a message which was received before the search began."""
         senders = self._table.senders
         sender = senders[step.message]
         earlier = self._earlier_messages[step.device]

@@ -122,6 +122,17 @@ class StateCondition:
         self.missing_values.add(evaluation)
         return bool(value) if evaluation.missing_node is None else None
 
+    def describe_unknown_attribute(self, devices: Iterable[Device]) -> str:
+        """Return an error message if the condition reads an attribute that never existed, or "".
+
+        That is probably a typo, so the message suggests a similar attribute of `devices`.
+        """
+        if not self.missing_values.unknown_attributes:
+            return ""
+        reason = self.missing_values.explain(devices)
+        assert reason is not None
+        return str(reason.error)
+
     def build_violation(self, devices: DevicesByIndex) -> Violation:
         """Return the violation of the condition, with the attribute values that it has read."""
         is_invariant = not self.role

@@ -169,13 +169,29 @@ def crashed_0(stage):
         ("device[1].herd == 'a'", "nothing ever had an attribute 'herd' (did you mean heard?)"),
         ("devices[2].heard == ''", "its length is 2; device[2] goes by index"),
         ("device[0].heard == ''", "device 0 is down"),
-        ("device[1].heard[5] == 'a'", "device[1].heard[5] does not exist"),
     ],
 )
 def test_a_text_that_can_never_be_evaluated_is_a_suite_error(search, keyword, text, reason):
     verdict = search(crashed_0, **{keyword: [text]})
     assert verdict.outcome is Outcome.SUITE_ERROR
     assert reason in verdict.happened
+
+
+def test_a_goal_fails_if_its_value_never_comes_about(search):
+    assert search(held("a"), goals=["device[1].heard[5] == 'a'"]).outcome is Outcome.FAILED
+
+
+def test_an_invariant_whose_value_never_comes_about_gets_a_note(search):
+    verdict = search(held("a"), invariants=["device[1].heard[5] == 'a'"])
+    assert verdict.outcome is Outcome.PASSED
+    assert "device[1].heard[5] does not exist" in verdict.notes[0]
+
+
+@pytest.mark.parametrize("keyword", ["goals", "invariants"])
+def test_an_attribute_that_a_stopped_search_has_not_seen_costs_nothing(search, keyword):
+    verdict = search(held("abcdef"), states=20, **{keyword: ["device[1].leader == 2"]})
+    assert verdict.outcome is Outcome.PASSED
+    assert "nothing ever had an attribute 'leader'" in verdict.notes[0]
 
 
 def test_the_program_is_blamed_if_it_lacks_an_attribute_that_the_reference_has(search):
