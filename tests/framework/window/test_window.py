@@ -110,6 +110,8 @@ def test_keys_in_the_list_of_messages_choose_and_pick(shown, session):
 def test_every_action_can_be_done_without_a_traceback(shown, session, monkeypatch):
     for name in ("ask_save", "ask_open", "ask_picture", "close"):
         monkeypatch.setattr(shown, name, lambda: None)
+    # This program has too many schedules, so a search uses up whatever time it is given.
+    monkeypatch.setattr("emulators.commands.branch_search.SEARCH_SECONDS", 1)
     session.set_speed(0)
     press(shown, Key.Key_Space)
     for entry, action in shown.actions_table:
