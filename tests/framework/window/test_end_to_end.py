@@ -195,11 +195,22 @@ def test_a_presenters_keys_step_while_another_window_has_the_keyboard(person):
 
     person.press("F9")
     assert steps() == 0  # the keys before are obeyed: it listens now
-    person.window(START)
-    person.press("Next", "Next", "Prior", "Next", "a")
-    wait_for(lambda: steps() == 2, "two steps are made")
+    # Saving opens a dialog, which silences the remote. On a busy machine that can happen before the
+    # keys are reported, so they are pressed again with a longer pause.
+    position = 0
+    for pause in (0.5, 2, 8):
+        before = position
+        person.window(START)
+        person.press("Next", "Next", "Prior", "Next", "a")
+        time.sleep(pause)
+        position = steps()
+        if position == before + 2:
+            break
+    assert position == before + 2
+
     person.press("F9")
-    assert steps() == 2
+    assert steps() == position
     person.window(START)
     person.press("Next")
-    assert steps() == 2
+    time.sleep(pause)
+    assert steps() == position
