@@ -1,6 +1,7 @@
 """The table of former names: where the modules and names of earlier releases are today.
 
-Modules are written without ``emulators.``, and several are separated by spaces.
+The framework's modules are written without ``emulators.``, and those of a lecture in full. Several
+modules are separated by spaces.
 `emulators.compat.import_hook` makes Python follow these tables.
 """
 
@@ -1991,10 +1992,6 @@ RENAMED = {
     "runs.program": {
         "usual_devices": "default_device_count",
     },
-    "runs.stepping.device_state": {
-        "attributes": "format_attributes",
-        "fields": "device_fields",
-    },
     "runs.recorded_violation": {
         "identity": "event_key",
     },
@@ -2058,6 +2055,10 @@ RENAMED = {
         "collection": "require_collection",
         "comparable": "make_comparable",
         "item": "read_item",
+    },
+    "runs.stepping.device_state": {
+        "attributes": "format_attributes",
+        "fields": "device_fields",
     },
     "runs.stepping.stepper": {
         "Maker": "SteppingEmulatorFactory",

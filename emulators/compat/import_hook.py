@@ -8,6 +8,9 @@ It follows the three tables in `emulators.base.former_names`:
 
 A module that is in none of them is imported as usual. The others get their former names only after
 they have run, so a circular import of a former name does not work.
+
+A course may have its own copy of a lecture from an earlier release. The rows for `lectures`
+therefore never hide a module or a member that exists.
 """
 
 import sys
@@ -26,6 +29,7 @@ else:
     ModuleType = type(sys)  # a student's file types.py may still hide Python's own module
 
 _PREFIX = "emulators."
+_LECTURES_PREFIX = "lectures."
 _PACKAGES = {name.rpartition(".")[0] for name in FORMER}
 """The packages that used to contain a module. Some of them no longer exist."""
 
@@ -33,13 +37,16 @@ _PACKAGES = {name.rpartition(".")[0] for name in FORMER}
 class FormerNames:
     """Finds former modules, and adds former names to the modules of today.
 
-    It runs before Python's own finders, so a file left over from an earlier release is ignored.
+    It runs before Python's own finders, so a file that an earlier release has left in `emulators`
+    is ignored.
     """
 
     def find_spec(
         self, name: str, path: "Sequence[str] | None" = None, target: object = None
     ) -> "ModuleSpec | None":
         """Return the import spec of a module that the tables mention, or else None."""
+        if name.startswith(_LECTURES_PREFIX):
+            return self._find_lecture_module(name, path)
         if not name.startswith(_PREFIX):
             return None
         short_name = name.removeprefix(_PREFIX)
@@ -55,6 +62,17 @@ class FormerNames:
             # The package is gone, but Python imports it on the way to one of its former modules.
             return ModuleSpec(name, None, is_package=True) if is_package else None
         if has_former_names:
+            _extend_loader(spec.loader)
+        return spec
+
+    def _find_lecture_module(self, name: str, path: "Sequence[str] | None") -> "ModuleSpec | None":
+        """Return the import spec of a lecture's module that the tables mention, or else None."""
+        if name not in FORMER and name not in MOVED and name not in RENAMED:
+            return None
+        spec = PathFinder.find_spec(name, path)
+        if spec is None or spec.loader is None:
+            return ModuleSpec(name, self) if name in FORMER else None  # type: ignore[arg-type]
+        if name not in FORMER:
             _extend_loader(spec.loader)
         return spec
 
@@ -92,9 +110,14 @@ def _add_former_names(module: ModuleType) -> None:
     # question would search the tables.
     namespace.setdefault("__getattr__", _NameLookup(short_name, namespace).find)
     for former_name, current_name in RENAMED.get(short_name, {}).items():
-        if "." in former_name:  # `Class.member`; the lookup above handles the other rows
-            class_name, member = former_name.split(".")
-            setattr(namespace[class_name], member, _FormerMember(current_name))
+        if "." not in former_name:  # only `Class.member`; the lookup above handles the other rows
+            continue
+        class_name, member = former_name.split(".")
+        if short_name.startswith(_LECTURES_PREFIX):
+            is_earlier_copy = class_name not in namespace or member in vars(namespace[class_name])
+            if is_earlier_copy:
+                continue
+        setattr(namespace[class_name], member, _FormerMember(current_name))
 
 
 class _NameLookup:
@@ -122,7 +145,7 @@ class _NameLookup:
                 owner, _, member = current_name.partition(".")
                 if owner in namespace:
                     return getattr(namespace[owner], member) if member else namespace[owner]
-        raise AttributeError(f"module {_PREFIX + self._short_name!r} has no attribute {name!r}")
+        raise AttributeError(f"module {self._namespace['__name__']!r} has no attribute {name!r}")
 
     def _is_found_by_python(self, name: str) -> bool:
         """Return whether the name is a special one, or a submodule that is yet to be imported.
@@ -148,9 +171,15 @@ class _NameLookup:
             if module == self._short_name:
                 yield module, self._namespace
             elif module not in FORMER:  # a former module has only successors, and no contents
-                yield module, vars(_import(module))
+                try:
+                    successor = _import(module)
+                except ModuleNotFoundError as error:
+                    if error.name != module:
+                        raise
+                    continue  # an earlier copy of a lecture, which has not been split
+                yield module, vars(successor)
             successors = FORMER.get(module) or MOVED.get(module, "")
-            modules += [successor for successor in successors.split() if successor not in modules]
+            modules += [name for name in successors.split() if name not in modules]
 
 
 class _FormerMember:
@@ -169,7 +198,7 @@ class _FormerMember:
 
 def _import(name: str) -> ModuleType:
     """Import a module by its name in the tables, which leave out the prefix ``emulators.``."""
-    return import_module(name if name.startswith("lectures.") else _PREFIX + name)
+    return import_module(name if name.startswith(_LECTURES_PREFIX) else _PREFIX + name)
 
 
 sys.meta_path.insert(0, FormerNames())

@@ -144,14 +144,19 @@ def is_importable(module, name):
     return hasattr(__import__(module, fromlist=[name]), name)
 
 
+def full_name(module):
+    """Return the importable name of a module in the table of former names."""
+    return module if module.startswith("lectures.") else f"emulators.{module}"
+
+
 def is_module(name):
     path = ROOT.joinpath(*name.split("."))
     return path.with_suffix(".py").is_file() or (path / "__init__.py").is_file()
 
 
 def test_the_table_of_former_names_hides_no_module_of_today():
-    assert [name for name in FORMER if is_module(f"emulators.{name}")] == []
-    assert [name for name in MOVED if not is_module(f"emulators.{name}")] == []
+    assert [name for name in FORMER if is_module(full_name(name))] == []
+    assert [name for name in MOVED if not is_module(full_name(name))] == []
 
 
 @pytest.mark.parametrize(
