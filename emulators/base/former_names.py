@@ -1539,6 +1539,20 @@ RENAMED = {
     "grading.submission": {
         "FormerMethods": "Submission",
     },
+    "handout.site_content": {
+        "content_files": "collect_site_content",
+    },
+    "handout.site_edition": {
+        "PAGE": "PAGE_FOLDER",
+        "edition_files": "build_edition",
+        "page_files": "select_page_files",
+    },
+    "handout.site_python": {
+        "python_files": "build_python_files",
+    },
+    "handout.site_tasks": {
+        "site_tasks": "build_site_tasks",
+    },
     "inspection.attributes": {
         "ENGINE": "ENGINE_AUTHOR",
         "IMMUTABLE": "IMMUTABLE_TYPES",

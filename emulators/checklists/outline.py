@@ -14,7 +14,7 @@ from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.roles import algorithms_and_parts, default_algorithm
 from emulators.grading.suites import Case, left_out_of, suite
-from emulators.handout.site_tasks import SiteCase, SiteTask, tasks_of, whole_text
+from emulators.handout.site_tasks import SiteCase, SiteTask, build_lecture_tasks, get_lecture_text
 from emulators.inspection.source import cached_syntax_tree
 
 _RUN = re.compile(r"(?:exercise_runner\.py|exercise-runner)(?: run)? (--[^\n`<#]*)")
@@ -74,8 +74,8 @@ def outline_of(lecture: Lecture, program: ProgramVersion) -> Outline:
         algorithms = algorithms_and_parts(lecture, program.file)[0]
     cases, remark = _cases(lecture.number)
     first_and_all = [*filter(None, [default_algorithm(lecture, algorithms)]), *algorithms]
-    tasks = tasks_of(lecture, text, cases, tree, first_and_all)
-    return Outline(whole_text(lecture, text, tree), tasks, remark)
+    tasks = build_lecture_tasks(lecture, text, cases, tree, first_and_all)
+    return Outline(get_lecture_text(lecture, text, tree), tasks, remark)
 
 
 def _cases(number: int) -> tuple[list[Case], str]:

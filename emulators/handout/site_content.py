@@ -25,8 +25,8 @@ from emulators.export.run_data import data_of
 from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
-from emulators.handout.site_entries import entry_of
-from emulators.handout.site_tasks import SiteTask, tasks_of, whole_text
+from emulators.handout.site_entries import build_entry
+from emulators.handout.site_tasks import SiteTask, build_lecture_tasks, get_lecture_text
 from emulators.inspection.imported_files import imports_of
 from emulators.inspection.source import decode_source_leniently, parse_source
 from emulators.Medium import Medium
@@ -89,7 +89,7 @@ class _SiteLecture(msgspec.Struct):
     locate: bool
 
 
-def content_files(
+def collect_site_content(
     numbers: Sequence[int], given: Mapping[str, bytes]
 ) -> tuple[dict[str, Any], dict[str, bytes]]:
     """Return what course.json says of some lectures of a handout, and further files by their paths.
@@ -105,7 +105,9 @@ def content_files(
             files[watch] = page(run).encode()
         lecture = _lecture(number, given, watch)
         files[f"lectures/{number}.json"] = msgspec.json.encode(lecture)
-        entries.append(entry_of(number, lecture.title, lecture.file, lecture.text, lecture.tasks))
+        entries.append(
+            build_entry(number, lecture.title, lecture.file, lecture.text, lecture.tasks)
+        )
     title = current_course().title or USUAL_TITLE
     return {"title": title, "lectures": entries, "names": _names()}, files
 
@@ -123,7 +125,7 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
     return _SiteLecture(
         number=number,
         title=lecture.title,
-        text=whole_text(lecture, text, tree),
+        text=get_lecture_text(lecture, text, tree),
         file=f"{lecture.file}.py" if template in files else "",
         source=source,
         algorithm=next(iter(lecture.fixed_size_algorithms), ""),
@@ -131,7 +133,7 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
         algorithms=algorithms,
         parts=parts,
         in_rounds=[name for name, declared in lecture.algorithms.items() if declared.in_rounds],
-        tasks=tasks_of(lecture, text, cases, tree, first_and_all),
+        tasks=build_lecture_tasks(lecture, text, cases, tree, first_and_all),
         given=_given_code(template, _text(number), files),
         watch=watch,
         hidden=str(hidden) if hidden.cases else "",

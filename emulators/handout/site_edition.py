@@ -19,7 +19,7 @@ import msgspec
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 
-PAGE = "emulators/export/site/"
+PAGE_FOLDER = "emulators/export/site/"
 """Where the framework has the page and its code."""
 _INDEX = "index.html"
 _WORKER = "worker.js"
@@ -34,12 +34,16 @@ _LENGTH = 16
 _OF_RELEASE = {"example.html", "pyodide.mjs", "pyodide.asm.mjs", "pictures/draw_runs.py"}
 
 
-def page_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
+def select_page_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
     """Return the page and its code from the files of a handout."""
-    return {name.removeprefix(PAGE): given[name] for name in given if name.startswith(PAGE)}
+    return {
+        name.removeprefix(PAGE_FOLDER): given[name]
+        for name in given
+        if name.startswith(PAGE_FOLDER)
+    }
 
 
-def edition_files(course: Mapping[str, object], files: Mapping[str, bytes]) -> dict[str, bytes]:
+def build_edition(course: Mapping[str, object], files: Mapping[str, bytes]) -> dict[str, bytes]:
     """Return some files as an edition, with the data of the course in one more."""
     digests = {name: _digest(files[name]) for name in sorted(files)}
     name = hashlib.sha256(msgspec.json.encode([course, digests])).hexdigest()[:_LENGTH]

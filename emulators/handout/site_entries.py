@@ -15,7 +15,7 @@ _MAX_FIRST_SENTENCE = 250
 _BETWEEN_SENTENCES = re.compile(r"(?<=[.?!])\s+(?=[\"“]?[A-Z])")
 
 
-def entry_of(
+def build_entry(
     number: int, title: str, file: str, text: str, tasks: Sequence[SiteTask]
 ) -> dict[str, Any]:
     """Return a lecture as `Entry` in site/src/course/course.ts."""
@@ -23,13 +23,13 @@ def entry_of(
         "number": number,
         "title": title,
         "file": file,
-        "summary": summary_of(text),
+        "summary": summarize(text),
         "points": sum(case.points for task in tasks for case in task.cases if not case.bonus),
         "tasks": [_outline_of(task) for task in tasks],
     }
 
 
-def summary_of(text: str) -> str:
+def summarize(text: str) -> str:
     """Return the first sentences of a lecture's text, or nothing if it does not open with any."""
     summary, *others = _BETWEEN_SENTENCES.split(opening_paragraph(text))
     for sentence in others:

@@ -18,7 +18,7 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.required_packages import SetupError
 from emulators.bootstrap.virtualenv import pip_install_into
-from emulators.handout.site_edition import PAGE
+from emulators.handout.site_edition import PAGE_FOLDER
 
 PYODIDE = "pyodide@314.0.8"
 """The npm package with Python for browsers …"""
@@ -33,7 +33,7 @@ _RARELY_NEEDED = (
 """Parts of the standard library that are left out, so that the first visit is short."""
 
 
-def python_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
+def build_python_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
     """Return the files of Python for browsers, with the students' files that it needs."""
     with temporary_folder() as temporary:
         with Progress("Fetching Python for browsers"):
@@ -72,7 +72,7 @@ def _is_needed(name: str) -> bool:
     is_to_read = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
     is_to_watch = name.endswith(("watch.toml", "watch.json"))
     is_to_update = posixpath.dirname(name) == "lectures/released"
-    return not (is_to_read or is_to_watch or is_to_update or name.startswith(PAGE))
+    return not (is_to_read or is_to_watch or is_to_update or name.startswith(PAGE_FOLDER))
 
 
 def _fetch_python(folder: Path) -> Path:

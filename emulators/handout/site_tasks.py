@@ -58,7 +58,7 @@ class _Task(NamedTuple):
         return _IN_CODE.findall(f"{self.text.title}\n{self.text.text}")
 
 
-def tasks_of(
+def build_lecture_tasks(
     lecture: Lecture,
     text: str,
     cases: Sequence[Case],
@@ -72,10 +72,10 @@ def tasks_of(
     if not texts and not cases:
         words = description or (_WITHOUT_WORDS if template.body else "")
         texts = [TaskText("1", lecture.title, text=words)]
-    return [*site_tasks(lecture.number, texts, cases, template, algorithms, description)]
+    return [*build_site_tasks(lecture.number, texts, cases, template, algorithms, description)]
 
 
-def whole_text(lecture: Lecture, text: str, template: ast.Module) -> str:
+def get_lecture_text(lecture: Lecture, text: str, template: ast.Module) -> str:
     """Return the `text` of a lecture, or else one that is made of the docstring of its template."""
     return text or f"# Lecture {lecture.number}: {lecture.title}\n\n{_description(template)}"
 
@@ -86,7 +86,7 @@ def _description(template: ast.Module) -> str:
     return "\n".join(f"    {line}" for line in lines)
 
 
-def site_tasks(
+def build_site_tasks(
     lecture: int,
     texts: Sequence[TaskText],
     cases: Sequence[Case],

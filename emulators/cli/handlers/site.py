@@ -18,9 +18,14 @@ from emulators.bootstrap.status_line import hide_status_line
 from emulators.cli.options.chosen_lectures import add_lectures, chosen_lectures, in_words
 from emulators.cli.options.parser import Parser, confirm, simple_parser
 from emulators.handout.missing_files import missing_files
-from emulators.handout.site_content import content_files
-from emulators.handout.site_edition import check_folder, edition_files, page_files, write_edition
-from emulators.handout.site_python import python_files
+from emulators.handout.site_content import collect_site_content
+from emulators.handout.site_edition import (
+    build_edition,
+    check_folder,
+    select_page_files,
+    write_edition,
+)
+from emulators.handout.site_python import build_python_files
 from emulators.handout.student_files import student_files
 from emulators.handout.template_points import solved_templates
 from emulators.options.values import path
@@ -53,8 +58,8 @@ def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     numbers = numbers or chosen_lectures(None)
     with Progress("Collecting the files for students"):
         given, warnings = student_files(numbers)
-    course, content = content_files(numbers, given)
-    files = edition_files(course, python_files(given) | page_files(given) | content)
+    course, content = collect_site_content(numbers, given)
+    files = build_edition(course, build_python_files(given) | select_page_files(given) | content)
     write_edition(folder, files)
     for warning in (*warnings, *missing_files(numbers, given)):
         warn(warning)
