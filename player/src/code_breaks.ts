@@ -8,7 +8,7 @@ const BETWEEN_NAMES = /(?<=\S)[([{](?![)\]}])|[,=](?=[\p{L}_])|[)\]](?=\.[\p{L}_
 const DOTTED_NAME = /[\p{L}_][\p{L}\p{N}_]*(?:\.[\p{L}_][\p{L}\p{N}_]*)+/gu;
 
 /** Return the offsets before which a line may wrap, in ascending order. */
-export function breakOffsets(line: string): number[] {
+export function findBreakOffsets(line: string): number[] {
   const offsets = Array.from(line.matchAll(BETWEEN_NAMES), ({ index }) => index + 1);
   for (const { 0: name, index } of line.matchAll(DOTTED_NAME)) {
     const lastDot = name.lastIndexOf(".");
@@ -21,7 +21,7 @@ export function breakOffsets(line: string): number[] {
 export function breakable(line: string): (Node | string)[] {
   const parts: (Node | string)[] = [];
   let start = 0;
-  for (const offset of breakOffsets(line)) {
+  for (const offset of findBreakOffsets(line)) {
     parts.push(line.slice(start, offset), document.createElement("wbr"));
     start = offset;
   }

@@ -14,8 +14,8 @@ const DEEDS: Record<string, string> = {
 };
 
 export class LineMarks {
-  /** `ofVerdict` is the line that the verdict on the run names. */
-  constructor(private readonly run: Run, private readonly ofVerdict: LineMark | null) {}
+  /** `verdictLine` is the line that the verdict on the run names. */
+  constructor(private readonly run: Run, private readonly verdictLine: LineMark | null) {}
 
   /** Return the lines of a step; the first is the one to look at.
    *
@@ -43,7 +43,7 @@ export class LineMarks {
     const stopped = step.is_focused && step.failure && this.ofFailure(step.failure);
     if (stopped) return stopped;
     const actor = step.devices[step.actor];
-    return (actor && this.ofDevice(step, actor)) ?? (step.is_end || step.number === this.run.story.start ? this.ofVerdict : null);
+    return (actor && this.ofDevice(step, actor)) ?? (step.is_end || step.number === this.run.story.start ? this.verdictLine : null);
   }
 
   private ofDevice(step: Step, view: DeviceView): LineMark | null {
@@ -58,8 +58,8 @@ export class LineMarks {
     const words = title === "error" ? "fails here" : title === "deadlock" ? "waits here forever" : "";
     const then = this.run.story.steps[this.run.placeOf(step)]!;
     const marks = words ? devices.flatMap((device) => then.devices[device] ?? []).flatMap((view) => standing(view, words, true) ?? []) : [];
-    const named = this.ofVerdict?.place;
-    return marks.find(({ place }) => named && isSame(place, named)) ?? (title === "error" ? this.ofVerdict : null) ?? marks[0] ?? null;
+    const named = this.verdictLine?.place;
+    return marks.find(({ place }) => named && isSame(place, named)) ?? (title === "error" ? this.verdictLine : null) ?? marks[0] ?? null;
   }
 
   /** Return the line of the event that a step is about. */

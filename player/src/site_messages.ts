@@ -3,7 +3,7 @@
 import type { Why } from "./why";
 
 /** The name of a frame of the site is this, and then its `Opening` as JSON: so the first picture is the right one. */
-export const SITE = "site:";
+export const FRAME_NAME_PREFIX = "site:";
 
 /** A command of the stepping terminal, in three parts. `emulators/runs/stepping/action_syntax.py` reads it, and refuses what is none. */
 export interface Action { kind: string; subjects: number[]; text?: string }
@@ -11,9 +11,9 @@ export interface Action { kind: string; subjects: number[]; text?: string }
 /** A line of the program that a step is about, and a few words on what happens there. One that `isFaint` is only shown, and not singled out. */
 export interface LineMark { place: { file: string; line: number }; note: string; isFailure: boolean; isFaint?: boolean }
 
-/** How a run opens. `ofVerdict` is the line that its verdict names; the verdict `saysFailure` if it has the sentence of the failure.
+/** How a run opens. `verdictLine` is the line that its verdict names; the verdict `verdictShowsFailure` if it has the sentence of the failure.
  * `view` is what the player of the run before has said with its action, to go on as it was. */
-export interface Opening { step: number | null; ofVerdict: LineMark | null; saysFailure: boolean; canAct: boolean; plays: boolean; view: string }
+export interface Opening { step: number | null; verdictLine: LineMark | null; verdictShowsFailure: boolean; canAct: boolean; autoplay: boolean; view: string }
 
 export type ToPlayer =
   | { kind: "busy"; isBusy: boolean }

@@ -46,7 +46,7 @@ export class SitePlayer extends Player implements Hands {
   constructor(story: Story, ofFailure: Why | null, private readonly opening: Opening, private readonly playing: Playing) {
     super(story, ofFailure);
     furnish();
-    this.marks = new LineMarks(this.run, opening.ofVerdict);
+    this.marks = new LineMarks(this.run, opening.verdictLine);
     this.list = new ChoiceList(this);
     this.actionButtons = new ActionButtons(playing, (action) => this.act(action), (place) =>
       this.openForm(place, "Which devices should be cut off from the others?", partitionForm(this.step.devices, (action) => this.act(action))));
@@ -61,7 +61,7 @@ export class SitePlayer extends Player implements Hands {
     find("#show-why").hidden &&= !opening.canAct;
     find("#ask").hidden = !opening.canAct;
     find("#selection").hidden = opening.canAct; // there a device is selected by its menu
-    this.sayFailure(!opening.saysFailure);
+    this.sayFailure(!opening.verdictShowsFailure);
     document.body.classList.toggle("tabled", story.boards.some((board) => board.tables.length));
     document.body.classList.toggle("scored", story.steps.some((step) => step.score));
   }
@@ -86,13 +86,13 @@ export class SitePlayer extends Player implements Hands {
       end: (groups) => this.act(typed(partitionOf(groups))),
     });
     const { start, steps, captions } = this.story;
-    const isTold = this.opening.plays || captions.length > 0; // else the end has the whole diagram
+    const isTold = this.opening.autoplay || captions.length > 0; // else the end has the whole diagram
     this.goToStep(this.opening.step ?? (start || isTold ? start : steps.at(-1)!.number));
     const { onward } = this.view;
     if (onward) super.move(onward.direction, onward.narrowed);
     if (onward?.plays && !this.isAtEnd) this.play(true);
     requestAnimationFrame(() => requestAnimationFrame(() => tell({ kind: "drawn", devices: this.step.devices.length })));
-    if (this.opening.plays && !matchMedia("(prefers-reduced-motion: reduce)").matches) this.play(true);
+    if (this.opening.autoplay && !matchMedia("(prefers-reduced-motion: reduce)").matches) this.play(true);
   }
 
   private hear(message: ToPlayer | null): void {

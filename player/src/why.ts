@@ -13,7 +13,7 @@ export interface WhyLine {
 export interface Why { sentence: string; steps: WhyStep[]; lines: WhyLine[]; notes: string[]; step: number | null; message: number; problem: string }
 
 /** Return an answer that only says why there is none. */
-export const unanswered = (problem: string): Why => ({ sentence: "", steps: [], lines: [], notes: [], step: null, message: 0, problem });
+export const createEmptyAnswer = (problem: string): Why => ({ sentence: "", steps: [], lines: [], notes: [], step: null, message: 0, problem });
 
 export const isEmpty = ({ sentence, steps, lines, notes }: Why): boolean => !(sentence || steps.length || lines.length || notes.length);
 

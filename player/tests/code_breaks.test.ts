@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { breakOffsets } from "../src/code_breaks";
+import { findBreakOffsets } from "../src/code_breaks";
 
 function marked(line: string): string {
-  const offsets = breakOffsets(line);
+  const offsets = findBreakOffsets(line);
   return [...line].map((character, index) => (offsets.includes(index) ? `|${character}` : character)).join("");
 }
 

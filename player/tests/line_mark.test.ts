@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { NOBODY, type Story } from "../src/description";
 import { LineMarks } from "../src/line_mark";
 import { Run } from "../src/run";
-import { unanswered, type WhyLine } from "../src/why";
+import { createEmptyAnswer, type WhyLine } from "../src/why";
 import type { Answer } from "../src/why_card";
 
 /** Device 0 sends at line 7 and ends; device 1 waits at line 9 for ever. */
@@ -41,7 +41,7 @@ test("a violated property marks no line by itself", () => {
 test("an answer marks all its lines at its own step, and elsewhere those that ran there", () => {
   const line = (number: number, step: number, values: string, is_marked: boolean): WhyLine =>
     ({ file: "own.py", line: number, function: "run", code: "", values, is_marked, device: 0, step });
-  const why = { ...unanswered(""), lines: [line(3, 0, "True", false), line(4, 1, "n = 2", true)] };
+  const why = { ...createEmptyAnswer(""), lines: [line(3, 0, "True", false), line(4, 1, "n = 2", true)] };
   assert.deepEqual(marks(NOBODY, { question: "", why, home: 2 }),
     ["3: True", "4: device 0, step 1: n = 2", "4: device 0, step 1: n = 2 | 3: device 0, step 0: True"]);
   const twice = { ...why, lines: [line(3, 0, "True", false), line(3, 1, "False", false)] };

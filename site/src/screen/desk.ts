@@ -1,6 +1,6 @@
 /** The desk: asks Python for runs and checks, and shows its answers in report, picture and editor. */
 
-import { unanswered } from "../../../player/src/why.js";
+import { createEmptyAnswer } from "../../../player/src/why.js";
 import type { Course, Lecture } from "../course/course.js";
 import { get, make } from "../elements.js";
 import { fileName } from "../file_name.js";
@@ -168,8 +168,8 @@ export class Desk {
   }
 
   /** Show a run, if there is one, and mark a line; return words that say what else the picture shows.
-   * With `saysFailure` the caller says what has gone wrong in it. `located` is the line that a search has found. */
-  draw(run: Run | null, mark: Mark | null, files: Files, saysFailure: boolean, located: Mark | null = null): Node | string {
+   * With `verdictShowsFailure` the caller says what has gone wrong in it. `located` is the line that a search has found. */
+  draw(run: Run | null, mark: Mark | null, files: Files, verdictShowsFailure: boolean, located: Mark | null = null): Node | string {
     this.#located = located;
     this.#isOpening = run !== null;
     const marks = mark ? [mark] : [];
@@ -178,7 +178,7 @@ export class Desk {
       this.#shown = { run, files };
       get("stage").style.visibility = "";
       get("stage").classList.remove("outdated");
-      this.#stage.show(run, mark, saysFailure);
+      this.#stage.show(run, mark, verdictShowsFailure);
     } else this.#stage.forgetVerdict();
     this.#mark(marks, files, true);
     if (run || !(this.#shown || this.#lecture.watch)) return "";
@@ -197,7 +197,7 @@ export class Desk {
 
   /** Ask Python why, with the files that have made the run. Verdict, log and picture stay as they are, whatever comes of it. */
   async #askWhy(step: number, question: string): Promise<Answer> {
-    const none = (reason: string) => ({ question: "Why?", why: unanswered(`There is no answer. ${sentence(reason)}`) });
+    const none = (reason: string) => ({ question: "Why?", why: createEmptyAnswer(`There is no answer. ${sentence(reason)}`) });
     if (!this.#shown || !this.#python || this.#isBusy) return none("Python is still busy");
     const { run: { handle }, files } = this.#shown;
     this.#isBusy = this.#stage.busy = true;

@@ -2,7 +2,7 @@
 
 import { StateEffect, StateField, type EditorState } from "@codemirror/state";
 import { Decoration, EditorView, ViewPlugin, WidgetType, type DecorationSet } from "@codemirror/view";
-import { breakOffsets } from "../../../player/src/code_breaks.js";
+import { findBreakOffsets } from "../../../player/src/code_breaks.js";
 import { make } from "../elements.js";
 
 export interface LineMark { line: number; note: string; isFailure: boolean; isFaint?: boolean }
@@ -24,7 +24,7 @@ function indents({ state, viewport }: EditorView): DecorationSet {
     const start = text.search(/\S/);
     if (start > 0) found.push(UNBROKEN.range(from, from + start + (text.codePointAt(start)! > 0xffff ? 2 : 1)));
     for (const { index } of text.matchAll(/->/g)) found.push(UNBROKEN.range(from + index, from + index + 2));
-    for (const offset of breakOffsets(text)) found.push(BEFORE_BREAK.range(from + offset - 1, from + offset));
+    for (const offset of findBreakOffsets(text)) found.push(BEFORE_BREAK.range(from + offset - 1, from + offset));
     position = to + 1;
   }
   return Decoration.set(found, true);

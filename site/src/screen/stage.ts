@@ -1,6 +1,6 @@
 /** The stage: the frame in which the player shows a run, and what the two say to each other. */
 
-import { type FromPlayer, type LineMark, type Opening, SITE, type ToPlayer } from "../../../player/src/site_messages.js";
+import { type FromPlayer, type LineMark, type Opening, FRAME_NAME_PREFIX, type ToPlayer } from "../../../player/src/site_messages.js";
 import { make } from "../elements.js";
 import { fetchText } from "../offline/files.js";
 import type { Action, Answer, Run } from "../python/messages.js";
@@ -36,22 +36,22 @@ export class Stage {
     });
   }
 
-  /** Show a run. `ofVerdict` is the line that its verdict names; if that `saysFailure`, the player does not repeat it. */
-  show({ page, step, handle }: Run, ofVerdict: LineMark | null, saysFailure: boolean): void {
+  /** Show a run. `verdictLine` is the line that its verdict names; if that `verdictShowsFailure`, the player does not repeat it. */
+  show({ page, step, handle }: Run, verdictLine: LineMark | null, verdictShowsFailure: boolean): void {
     this.turn++;
-    this.open(page, { step, ofVerdict, saysFailure, canAct: handle !== "", plays: false, view: step === null ? "" : this.view });
+    this.open(page, { step, verdictLine, verdictShowsFailure, canAct: handle !== "", autoplay: false, view: step === null ? "" : this.view });
   }
 
-  /** Show a page of the site. One that `plays` moves by itself. */
-  async watch(address: string, plays: boolean): Promise<void> {
+  /** Show a page of the site. With `autoplay`, it moves by itself. */
+  async watch(address: string, autoplay: boolean): Promise<void> {
     const turn = ++this.turn;
     const page = await fetchText(address).catch(() => null);
     if (turn !== this.turn) return;
-    if (page !== null) return this.open(page, { step: null, ofVerdict: null, saysFailure: false, canAct: false, plays, view: "" });
+    if (page !== null) return this.open(page, { step: null, verdictLine: null, verdictShowsFailure: false, canAct: false, autoplay, view: "" });
     this.frame = null;
     this.listener.moved([], false);
     this.place.replaceChildren(make("p", { role: "status" }, "The run cannot be loaded. Check your connection. ",
-      make("button", { type: "button", onclick: () => this.watch(address, plays) }, "Try again")));
+      make("button", { type: "button", onclick: () => this.watch(address, autoplay) }, "Try again")));
   }
 
   /** While the next run is made, the picture stays and nobody can act in it. */
@@ -73,7 +73,7 @@ export class Stage {
   /** Load a page behind the one before, which stays until it is drawn. So nothing flickers, and both share
    * a process of the browser, which takes longer to start than a run. */
   private open(page: string, opening: Opening): void {
-    const frame = make("iframe", { title: "The run, step by step", name: SITE + JSON.stringify(opening) });
+    const frame = make("iframe", { title: "The run, step by step", name: FRAME_NAME_PREFIX + JSON.stringify(opening) });
     frame.setAttribute("sandbox", "allow-scripts");
     frame.srcdoc = page;
     frame.onload = () => {
