@@ -10,7 +10,7 @@ from emulators.base.errors import DEADLOCK_PROBLEM, Failure, Unresponsive, forma
 from emulators.base.outcomes import describe_violated
 from emulators.events.model import Event
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import has_chain, indented
+from emulators.explanation.reporting import has_chain, indent_chain
 from emulators.properties.describe_violations import format_violation
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
@@ -41,7 +41,7 @@ class Cause:
                 hint=with_names(self.violation.hint, names),
                 events=() if has_chain(self.why) else self.violation.events,
             )
-            chain = indented(self.why.text())
+            chain = indent_chain(self.why.text())
             liars = run.emulator.liars
             lines = list(format_violation(shown, run.source_locations, liars, chain, names))
         return "\n".join(lines).rstrip().split("\n")

@@ -246,9 +246,11 @@ class RunResult(CommandResult):
         }
 
     def _why_as_dict(self) -> dict[str, Any]:
-        from emulators.explanation.reporting import as_shown
+        from emulators.explanation.reporting import add_fallback_line
 
-        return as_shown(self.why, self.failures[0].place if self.failures else None).as_dict()
+        return add_fallback_line(
+            self.why, self.failures[0].place if self.failures else None
+        ).as_dict()
 
 
 def _shortened(report: str) -> str:

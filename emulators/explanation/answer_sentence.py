@@ -8,14 +8,14 @@ from emulators.events.envelopes import RawEnvelope
 from emulators.events.snapshots import ABSENT
 from emulators.events.value_text import format_message
 from emulators.explanation.dependences import Graph
-from emulators.explanation.line_text import values_of
+from emulators.explanation.line_text import describe_execution
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.status_text import fate_of, how_it_stands
-from emulators.explanation.step_text import describer_at, name_of
+from emulators.explanation.step_text import format_actor, prepare_describer
 from emulators.properties import subjects
 
 
-def sentence_on(graph: Graph, lead: Lead) -> str:
+def compose_answer_sentence(graph: Graph, lead: Lead) -> str:
     """Return in one sentence what has made the subject of a lead as it is."""
     subject, decisive, happening = lead.subject, lead.decisive, lead.happening
     if subject in graph.history.values and lead.call is None:
@@ -26,12 +26,12 @@ def sentence_on(graph: Graph, lead: Lead) -> str:
         return _of_handling(graph, lead, happening.event[3])
     if happening is not None:
         where = _line(lead) if happening.execution else "given code"
-        return f"In {where}, {describer_at(graph.history, happening).clause(happening.event)}."
+        return f"In {where}, {prepare_describer(graph.history, happening).clause(happening.event)}."
     if decisive is None:
         return "No line of the program caused this."
     if decisive is lead.refusal:
         return f"{_line(lead).capitalize()} skipped the code for {subject.path[0]}."
-    values = values_of(decisive, graph.history.names)
+    values = describe_execution(decisive, graph.history.names)
     return f"{_line(lead).capitalize()} caused this{': ' * bool(values)}{values}."
 
 
@@ -41,8 +41,8 @@ def _line(lead: Lead) -> str:
 
 def _of_handling(graph: Graph, lead: Lead, envelope: RawEnvelope) -> str:
     _, serial, sender, destination, *_ = envelope
-    receiver = name_of(destination, graph.history.names)
-    what = f"{format_message(envelope)} from {name_of(sender, graph.history.names)}"
+    receiver = format_actor(destination, graph.history.names)
+    what = f"{format_message(envelope)} from {format_actor(sender, graph.history.names)}"
     if not lead.handled:
         return f"{what} {fate_of(graph, serial)}."
     if graph.has_had_effect(lead.handled[0]):
@@ -54,7 +54,7 @@ def _of_handling(graph: Graph, lead: Lead, envelope: RawEnvelope) -> str:
 
 
 def _of_value(graph: Graph, lead: Lead) -> str:
-    owner = name_of(lead.subject.device, graph.history.names)
+    owner = format_actor(lead.subject.device, graph.history.names)
     name = f"{graph.history.values[lead.subject].name} of {owner}"
     if not lead.changes:
         return f"Nothing has set {name}."

@@ -8,14 +8,14 @@ from dataclasses import dataclass
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import Why
-from emulators.explanation.answer_sentence import sentence_on
+from emulators.explanation.answer_sentence import compose_answer_sentence
 from emulators.explanation.dependences import Graph, IsGiven, Link, may_have_effect
 from emulators.explanation.executions import OUTSIDE, Cause, Execution
-from emulators.explanation.faults import fault_steps
+from emulators.explanation.faults import draft_fault_steps
 from emulators.explanation.history import History
 from emulators.explanation.omissions.lost_state import find_loss_in_restart
 from emulators.explanation.omissions.search import Omissions, find_omissions
-from emulators.explanation.reporting import with_device_names
+from emulators.explanation.reporting import attach_device_names
 from emulators.explanation.selection import (
     MAX_SCORE_BESIDE_KNOWN_LINE,
     USUAL_MAX_SCORE,
@@ -74,7 +74,7 @@ class _Parts:
     notes: Sequence[str] = ()
 
 
-def chain(
+def build_chain(
     history: History, about: Sequence[Subject], is_given: IsGiven, named: Collection[Subject]
 ) -> Why:
     """Return how some subjects have come about, up to the `moment` of a traced run.
@@ -115,7 +115,7 @@ def chain(
     return _fit(graph, parts)
 
 
-def answer_to(history: History, subject: Subject, step: int | None) -> Why:
+def answer_question(history: History, subject: Subject, step: int | None) -> Why:
     """Return the step that has made a subject as it is at a step, or at the end, with its lines."""
     graph = _graph(history, [subject], lambda statement: False)
     lead = Leads(graph, [subject], history.moment, step).of(subject)
@@ -136,7 +136,7 @@ def answer_to(history: History, subject: Subject, step: int | None) -> Why:
         omissions=[restart] if restart else [],
         marked=[lead.decisive] if lead.decisive else [],
         clock=max([clock, *(change.clock for change in lead.changes)]),
-        sentence=sentence_on(graph, lead),
+        sentence=compose_answer_sentence(graph, lead),
     )
     return _fit(graph, parts)
 
@@ -243,7 +243,7 @@ def _fit(graph: Graph, parts: _Parts) -> Why:
     ][:_MAX_STEPS_WITHOUT_LINES]
     while True:
         drafts = timeline.drafts_of(selected, context, parts.omissions)
-        faults = fault_steps(history, parts.leads, drafts, selected, parts.clock)
+        faults = draft_fault_steps(history, parts.leads, drafts, selected, parts.clock)
         steps, lines = timeline.build(selected, context, [*parts.omissions, *faults])
         why = Why(
             sentence=replace_unprintable(parts.sentence),
@@ -253,7 +253,7 @@ def _fit(graph: Graph, parts: _Parts) -> Why:
             step=_step_of(history, parts.leads[0]) if parts.leads else None,
             message=_message_behind(parts.leads[0]) if parts.leads else 0,
         )
-        why = with_device_names(why, history.names, lines)
+        why = attach_device_names(why, history.names, lines)
         rows = len(why.text()) - sum(len(step.printed) for step in steps)
         if rows <= MAX_ROWS and len(steps) <= _MAX_STEPS:
             return why

@@ -249,7 +249,7 @@ class Graph:
         call = execution.call
         place = bisect_left(call.executions, whole.number, key=_number)
         earlier = call.executions[max(0, place - _FAR_BACK) : place][::-1]
-        earlier = self.history.gaps.without_superseded(earlier, execution)
+        earlier = self.history.gaps.drop_superseded(earlier, execution)
         yield from self._of_variables(execution, earlier)
         yield from self._of_attributes(execution)
         yield from self._of_control(execution, earlier)

@@ -32,7 +32,7 @@ _OF_DEVICES = ("restart", "crash", "timeout", "switch", "pause")
 """The faults that hit a device, the most disruptive first."""
 
 
-def fault_steps(
+def draft_fault_steps(
     history: History,
     leads: Sequence[Lead],
     steps: Sequence[StepDraft],

@@ -42,7 +42,7 @@ class Gaps:
         gaps = self._untraced(later.cause.device, earlier.number, later.number)
         return any(_supersedes(other, earlier.statement) for gap in gaps for other in gap)
 
-    def without_superseded(self, earlier: Sequence[Execution], later: Execution) -> list[Execution]:
+    def drop_superseded(self, earlier: Sequence[Execution], later: Execution) -> list[Execution]:
         """Return those of some executions, given the latest first, that are not superseded."""
         if not self or not earlier:
             return list(earlier)

@@ -21,17 +21,17 @@ _MOST_NAMED = 4
 _UNKNOWN = object()
 
 
-def values_of(execution: Execution, names: Names = NO_NAMES) -> str:
+def describe_execution(execution: Execution, names: Names = NO_NAMES) -> str:
     """Return what an execution has found or done, with the values that it has used."""
     return _Line(execution, names).text()
 
 
-def effect_of(execution: Execution, names: Names = NO_NAMES) -> str:
+def describe_result(execution: Execution, names: Names = NO_NAMES) -> str:
     """Return only what an execution has found or done."""
     return "; ".join(_Line(execution, names).facts())
 
 
-def summary_of(execution: Execution, names: Names = NO_NAMES) -> str:
+def summarize_execution(execution: Execution, names: Names = NO_NAMES) -> str:
     """Return what an execution has changed, sent or checked, for a reader who sees no code."""
     return _Line(execution, names).summary()
 
@@ -218,7 +218,7 @@ class _Line:
         for write in [*writes.values()][:3]:
             is_obvious = write.old is ABSENT and (write.new is ABSENT or _is_literal(value))
             if write.new is not OPAQUE and not is_obvious:
-                yield change_text(self._name_of(write, parts[write.target]), write.old, write.new)
+                yield format_change(self._name_of(write, parts[write.target]), write.old, write.new)
 
     def _name_of(self, write: Write, owner: ast.expr) -> str:
         path = self._path(owner)
@@ -292,7 +292,7 @@ class _Line:
 _VALUES = (ast.Name, ast.Attribute, ast.Subscript)
 
 
-def change_text(name: str, old: Any, new: Any) -> str:
+def format_change(name: str, old: Any, new: Any) -> str:
     """Return in words that something has a new value, or keeps its old one."""
     if old == new and not is_whole(new):
         return f"{name} = {format_value(new)}"

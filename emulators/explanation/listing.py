@@ -14,14 +14,14 @@ from emulators.events.scalar_text import cut_text
 from emulators.explanation.answer import WhyLine
 from emulators.explanation.executions import Execution
 from emulators.explanation.history import History
-from emulators.explanation.line_text import effect_of, summary_of, values_of
+from emulators.explanation.line_text import describe_execution, describe_result, summarize_execution
 from emulators.explanation.statements import Statement
 
 MAX_LINES_PER_STEP = 3
 _MAX_CODE_LENGTH = 160
 
 
-def code_lines_of(statement: Statement) -> list[int]:
+def list_code_lines(statement: Statement) -> list[int]:
     """Return the lines of a statement that have more than brackets; of a long one, the first."""
     source = statement.function.source
     lines = [
@@ -40,7 +40,7 @@ def list_lines(
     """
     by_line: dict[tuple[str, int], list[Execution]] = {}
     for execution in executions:
-        for line in code_lines_of(execution.statement):
+        for line in list_code_lines(execution.statement):
             by_line.setdefault((execution.statement.function.file, line), []).append(execution)
 
     # A statement that is still waiting has no result yet.
@@ -53,7 +53,7 @@ def list_lines(
     ]
     lines = []
     for (file, line), sharing in by_line.items():
-        ending = [other for other in sharing if code_lines_of(other.statement)[-1] == line]
+        ending = [other for other in sharing if list_code_lines(other.statement)[-1] == line]
         first = sharing[0]
         function = first.statement.function.shown
         is_marked = any(other in marked and other.statement.lines[0] == line for other in sharing)
@@ -61,7 +61,7 @@ def list_lines(
         values = _values_of_line(finished, history.names)
         if any(_leads_into_else(other, executions) for other in ending):
             values += ", so the else branch runs"
-        summaries = [summary_of(other, history.names) for other in reversed(finished)]
+        summaries = [summarize_execution(other, history.names) for other in reversed(finished)]
         lines.append(
             WhyLine(
                 display_path(file),
@@ -83,7 +83,10 @@ def _values_of_line(executions: Sequence[Execution], names: Names) -> str:
     if not executions:
         return ""
     *outer, innermost = executions
-    texts = [values_of(innermost, names), *(effect_of(other, names) for other in reversed(outer))]
+    texts = [
+        describe_execution(innermost, names),
+        *(describe_result(other, names) for other in reversed(outer)),
+    ]
     return "; ".join(filter(None, texts))
 
 

@@ -19,7 +19,7 @@ from emulators.base.source_locations import SourceLocation
 from emulators.course.catalog import current_course
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.explanation.answer import Why
-from emulators.explanation.chain import answer_to, chain
+from emulators.explanation.chain import answer_question, build_chain
 from emulators.explanation.dependences import IsGiven
 from emulators.explanation.planning import plan_stretches
 from emulators.explanation.replay import (
@@ -34,14 +34,14 @@ from emulators.explanation.statements import Statement
 from emulators.explanation.survey import Survey
 from emulators.explanation.tracer import MOST_EXECUTIONS, Tracer
 from emulators.explanation.violations import (
-    completion,
-    has_seen,
-    is_endless,
+    find_failure_location,
+    find_flood_subjects,
+    find_subjects_in_run,
+    has_seen_enough,
+    is_endless_loop,
     is_flood,
-    location_of_failure,
-    subjects_in_beginning,
-    subjects_in_run,
-    subjects_of,
+    list_subjects,
+    make_stop_condition,
 )
 from emulators.explanation.watched_values import ComputedValue
 from emulators.properties import subjects
@@ -74,15 +74,15 @@ def explain(
     limit of messages. Both only save time. `endless_line` is where an endless loop was interrupted,
     for a violation that does not have the event of that failure.
     """
-    about = subjects_of(violation)
-    is_loop = is_endless(violation)
+    about = list_subjects(violation)
+    is_loop = is_endless_loop(violation)
     shows_early = is_flood(violation, has_flooded)
 
     def replay(tracer: Tracer) -> None:
-        tracer.is_enough = completion(violation, tracer)
-        tracer.may_stop = partial(has_seen, tracer, about)
+        tracer.is_enough = make_stop_condition(violation, tracer)
+        tracer.may_stop = partial(has_seen_enough, tracer, about)
         if isinstance(tracer, Survey) and is_loop:
-            tracer.endless_line = endless_line or location_of_failure(violation)
+            tracer.endless_line = endless_line or find_failure_location(violation)
             if tracer.endless_line is None:
                 tracer.max_ticks_without_wait = MOST_EXECUTIONS
         elif isinstance(tracer, Survey) and shows_early:
@@ -92,10 +92,10 @@ def explain(
 
     def answer(tracer: Tracer) -> Why:
         if shows_early and tracer.is_cut:
-            reached = subjects_in_beginning(tracer, violation, about)
+            reached = find_flood_subjects(tracer, violation, about)
         else:
-            reached = subjects_in_run(tracer, violation, about)
-        return chain(tracer, reached, _given_code(config), violation.about)
+            reached = find_subjects_in_run(tracer, violation, about)
+        return build_chain(tracer, reached, _given_code(config), violation.about)
 
     named = NamedEvents(about, violation.events)
     question = _Question(about, named, replay, answer, is_flood=shows_early or has_flooded)
@@ -122,13 +122,15 @@ def ask(
             tracer.values[subject] = ComputedValue(subject, partial(tracer.untraced, read))
         if step is not None:
             tracer.is_enough = lambda happening: happening is None and tracer.steps >= step
-        tracer.may_stop = lambda: subject.kind != subjects.IGNORED or has_seen(tracer, [subject])
+        tracer.may_stop = lambda: (
+            subject.kind != subjects.IGNORED or has_seen_enough(tracer, [subject])
+        )
         trace(tracer, repetition_of(config, recording, [subject]), program, config)
 
     def answer(tracer: Tracer) -> Why:
         if tracer.is_cut and not tracer.is_in_endless_loop:
             raise CutShort(tracer)
-        why = answer_to(tracer, subject, step)
+        why = answer_question(tracer, subject, step)
         if not tracer.is_cut or (step is not None and step < tracer.steps):
             return why
         # What looks like an endless loop may be a long computation, after which the run goes on.

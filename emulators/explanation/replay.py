@@ -13,7 +13,7 @@ from emulators.base.errors import Unresponsive, describe
 from emulators.base.source_locations import is_library_file
 from emulators.events.event_text import EventDescriber
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import with_device_names
+from emulators.explanation.reporting import attach_device_names
 from emulators.explanation.tracer import Tracer
 from emulators.kernel.coroutines import Killed
 from emulators.properties.subjects import Subject
@@ -141,4 +141,4 @@ def with_tracer(about: Sequence[Subject], answer: Callable[[Tracer], Why]) -> Wh
             reason = describe(error)
         finally:
             tracer.forget()
-    return with_device_names(Why(problem=f"The run could not be traced: {reason}."), tracer.names)
+    return attach_device_names(Why(problem=f"The run could not be traced: {reason}."), tracer.names)

@@ -16,7 +16,7 @@ def has_chain(why: Why | None) -> bool:
     return why is not None and bool(why.steps or why.lines)
 
 
-def with_device_names(why: Why, names: Names, lines: Iterable[WhyLine] = ()) -> Why:
+def attach_device_names(why: Why, names: Names, lines: Iterable[WhyLine] = ()) -> Why:
     """Return an explanation that carries the names of its run's devices.
 
     It gets a note with the index of each device in its steps and `lines` whose name hides that.
@@ -32,18 +32,18 @@ def with_device_names(why: Why, names: Names, lines: Iterable[WhyLine] = ()) -> 
     )
 
 
-def names_in(why: Why | None) -> Names:
+def get_device_names(why: Why | None) -> Names:
     """Return the names of the devices of an explained run. Without an explanation, none."""
     return NO_NAMES if why is None else why.device_names
 
 
-def shown_lines(why: Why | None) -> tuple[tuple[str, int], ...]:
+def list_shown_lines(why: Why | None) -> tuple[tuple[str, int], ...]:
     """Return the file and number of each line that an explanation shows, sorted."""
     lines = why.lines if why else ()
     return tuple(sorted({(line.file, line.line) for line in lines}))
 
 
-def as_shown(why: Why | None, place: SourceLocation | None = None) -> Why:
+def add_fallback_line(why: Why | None, place: SourceLocation | None = None) -> Why:
     """Return a chain, which may be empty; without lines it gets the `place` that a report names."""
     why = why or Why()
     if why.lines or place is None or not is_program_file(place.file):
@@ -52,7 +52,7 @@ def as_shown(why: Why | None, place: SourceLocation | None = None) -> Why:
     return replace(why, lines=(line,))
 
 
-def indented(lines: Iterable[str]) -> list[str]:
+def indent_chain(lines: Iterable[str]) -> list[str]:
     """Return the text of a chain as a part of a report; empty lines set off a long one."""
     text = [f"  {line}".rstrip() for line in lines]
     return ["", *text, ""] if len(text) > 1 else text

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from emulators.explanation.dependences import FRAMEWORK_ATTRIBUTES, Graph, Link
 from emulators.explanation.executions import OUTSIDE, Cause, Execution
-from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of
+from emulators.explanation.listing import MAX_LINES_PER_STEP, list_code_lines
 from emulators.explanation.same_turn import add_consistently
 from emulators.explanation.slicing import BESIDE, Reached, Role, role_of
 from emulators.explanation.statements import Kind, Statement
@@ -185,6 +185,6 @@ def _count_lines(executions: Sequence[Execution]) -> int:
     lines = {
         (execution.cause, line)
         for execution in executions
-        for line in code_lines_of(execution.statement)
+        for line in list_code_lines(execution.statement)
     }
     return len(lines)

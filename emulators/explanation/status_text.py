@@ -12,7 +12,7 @@ from emulators.events.wording import WORDINGS
 from emulators.explanation.dependences import Graph
 from emulators.explanation.history import History
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, name_of
+from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, format_actor
 from emulators.properties import subjects
 
 
@@ -89,7 +89,7 @@ def notes_on(graph: Graph, leads: Sequence[Lead], is_mail_told: bool) -> Iterato
     for lead in leads[:1]:
         subject = lead.subject
         if subject in history.values and not lead.changes and len(subject.path) == 1:
-            name = capitalize_first(name_of(subject.device, history.names))
+            name = capitalize_first(format_actor(subject.device, history.names))
             yield f"{name} has never had a value for {subject.path[0]}."
     if is_mail_told:  # a step already says what was not received
         return

@@ -12,7 +12,7 @@ from emulators.explanation.history import Happening, History
 from emulators.explanation.positions import position_of_event
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import describe_change, describer_at, with_short_message
+from emulators.explanation.step_text import describe_change, prepare_describer, shorten_message
 from emulators.explanation.watched_values import WatchedValue
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
@@ -58,10 +58,10 @@ def effects_by_cause(
     }
 
 
-def effect_of_event(history: History, happening: Happening) -> StepEffect:
+def describe_event_effect(history: History, happening: Happening) -> StepEffect:
     """Return what a device does in an event, as in "enters the critical section"."""
-    text = describer_at(history, happening).predicate(happening.event)
-    text = with_short_message(text, happening.event)
+    text = prepare_describer(history, happening).predicate(happening.event)
+    text = shorten_message(text, happening.event)
     return StepEffect(text, happening.clock, happening.execution, happening)
 
 
@@ -85,7 +85,7 @@ def _effects_on(
 
     happening = lead.happening
     if happening is not None and happening.kind not in FAULT_BY_EVENT and not lead.handled:
-        effects.append((happening.cause, effect_of_event(history, happening)))
+        effects.append((happening.cause, describe_event_effect(history, happening)))
     return effects
 
 

@@ -9,19 +9,19 @@ from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.events.value_text import format_message
 from emulators.explanation.executions import BATCH, MESSAGE, START, TIMER, Cause
 from emulators.explanation.history import Happening, History
-from emulators.explanation.line_text import change_text
+from emulators.explanation.line_text import format_change
 from emulators.explanation.watched_values import WatchedValue
 
 MAX_MESSAGE_LENGTH = 48
 """Of a message in the sentence of a step. The lines below it have the values that matter."""
 
 
-def name_of(device: int | None, names: Names) -> str:
+def format_actor(device: int | None, names: Names) -> str:
     """Return the name of a device, or "the run" for code that runs outside any device."""
     return "the run" if device is None else device_name(device, names)
 
 
-def when_of(history: History, time: int, number: int) -> str:
+def describe_time(history: History, time: int, number: int) -> str:
     """Return "In round 2" or "At 0.08 s" for the event or the cause with this time and number."""
     if history.run is None or not history.run.in_rounds:
         return f"At {seconds(time):.2f} s"
@@ -32,22 +32,22 @@ def when_of(history: History, time: int, number: int) -> str:
     return "In round 1"
 
 
-def cause_text(history: History, cause: Cause) -> str:
+def describe_cause(history: History, cause: Cause) -> str:
     """Return why a device runs, as a sentence without its full stop."""
     if cause.kind == MESSAGE and cause.event is not None:
-        return with_short_message(history.describer.sentence(cause.event), cause.event)
-    name = name_of(cause.device, history.names)
+        return shorten_message(history.describer.sentence(cause.event), cause.event)
+    name = format_actor(cause.device, history.names)
     if cause.kind == START:
         return f"{capitalize_first(name)} starts"
     if cause.kind == BATCH:
         return f"{capitalize_first(name)} receives {len(cause.batch)} messages together"
-    when = when_of(history, cause.time, cause.number)
+    when = describe_time(history, cause.time, cause.number)
     if cause.kind == TIMER:
         return f"{when}, a timer of {name} fires"
     return f"{when}, {name} continues"
 
 
-def with_short_message(text: str, event: RawEvent) -> str:
+def shorten_message(text: str, event: RawEvent) -> str:
     """Return the description of an event, with less of its message if that is long."""
     kind, _, _, envelope = event
     if kind not in MESSAGE_KINDS:
@@ -55,7 +55,7 @@ def with_short_message(text: str, event: RawEvent) -> str:
     return text.replace(format_message(envelope), format_message(envelope, MAX_MESSAGE_LENGTH), 1)
 
 
-def describer_at(history: History, happening: Happening) -> EventDescriber:
+def prepare_describer(history: History, happening: Happening) -> EventDescriber:
     """Return the run's describer, which has been told of the operation that an event may end."""
     kind, _, device, _ = happening.event
     if kind in ("respond", "refuse"):
@@ -71,7 +71,7 @@ def describer_at(history: History, happening: Happening) -> EventDescriber:
 def describe_change(watched: WatchedValue, old: object, new: object) -> str:
     """Return in words how a value has changed, or whether an element is in its set."""
     if watched.membership is None:
-        return change_text(watched.name, old, new)
+        return format_change(watched.name, old, new)
     element, collection = watched.membership
     if new is True:
         return f"{element} is {'still in' if old is True else 'added to'} {collection}"

@@ -19,14 +19,14 @@ from emulators.explanation.executions import (
     Execution,
 )
 from emulators.explanation.history import History
-from emulators.explanation.line_text import effect_of
-from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of, list_lines
+from emulators.explanation.line_text import describe_result
+from emulators.explanation.listing import MAX_LINES_PER_STEP, list_code_lines, list_lines
 from emulators.explanation.mailboxes import events_of
 from emulators.explanation.positions import Position, position_of_cause, position_of_execution
 from emulators.explanation.statements import Kind
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_effects import StepEffect, effect_of_event
-from emulators.explanation.step_text import cause_text, name_of, when_of
+from emulators.explanation.step_effects import StepEffect, describe_event_effect
+from emulators.explanation.step_text import describe_cause, describe_time, format_actor
 
 _MAX_PRINTED_PER_STEP = 3
 _MAX_EFFECTS = 2
@@ -217,7 +217,7 @@ class Timeline:
         sent = history.sent_for(cause)
         has_line_that_sends = any(other.cause is cause and other.events for other in shown)
         if not effects and sent and not has_line_that_sends:
-            first = effect_of_event(history, history.sends[sent[0]])
+            first = describe_event_effect(history, history.sends[sent[0]])
             count = "" if history.gaps else f"{len(sent) - 1:,} "
             more = f" (and {count}more)" if len(sent) > 1 else ""
             effects = [first._replace(text=first.text + more)]
@@ -240,7 +240,7 @@ class Timeline:
         actions = [effect.text for effect in effects if _is_action(effect)][-_MAX_EFFECTS:]
         changes = [effect for effect in effects if not _is_action(effect)]
         if actions and (not is_opening or cause.kind == RESUME):
-            name = name_of(device, history.names)
+            name = format_actor(device, history.names)
             text = f"{self._lead_in(cause, is_opening)}, {name} {' and '.join(actions)}"
         else:
             text = self._describe(cause, part, is_opening)
@@ -251,15 +251,15 @@ class Timeline:
         return StepDraft(position, f"{text}.", device, step, cause, effect=_join(changes))
 
     def _lead_in(self, cause: Cause, is_opening: bool) -> str:
-        return when_of(self._history, cause.time, cause.number) if is_opening else "Then"
+        return describe_time(self._history, cause.time, cause.number) if is_opening else "Then"
 
     def _describe(self, cause: Cause, part: list[Execution], is_opening: bool) -> str:
         """Return why a device runs the executions of a step, without a full stop."""
         history = self._history
         if not part:
-            return cause_text(history, cause)
+            return describe_cause(history, cause)
         root = _root_call(part[0])
-        name = name_of(root.owner, history.names)
+        name = format_actor(root.owner, history.names)
         if _is_constructing(part[0]) and is_opening:
             if root.owner is None:
                 return "At the start"
@@ -271,7 +271,7 @@ class Timeline:
             owner = "" if root.owner is None else f" on {name}"
             return f"The check calls {root.function.shown.name}(){owner}"
         if is_opening and cause.kind != RESUME:
-            return cause_text(history, cause)
+            return describe_cause(history, cause)
         function = part[0].statement.function.shown.name
         return f"{self._lead_in(cause, is_opening)}, {name} continues in {function}()"
 
@@ -332,7 +332,7 @@ def _is_constructing(execution: Execution) -> bool:
 
 
 def _count_lines(executions: Sequence[Execution]) -> int:
-    return len({line for execution in executions for line in code_lines_of(execution.statement)})
+    return len({line for execution in executions for line in list_code_lines(execution.statement)})
 
 
 def _has_room(executions: Sequence[Execution], execution: Execution) -> bool:
@@ -345,7 +345,7 @@ def _is_told_by_line(effect: StepEffect, shown: Sequence[Execution]) -> bool:
         return False
     if effect.happening is not None:
         return effect.happening.kind in ("send", "undeliverable")
-    return effect.execution is not None and effect.text in effect_of(effect.execution)
+    return effect.execution is not None and effect.text in describe_result(effect.execution)
 
 
 def _is_action(effect: StepEffect) -> bool:

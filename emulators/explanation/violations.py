@@ -29,7 +29,7 @@ OF_BEGINNING = 30_000
 """Statements after which a run need only go on until the messages in question have arrived."""
 
 
-def subjects_of(violation: Violation) -> list[Subject]:
+def list_subjects(violation: Violation) -> list[Subject]:
     """Return what a violation is about: what it names, and then its last events."""
     events = reversed(violation.events[-_MOST_EVENTS:])
     named = [*violation.about, *(_subject_of(event, violation.at_end) for event in events)]
@@ -42,7 +42,7 @@ def _subject_of(event: RawEvent, is_missing: bool) -> Subject:
     return subjects.event(event)
 
 
-def has_seen(tracer: Tracer, about: Sequence[Subject]) -> bool:
+def has_seen_enough(tracer: Tracer, about: Sequence[Subject]) -> bool:
     """Return whether the rest of a run adds nothing: no call of a check, and no receipt."""
     return all(
         subject.kind != subjects.CALL
@@ -51,7 +51,7 @@ def has_seen(tracer: Tracer, about: Sequence[Subject]) -> bool:
     )
 
 
-def completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | None], bool]:
+def make_stop_condition(violation: Violation, tracer: Tracer) -> Callable[[Happening | None], bool]:
     """Return what tells that a replay has come to a violation: its property, or else its events.
 
     Of a long run, the part with the messages that it is about is enough.
@@ -91,12 +91,14 @@ def _is_failure_of_device(event: RawEvent) -> bool:
     return kind == "fail" and device is not None
 
 
-def subjects_in_run(tracer: Tracer, violation: Violation, about: list[Subject]) -> list[Subject]:
+def find_subjects_in_run(
+    tracer: Tracer, violation: Violation, about: list[Subject]
+) -> list[Subject]:
     """Return the subjects that a traced run shows; for a violation without any, the devices.
 
     Raises `CutShort` if the run was cut, and `Untraceable` if it lacks the violation.
     """
-    if tracer.is_stuck and is_endless(violation):
+    if tracer.is_stuck and is_endless_loop(violation):
         return [subjects.device(tracer.executions[-1].cause.device or 0)]
     if tracer.is_cut and not tracer.is_in_endless_loop:
         raise CutShort(tracer)
@@ -105,7 +107,7 @@ def subjects_in_run(tracer: Tracer, violation: Violation, about: list[Subject]) 
     return _with_devices(tracer, violation, about)
 
 
-def subjects_in_beginning(
+def find_flood_subjects(
     tracer: Tracer, violation: Violation, about: list[Subject]
 ) -> list[Subject]:
     """Return the subjects of a flood of which only the beginning was traced."""
@@ -163,12 +165,12 @@ def is_flood(violation: Violation, has_flooded: bool) -> bool:
     return is_cut_off or violation.property == _EFFORT
 
 
-def is_endless(violation: Violation) -> bool:
+def is_endless_loop(violation: Violation) -> bool:
     """Return whether a violation is an endless loop."""
     return str(Unresponsive()) in violation.reason
 
 
-def location_of_failure(violation: Violation) -> SourceLocation | None:
+def find_failure_location(violation: Violation) -> SourceLocation | None:
     """Return the line in which a device has failed, if a violation has the event of a failure."""
     return next((subject.place for kind, _, _, subject in violation.events if kind == "fail"), None)
 

@@ -20,7 +20,7 @@ from emulators.base.outcomes import (
 )
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import as_shown, has_chain, indented
+from emulators.explanation.reporting import add_fallback_line, has_chain, indent_chain
 from emulators.explore.answer import (
     HOLDS,
     REACHED,
@@ -123,7 +123,7 @@ def _format_violation(verdict: str, example: Counterexample, why: Why | None) ->
     if failure is not None and not chain_shows_source:
         yield from failure.location_lines
     if why is not None:
-        yield from indented(why.text())
+        yield from indent_chain(why.text())
     if violation.hint:
         yield f"  try: {with_names(violation.hint, example.names)}"
     if example.precedes_search:
@@ -329,7 +329,7 @@ def _counterexample_to_json(example: Counterexample) -> dict[str, Any]:
         "recording": str(example.recording) if example.recording else None,
     }
     if not example.is_goal:
-        result["why"] = as_shown(example.why, location).as_dict()
+        result["why"] = add_fallback_line(example.why, location).as_dict()
     return result
 
 

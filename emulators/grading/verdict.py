@@ -8,7 +8,7 @@ from emulators.base.device_names import with_names
 from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import as_shown, names_in
+from emulators.explanation.reporting import add_fallback_line, get_device_names
 from emulators.grading.outcome import Evidence, FailureKind, Outcome, shown_text
 from emulators.grading.suites import Case
 
@@ -60,14 +60,14 @@ class Verdict:
         """The chain of a failed case, with the lines of the program that its report shows."""
         if self.outcome is not Outcome.FAILED:
             return None
-        return as_shown(self.evidence.why if self.evidence else None, self.place)
+        return add_fallback_line(self.evidence.why if self.evidence else None, self.place)
 
     def name_devices_in(self, text: str) -> str:
         """Return `happened` or `hint` as a report shows it, with the names of the run's devices.
 
         The fields themselves say "device 0", because failures are compared and grouped by them.
         """
-        return with_names(text, names_in(self.evidence.why if self.evidence else None))
+        return with_names(text, get_device_names(self.evidence.why if self.evidence else None))
 
     @property
     def named_happened(self) -> str:

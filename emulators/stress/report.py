@@ -23,7 +23,7 @@ from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import has_chain, indented, names_in
+from emulators.explanation.reporting import get_device_names, has_chain, indent_chain
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack
@@ -182,11 +182,11 @@ def describe_counterexample(
         yield "The run fails:"
     else:
         yield f"{describe_violated(violation.property)}: {violation.sentence}"
-    names = story.names if story else names_in(why)
+    names = story.names if story else get_device_names(why)
     for line in with_names(violation.reason, names).splitlines():
         yield f"  {line}"
     if why is not None:
-        yield from indented(why.text())
+        yield from indent_chain(why.text())
     if violation.hint:
         yield f"  try: {with_names(violation.hint, names)}"
     if story is not None and not shows_steps:

@@ -17,7 +17,7 @@ from emulators.checklists.checklist import Checklist
 from emulators.checklists.results import CaseResult, Verdict
 from emulators.checklists.wording import sentence
 from emulators.course.catalog import default_exercises_folder
-from emulators.explanation.reporting import shown_lines
+from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
@@ -77,7 +77,7 @@ class _Checklist(Checklist):
     def explained(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
         """Return a failed result with its run and its chain."""
         why = evidence.trace() if evidence.trace else evidence.why
-        self.shown_lines[case.name] = [line for _, line in shown_lines(why)]
+        self.shown_lines[case.name] = [line for _, line in list_shown_lines(why)]
         return with_run(result, replace(evidence, why=why, trace=None), self.submission.file)
 
     def outcome(self, asked: Sequence[Case], tell: Tell) -> Outcome:

@@ -14,7 +14,7 @@ from emulators.checklists.results import CaseResult, Run
 from emulators.checklists.wording import sentences
 from emulators.events.model import is_step_event
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import has_chain, names_in
+from emulators.explanation.reporting import get_device_names, has_chain
 from emulators.export.repeated_run import replayed
 from emulators.export.run_data import MOST_SEEN, RunRecorder
 from emulators.grading.evidence import MOST_PLAYED, described, is_costly
@@ -74,7 +74,7 @@ def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
     except Exception:  # a picture is not worth a verdict
         run = None
     usual = _OF_RUN if run and not has_chain(why) else ""
-    names = names_in(why)
+    names = get_device_names(why)
     hint = sentences(with_names(result.hint, names) or usual, why.problem if why else "")
     chain = "\n".join(why.text()) if why and has_chain(why) and not run else ""
     happened = with_names(result.happened, names)

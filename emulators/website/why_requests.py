@@ -11,12 +11,12 @@ from emulators.explanation.answer import Why
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.visualization.description import DeviceView
-from emulators.visualization.why_questions.inquiry import answer_about
+from emulators.visualization.why_questions.inquiry import explain_subject
 from emulators.visualization.why_questions.question_parser import (
-    question_of,
-    subject_of_line,
-    subject_of_mark,
-    subject_of_receipt,
+    choose_receipt_subject,
+    format_question,
+    make_line_subject,
+    make_mark_subject,
 )
 from emulators.website.handles import Handle
 from emulators.website.messages import Answer, Ask, Outcome
@@ -30,7 +30,7 @@ class _OfValue(Struct, tag_field="about", tag="value"):
     def subject(self) -> Subject:
         if not self.view.state:
             raise UsageError("there is no such value")
-        return subject_of_line(self.view, len(self.view.state) - 1)
+        return make_line_subject(self.view, len(self.view.state) - 1)
 
 
 class _OfMark(Struct, tag_field="about", tag="mark"):
@@ -38,7 +38,7 @@ class _OfMark(Struct, tag_field="about", tag="mark"):
     name: str
 
     def subject(self) -> Subject:
-        return subject_of_mark(self.device, self.name)
+        return make_mark_subject(self.device, self.name)
 
 
 class _OfDevice(Struct, tag_field="about", tag="device"):
@@ -57,7 +57,7 @@ class _OfMessage(Struct, tag_field="about", tag="message"):
     def subject(self) -> Subject:
         if self.receiver is None:
             return subjects.message(self.serial)
-        return subject_of_receipt(self.serial, self.receiver)
+        return choose_receipt_subject(self.serial, self.receiver)
 
 
 class _OfEffect(Struct, tag_field="about", tag="effect"):
@@ -78,5 +78,5 @@ def ask(request: Ask) -> Outcome:
         prepare_data(config)
     except (msgspec.DecodeError, UsageError) as error:
         return Outcome(answer=Answer("Why?", Why(problem=f"That cannot be asked: {error}")))
-    why = answer_about(config, subject, request.step)
-    return Outcome(answer=Answer(question_of(subject, why.device_names), why))
+    why = explain_subject(config, subject, request.step)
+    return Outcome(answer=Answer(format_question(subject, why.device_names), why))

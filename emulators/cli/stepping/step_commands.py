@@ -12,7 +12,10 @@ from emulators.base.usage_error import closest_match
 from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.step_navigation import Walk
 from emulators.runs.stepping.action_syntax import ACTION_SYNTAX, ActionSyntax
-from emulators.visualization.why_questions.question_parser import device_in, names_in
+from emulators.visualization.why_questions.question_parser import (
+    list_askable_names,
+    parse_device_index,
+)
 
 
 @dataclass(frozen=True)
@@ -224,10 +227,10 @@ def completed(walk: Walk, line: str) -> str:
     known: list[str] = [] if words else [f"{word} " for word in COMMANDS]
     if words == ["why"]:
         known = ["message ", "not "]
-    elif words[:1] == ["why"] and (device := device_in(" ".join(words[1:]))) is not None:
+    elif words[:1] == ["why"] and (device := parse_device_index(" ".join(words[1:]))) is not None:
         views = walk.teller.step().devices[device : device + 1]
         known, start = (
-            [name for view in views for name in names_in(view)],
+            [name for view in views for name in list_askable_names(view)],
             start.removeprefix("self."),
         )
     letters = zip(*(name[len(start) :] for name in known if name.startswith(start)), strict=False)

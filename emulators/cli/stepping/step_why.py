@@ -10,7 +10,7 @@ from emulators.cli.stepping.step_text import headline
 from emulators.explanation.answer import Why
 from emulators.runs.stepping.stepper import Stepper
 from emulators.stand_ins.output_capture import suppress_output
-from emulators.visualization.why_questions.inquiry import next_subject
+from emulators.visualization.why_questions.inquiry import find_next_subject
 
 
 class Answers:
@@ -31,8 +31,8 @@ class Answers:
         """Move to the step that answers a question; return the lines to print."""
         stepper, teller, before = self._stepper, self._teller, self._stepper.position
         if text.strip(" ?") or self._place != self._here:
-            subject = teller.inquiry.of_text(text)
-        elif (subject := next_subject(self._last)) is None:
+            subject = teller.inquiry.parse_question(text)
+        elif (subject := find_next_subject(self._last)) is None:
             raise UsageError("no message led to this; ask about a value, as in: why 1 table[5]")
         why, step = teller.inquiry.answer(subject), teller.step()
         lines = [failure_in_words(step.failure)] if subject is None and step.failure else []

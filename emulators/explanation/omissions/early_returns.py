@@ -22,7 +22,7 @@ from emulators.explanation.positions import position_of_event
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.status_text import is_stopped_early
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, when_of
+from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, describe_time
 from emulators.properties import subjects
 
 
@@ -72,7 +72,7 @@ def _draft_step(
     history: History, end: Happening, reasons: list[Execution], undone: list[str]
 ) -> StepDraft:
     _, time, device, _ = end.event
-    when = when_of(history, time, end.number)
+    when = describe_time(history, time, end.number)
     text = " ".join([f"{when}, {device_name(device, history.names)} returns from run().", *undone])
     return StepDraft(position_of_event(end), text, device, end.step, evidence=reasons)
 

@@ -12,13 +12,13 @@ from emulators.events.snapshots import ABSENT
 from emulators.explanation.dependences import STABLE, Graph, lost_by
 from emulators.explanation.executions import Execution, Write
 from emulators.explanation.history import Happening, History
-from emulators.explanation.line_text import change_text
+from emulators.explanation.line_text import format_change
 from emulators.explanation.mailboxes import events_of
 from emulators.explanation.positions import position_of_event, position_of_execution
 from emulators.explanation.slicing import Reached
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import describe_change, when_of
+from emulators.explanation.step_text import describe_change, describe_time
 
 _MAX_DISTANCE = 5.0
 """State that is read farther from the violation has too little to do with it."""
@@ -72,7 +72,7 @@ def _losses_in_restarts(
         for reset in filter(None, (lost_by(write) for _, write in execution.reads)):
             for restart in events_of(history, execution.cause.device, "restart"):
                 if restart.number == reset.restart:
-                    text = change_text(reset.key, reset.old, reset.new)
+                    text = format_change(reset.key, reset.old, reset.new)
                     yield _Loss(restart, text, reset.execution)
 
 
@@ -225,7 +225,7 @@ def _describe_transfer(
     for execution, text in texts.items():
         cause = execution.cause
         assert cause.device is not None
-        when = when_of(history, cause.time, cause.number)
+        when = describe_time(history, cause.time, cause.number)
         drafts.append(
             StepDraft(
                 position_of_execution(history, execution),

@@ -22,7 +22,7 @@ from emulators.explanation.slicing import Reached
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.statements import Statement, effects_of
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, cause_text, when_of
+from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, describe_cause, describe_time
 from emulators.properties import subjects
 
 _MAX_DISTANCE = 6.0
@@ -43,7 +43,7 @@ def find_dropped_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | Non
             evidence = receipt.taken_by
         return StepDraft(
             position_of_cause(history, receipt),
-            f"{cause_text(history, receipt)}, and does nothing with it.",
+            f"{describe_cause(history, receipt)}, and does nothing with it.",
             receipt.device,
             receipt.first_step,
             cause=receipt,
@@ -212,7 +212,7 @@ def _is_same_poll(read: Execution, taker: Execution) -> bool:
 def _describe_early_read(history: History, read: Execution, pending: list[Happening]) -> StepDraft:
     device = read.cause.device
     assert device is not None
-    when = when_of(history, read.cause.time, read.cause.number)
+    when = describe_time(history, read.cause.time, read.cause.number)
     text = f"{when}, {device_name(device, history.names)} reads its mail, and finds none."
 
     envelope = envelope_of(pending[0])

@@ -13,7 +13,7 @@ from emulators.explanation.mailboxes import envelope_of, unread_by
 from emulators.explanation.positions import position_of_event, position_of_execution
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import describer_at, when_of, with_short_message
+from emulators.explanation.step_text import describe_time, prepare_describer, shorten_message
 from emulators.properties import subjects
 
 
@@ -39,7 +39,7 @@ def find_unsent_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None
                 continue
             cause = execution.cause
             if link is Link.LEAVES and _constructs(execution, name) and cause.device is not None:
-                when = when_of(history, cause.time, cause.number)
+                when = describe_time(history, cause.time, cause.number)
                 who = device_name(cause.device, history.names)
                 text = f"{when}, {who} creates a {name}, but never sends it."
                 position = position_of_execution(history, execution)
@@ -68,6 +68,6 @@ def find_message_to_itself(graph: Graph, device: int | None) -> StepDraft | None
         is_same_line = other.execution and other.execution.statement is send.execution.statement
         if is_same_line and other.device == device and other not in unread:
             return None
-    clause = with_short_message(describer_at(history, send).clause(send.event), send.event)
-    text = f"{when_of(history, send.time, send.number)}, {clause}."
+    clause = shorten_message(prepare_describer(history, send).clause(send.event), send.event)
+    text = f"{describe_time(history, send.time, send.number)}, {clause}."
     return StepDraft(position_of_event(send), text, device, send.step, evidence=[send.execution])

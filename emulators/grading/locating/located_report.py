@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from emulators.explanation.reporting import shown_lines
+from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.grader import Judging, Report
 from emulators.grading.locating.findings import LocatedLine, with_marked_line
 from emulators.grading.locating.search import locate
@@ -20,7 +20,7 @@ def with_located_lines(report: Report, judging: Judging) -> Report:
     """Search for the lines behind the failures of a report, and return it with the findings."""
     first_verdicts = (cause.verdict for cause in causes(report.verdicts))
     failures = {
-        verdict.case.name: [line for _, line in shown_lines(verdict.why)]
+        verdict.case.name: [line for _, line in list_shown_lines(verdict.why)]
         for verdict in first_verdicts
         if verdict.outcome in _FAULTS_OF_PROGRAM
     }

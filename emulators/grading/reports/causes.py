@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from emulators.explanation.reporting import shown_lines
+from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdict import Verdict
 
@@ -84,7 +84,7 @@ def identity(verdict: Verdict) -> tuple[object, ...]:
     if is_exception(verdict):
         return kind_of(verdict.happened), _PLACE.findall(verdict.happened)[-1]
     # Different mistakes often pass through the same lines, so the sentences must agree too.
-    if lines := shown_lines(verdict.why):
+    if lines := list_shown_lines(verdict.why):
         return verdict.only_rule, kind_of(verdict.happened), lines
     return verdict.only_rule, verdict.expected, verdict.happened
 

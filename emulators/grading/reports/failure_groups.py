@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from emulators.base.phrases import listed
-from emulators.explanation.reporting import shown_lines
+from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes, is_exception, kind_of, without_place
@@ -159,7 +159,7 @@ def _lines(verdict: Verdict) -> str:
         return f"line {verdict.place.line}"
     lines = verdict.why.lines if verdict.why else ()
     marked = [line.line for line in lines if line.is_marked]
-    numbers = sorted(set(marked)) or [number for _, number in shown_lines(verdict.why)]
+    numbers = sorted(set(marked)) or [number for _, number in list_shown_lines(verdict.why)]
     if not numbers:
         return ""
     return f"line {numbers[0]}" if len(numbers) == 1 else f"lines {listed(numbers)}"

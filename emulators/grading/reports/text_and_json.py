@@ -13,7 +13,7 @@ from emulators.base.outcomes import TERMINAL_COLORS
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.events.text_output import colorize
-from emulators.explanation.reporting import has_chain, indented
+from emulators.explanation.reporting import has_chain, indent_chain
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.suites import left_out_of
@@ -50,7 +50,7 @@ def _explanation(verdict: Verdict, is_brief: bool = False) -> Iterator[str]:
     if not is_brief or len(table) == 1:
         yield from (f"    {row}" for row in table)
     evidence = verdict.evidence
-    yield from indented(evidence.lines if evidence else ())
+    yield from indent_chain(evidence.lines if evidence else ())
     is_told = verdict.expected == verdict.case.sentence or bool(
         evidence and has_chain(evidence.why)
     )

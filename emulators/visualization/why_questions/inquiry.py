@@ -26,9 +26,9 @@ from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.marks import marks_of, merged, value_in_words
 from emulators.visualization.why_questions.question_parser import (
     APPEARANCE,
-    device_in,
-    subject_of_message,
-    subject_of_text,
+    choose_message_subject,
+    parse_device_index,
+    parse_question,
 )
 
 
@@ -49,40 +49,40 @@ class Inquiry:
     def _step(self) -> Step:
         return self._step_at(self._stepper.position if self._position is None else self._position)
 
-    def of_text(self, text: str) -> Subject | None:
+    def parse_question(self, text: str) -> Subject | None:
         """Return the subject of a typed question. Raises `UsageError` if there is no such thing.
 
         Without a text it is the message of the present step, or None for a failure that shows here.
         """
         if text.strip(" ?"):
-            if (device := device_in(text)) is not None:
+            if (device := parse_device_index(text)) is not None:
                 self._lookahead.select(self._config, device)
-            return subject_of_text(text, self._step, self._lookahead.rows)
+            return parse_question(text, self._step, self._lookahead.rows)
         step = self._step
         if step.is_focused:
             return None
         if step.event < 0:
             raise UsageError("this step has no message; ask about a value, as in: why 1 table[5]")
-        return self.of_message(self._lookahead.rows[step.event].message)
+        return self.ask_about_message(self._lookahead.rows[step.event].message)
 
-    def of_message(self, serial: int) -> Subject:
+    def ask_about_message(self, serial: int) -> Subject:
         """Return what one asks of a message: why it was sent, or why it has changed nothing."""
         count = self._step.rows
-        return subject_of_message(serial, self._lookahead.rows[:count], self._step_at)
+        return choose_message_subject(serial, self._lookahead.rows[:count], self._step_at)
 
     def answer(self, subject: Subject | None) -> Why:
         """Return why a subject is as it is at this step; for None, why the run has failed."""
         branch = self._stepper.branch
         config = config_with_branch(self._config, self._stepper)
         if subject is not None:
-            return answer_about(config, subject, self._step.number, branch.program)
+            return explain_subject(config, subject, self._step.number, branch.program)
         violation = self._lookahead.findings.violation if self._step.failure else None
         if violation is None:
             return Why(problem="The run has not failed up to this step.")
         return queries.explain(config, violation, program=branch.program)
 
 
-def answer_about(
+def explain_subject(
     config: RunConfig, subject: Subject, step: int | None, program: ProgramCode | None = None
 ) -> Why:
     """Return why a subject is as it is at a step of a run. A mark is watched as a value is.
@@ -108,7 +108,7 @@ def _text_of_mark(picture: Picture, name: object, device: Any) -> str | None:
     return next((value_in_words(mark) for mark in marks if mark.name == name), None)
 
 
-def next_subject(why: Why) -> Subject | None:
+def find_next_subject(why: Why) -> Subject | None:
     """Return what one asks next to follow an answer: why its message was sent."""
     return subjects.message(why.message) if why.message else None
 
@@ -122,7 +122,7 @@ def ask_why(config: RunConfig, stepper: Stepper, question: str = "") -> Why:
     """
     with closing(Lookahead()) as lookahead:
         inquiry = Inquiry(config, stepper, lookahead)
-        subject = inquiry.of_text(question)
+        subject = inquiry.parse_question(question)
         why = inquiry.answer(subject)
     if subject is not None and why.step is not None:
         with suppress_output():

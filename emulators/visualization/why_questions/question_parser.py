@@ -33,7 +33,7 @@ _MOST_LISTED = 8
 # -- what is typed
 
 
-def subject_of_text(text: str, step: Step, rows: Sequence[EventRow]) -> Subject:
+def parse_question(text: str, step: Step, rows: Sequence[EventRow]) -> Subject:
     """Return the subject of what follows the word why, such as ``1 routing_table[5]``.
 
     `rows` are the events of the run. Raises `UsageError` if the step has no such thing.
@@ -53,7 +53,7 @@ def subject_of_text(text: str, step: Step, rows: Sequence[EventRow]) -> Subject:
     return _of_device(text, step.devices[step.actor], rows)
 
 
-def device_in(text: str) -> int | None:
+def parse_device_index(text: str) -> int | None:
     """Return the device whose state a typed question needs, if it names one."""
     found = _OF_DEVICE.fullmatch(" ".join(text.split()))
     return int(found[1]) if found else None
@@ -90,7 +90,7 @@ def _of_device(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subject
     places = _places(view)
     marks = [mark.name for mark in view.marks]
     if text not in places and (mark := text.removeprefix("mark ")) in marks:
-        return subject_of_mark(view.index, mark)
+        return make_mark_subject(view.index, mark)
     name, *keys = _parsed(text)
     place = places.get(str(name).lstrip("_"))
     if place is not None:
@@ -99,13 +99,13 @@ def _of_device(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subject
     has_crashed = any((row.kind, row.device) == ("crash", view.index) for row in rows)
     if has_crashed and not meant:  # it may have had that before
         return Subject(subjects.VALUE, view.index, (name, *keys))
-    names = names_in(view)
+    names = list_askable_names(view)
     there = ", ".join(names[:_MOST_LISTED] + ["…"] * (len(names) > _MOST_LISTED))
     advice = f"did you mean {meant}?" if meant else f"it has {there or 'no variables'}"
     raise UsageError(f"device {view.index} has no {short(name)} at this step; {advice}")
 
 
-def names_in(view: DeviceView) -> list[str]:
+def list_askable_names(view: DeviceView) -> list[str]:
     """Return what can be asked of a device by name: attributes, local variables and marks."""
     return [*dict.fromkeys([*_places(view), *(mark.name for mark in view.marks)])]
 
@@ -148,7 +148,7 @@ def _key(node: ast.expr) -> Hashable:
 # -- what is clicked
 
 
-def subject_of_line(view: DeviceView, number: int) -> Subject:
+def make_line_subject(view: DeviceView, number: int) -> Subject:
     """Return the subject of a line in the state of a device.
 
     A member of a set, or an entry whose key is an object, stands for its collection. The heading
@@ -179,12 +179,12 @@ def _keys(lines: Sequence[StateLine]) -> Iterator[Hashable]:
             return
 
 
-def subject_of_mark(device: int, name: str) -> Subject:
+def make_mark_subject(device: int, name: str) -> Subject:
     """Return the subject of a mark of a device."""
     return Subject(subjects.CALL, device, (APPEARANCE, name))
 
 
-def subject_of_message(
+def choose_message_subject(
     serial: int, rows: Sequence[EventRow], step_at: Callable[[int], Step]
 ) -> Subject:
     """Return what one asks of a message: why it was sent, or why it has changed nothing.
@@ -195,10 +195,10 @@ def subject_of_message(
     receipt = next(receipts, None)
     if receipt is None or receipt.device is None:
         return subjects.message(serial)
-    return subject_of_receipt(serial, step_at(receipt.step).devices[receipt.device])
+    return choose_receipt_subject(serial, step_at(receipt.step).devices[receipt.device])
 
 
-def subject_of_receipt(serial: int, view: DeviceView) -> Subject:
+def choose_receipt_subject(serial: int, view: DeviceView) -> Subject:
     """Return what one asks of a message whose receiver is as in a `view` after it."""
     attributes = sum(1 for _ in takewhile(lambda line: not line.is_function, view.state))
     has_effect = any(change.line < attributes for change in view.changed)
@@ -210,7 +210,7 @@ def subject_of_receipt(serial: int, view: DeviceView) -> Subject:
 # -- in words
 
 
-def question_of(subject: Subject, names: Names = NO_NAMES) -> str:
+def format_question(subject: Subject, names: Names = NO_NAMES) -> str:
     """Return a subject as a question, such as "Why does term have this value at server 1?"."""
     kind, device, path = subject
     if kind == subjects.MESSAGE:

@@ -31,9 +31,9 @@ def answer(walk: Walk, number: int, position: int, question: Question) -> None:
     walk.rebuild_if_closed()
     inquiry = Inquiry(walk.config, walk.stepper, walk.maker.lookahead, position)
     if isinstance(question, str):
-        question = inquiry.of_text(question)
+        question = inquiry.parse_question(question)
     elif isinstance(question, int):
-        question = inquiry.of_message(question)
+        question = inquiry.ask_about_message(question)
     why = inquiry.answer(question)
     if question is None:
         walk.maker.chains[walk.stepper.branch] = why

@@ -8,7 +8,7 @@ from __future__ import annotations
 from PyQt6.QtCore import QObject
 
 from emulators.properties.subjects import Subject
-from emulators.visualization.why_questions.inquiry import next_subject
+from emulators.visualization.why_questions.inquiry import find_next_subject
 from emulators.window.model.answers import Answer, Question
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
@@ -106,7 +106,7 @@ class Questions(QObject):
         selected = session.selected_message or (row.message if row else 0)
         if selected or answer is None or not self._stands_at(answer):
             self.ask(selected or "")
-        elif subject := next_subject(answer.why):
+        elif subject := find_next_subject(answer.why):
             self.follow_up(subject)
         else:
             session.noted.emit("No message led to this. Click a value or an annotation to ask more")

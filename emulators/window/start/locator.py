@@ -7,7 +7,7 @@ from PyQt6.QtCore import QObject
 from emulators.bootstrap.dependencies import child_main_code
 from emulators.checklists.job import News
 from emulators.checklists.results import Located, ProgressNews
-from emulators.explanation.reporting import shown_lines
+from emulators.explanation.reporting import list_shown_lines
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.window.start.job_process import JobProcess, sudden_end
 from emulators.window.start.student_work import StudentWork
@@ -52,7 +52,7 @@ class Locator(QObject):
         self._results.pop(self._subject, None)
         self.progress = _STARTING
         explanation = work.explanations.get(case)
-        lines = [line for _, line in shown_lines(explanation.why if explanation else None)]
+        lines = [line for _, line in list_shown_lines(explanation.why if explanation else None)]
         self._process = process = JobProcess(self)
         process.told.connect(self._on_news)
         process.ended.connect(self._on_ended)

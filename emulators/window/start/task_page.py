@@ -12,7 +12,7 @@ from emulators.base.outcomes import BAD, GOOD, NOT_IMPLEMENTED, OPEN
 from emulators.checklists.job import Explanation
 from emulators.checklists.results import CaseResult
 from emulators.course.catalog import current_course
-from emulators.explanation.reporting import names_in
+from emulators.explanation.reporting import get_device_names
 from emulators.grading.locating.findings import with_marked_line
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.checker import Checker
@@ -214,7 +214,7 @@ class TaskPage(QScrollArea):
         elif case.points and result.state in ("passed", "failed"):
             aside = f"{result.points:g}/{case.points:g}{' bonus' * case.bonus}"
         explanation = self._explanation(work, name)
-        names = names_in(explanation.why if explanation else None)
+        names = get_device_names(explanation.why if explanation else None)
         happened = with_names(result.happened, names)
         hint = with_names(result.hint, names)
         return Finding(

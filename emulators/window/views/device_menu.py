@@ -14,7 +14,7 @@ from emulators.properties import subjects
 from emulators.visualization.description import DeviceView, RequestView
 from emulators.visualization.device_menu import Offer, offers
 from emulators.visualization.sentences import named
-from emulators.visualization.why_questions.question_parser import subject_of_mark
+from emulators.visualization.why_questions.question_parser import make_mark_subject
 from emulators.window.model.session import Session
 from emulators.window.views.action_forms import PartitionForm, RequestForm, verb_of
 from emulators.window.widgets.theme import as_tooltip, short
@@ -40,7 +40,7 @@ def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
         menu.addMenu(why)
         add_item(why, "Where is it waiting?", partial(session.ask, subjects.device(index)))
         for mark in view.marks:
-            ask = partial(session.ask, subject_of_mark(index, mark.name))
+            ask = partial(session.ask, make_mark_subject(index, mark.name))
             add_item(why, f"Why “{mark.name}”?", ask)
     only = session.step_filter._replace(device=index)
     add_item(menu, "Stop only at its messages", partial(session.set_filter, only))

@@ -26,9 +26,9 @@ from emulators.visualization.network.partition_gesture import SHORTEST, Stroke, 
 from emulators.visualization.partitions import Partition, partition_of
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.why_questions.question_parser import (
-    question_of,
-    subject_of_line,
-    subject_of_mark,
+    format_question,
+    make_line_subject,
+    make_mark_subject,
 )
 from emulators.window.model.answers import Question
 from emulators.window.model.session import NONE, Session
@@ -175,7 +175,7 @@ class NetworkView(NetworkCanvas):
         if mark is None or view is None:
             return None
         line = line_of_attribute(view, mark[1])
-        return subject_of_mark(*mark) if line is None else subject_of_line(view, line)
+        return make_mark_subject(*mark) if line is None else make_line_subject(view, line)
 
     def _chosen(self) -> tuple[int, list[MessageInTransit]]:
         """Return the device or message for which the menu key opens a menu."""
@@ -199,7 +199,7 @@ class NetworkView(NetworkCanvas):
             return as_tooltip("What this device can do; a right-click opens the same menu")
         text, question = self._text_of(*self._at(place)), self._question_at(place)
         if isinstance(question, Subject):
-            return as_tooltip(f"Click to ask: {question_of(question, self._session.names)}")
+            return as_tooltip(f"Click to ask: {format_question(question, self._session.names)}")
         if not text and self.picture and (mark := self.picture.mark_at(self._spot(place))):
             text = self._text_of(mark[0], ())  # A value may be cut short.
         return as_tooltip(text or ("Click to ask why" if question else ""))

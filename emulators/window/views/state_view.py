@@ -24,7 +24,7 @@ from PyQt6.QtWidgets import QTextBrowser, QToolTip
 from emulators.base.device_names import NO_NAMES, Names, explain_indices
 from emulators.visualization.description import DeviceView, StateLine
 from emulators.visualization.narration.state import with_named_route
-from emulators.visualization.why_questions.question_parser import question_of, subject_of_line
+from emulators.visualization.why_questions.question_parser import format_question, make_line_subject
 from emulators.window.views.link_cursor import LinkCursor
 from emulators.window.widgets.basic import describe_widget, signal
 from emulators.window.widgets.theme import Theme, as_tooltip
@@ -264,7 +264,7 @@ class StateView(Lines):
             return
         device, number = self._shown[0], int(target.toString().removeprefix(_WHY))
         if target.toString().startswith(_WHY):
-            self.asked.emit(subject_of_line(device, number))
+            self.asked.emit(make_line_subject(device, number))
         else:
             self._folded ^= {[*_branches(device.state)][number]}
             self.show_state(*self._shown)
@@ -273,8 +273,8 @@ class StateView(Lines):
         if self._shown is None or not target.startswith(_WHY):
             return "Click to collapse or expand this"
         view, _, names = self._shown
-        subject = subject_of_line(view, int(target.removeprefix(_WHY)))
-        return f"Click to ask: {question_of(subject, names)}"
+        subject = make_line_subject(view, int(target.removeprefix(_WHY)))
+        return f"Click to ask: {format_question(subject, names)}"
 
 
 def _branches(lines: Sequence[StateLine]) -> Iterator[Branch]:

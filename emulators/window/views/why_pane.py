@@ -11,7 +11,7 @@ from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidg
 
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
-from emulators.visualization.why_questions.question_parser import question_of
+from emulators.visualization.why_questions.question_parser import format_question
 from emulators.window.actions import Actions
 from emulators.window.model.answers import Answer
 from emulators.window.model.session import Session
@@ -166,7 +166,7 @@ class WhyPane(QWidget):
         why, subject, other = answer.why, answer.subject, _other_end(answer)
         self._set_fonts()
         self.question.setText(
-            question_of(subject, why.device_names) if subject else "Why did the run fail?"
+            format_question(subject, why.device_names) if subject else "Why did the run fail?"
         )
         self.again.setVisible(bool(why.message))
         self.other.setVisible(other is not None)

@@ -6,11 +6,11 @@ from emulators.base.usage_error import UsageError
 from emulators.properties import subjects as about
 from emulators.visualization.description import Change, DeviceView, EventRow, Mark, StateLine, Step
 from emulators.visualization.why_questions.question_parser import (
-    question_of,
-    subject_of_line,
-    subject_of_mark,
-    subject_of_message,
-    subject_of_text,
+    choose_message_subject,
+    format_question,
+    make_line_subject,
+    make_mark_subject,
+    parse_question,
 )
 
 STATE = (
@@ -42,8 +42,8 @@ STEP = Step(2, 2, 1, 1, devices=(DeviceView(0, "0"), VIEW))
         ("1 _seen", about.value(1, "_seen")),
         ("1 seen", about.value(1, "seen")),
         ("1 votes[0]", about.value(1, "run()", "votes", 0)),
-        ("1 best term", subject_of_mark(1, "best term")),
-        ("1 mark seen", subject_of_mark(1, "seen")),
+        ("1 best term", make_mark_subject(1, "best term")),
+        ("1 mark seen", make_mark_subject(1, "seen")),
         ("0", about.device(0)),
         ("message 1", about.message(1)),
         ("message 1 term", about.message(1, "term")),
@@ -53,7 +53,7 @@ STEP = Step(2, 2, 1, 1, devices=(DeviceView(0, "0"), VIEW))
     ],
 )
 def test_a_typed_question_names_its_subject(text, subject):
-    assert subject_of_text(text, STEP, ROWS) == subject
+    assert parse_question(text, STEP, ROWS) == subject
 
 
 @pytest.mark.parametrize(
@@ -76,18 +76,18 @@ def test_a_typed_question_names_its_subject(text, subject):
 )
 def test_a_question_about_nothing_gets_one_line(text, said):
     with pytest.raises(UsageError) as raised:
-        subject_of_text(text, STEP, ROWS)
+        parse_question(text, STEP, ROWS)
     assert said in str(raised.value)
     assert len(str(raised.value)) < 200
 
 
 def test_a_device_that_has_crashed_may_have_had_other_attributes():
     rows = (EventRow(0, "crash", 0, 1), ROWS[0])
-    assert subject_of_text("1 promise", STEP, rows) == about.value(1, "promise")
+    assert parse_question("1 promise", STEP, rows) == about.value(1, "promise")
 
 
 def test_each_line_of_a_state_has_its_path():
-    assert [subject_of_line(VIEW, number).path for number in range(len(STATE))] == [
+    assert [make_line_subject(VIEW, number).path for number in range(len(STATE))] == [
         *(("table",), ("table", 5), ("table", 5, "hops"), ("table", ("a", 1)), ("table",)),
         *(("table", "WANTED"), ("seen",), ("seen",), (), ("run()", "votes"), ("run()", "seen")),
     ]
@@ -99,15 +99,17 @@ def test_each_line_of_a_state_has_its_path():
 )
 def test_of_a_message_that_changes_no_attribute_one_asks_why_not(rows, line, subject):
     view = DeviceView(1, "1", state=STATE, changed=(Change(line),))
-    assert subject_of_message(1, rows, lambda number: Step(2, 2, devices=(VIEW, view))) == subject
+    assert (
+        choose_message_subject(1, rows, lambda number: Step(2, 2, devices=(VIEW, view))) == subject
+    )
 
 
 def test_a_question_is_put_in_words():
     assert (
-        question_of(about.value(1, "table", 5, "hops"))
+        format_question(about.value(1, "table", 5, "hops"))
         == "Why does table[5].hops have this value at device 1?"
     )
     assert (
-        question_of(about.value(1, "run()", "votes"))
+        format_question(about.value(1, "run()", "votes"))
         == "Why does votes have this value at device 1?"
     )
