@@ -29,7 +29,7 @@ from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.description import EventRow
 from emulators.visualization.failure.findings import findings_of
 from emulators.visualization.narration.narrator import Narrator
-from emulators.visualization.narration.receive_batch import LONGEST
+from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.packing import packed
 from emulators.visualization.story import Story, illustrated, story_of
 
@@ -51,7 +51,7 @@ class RunRecorder(Observer, ProgramRewriter):
 
     def __init__(self, skipped: int = 0, most: int = MOST_EVENTS, explains: bool = False) -> None:
         narrator = self._narrator = Narrator(explains=explains, skipped=skipped, most=most)
-        narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN
+        narrator.shows_state = lambda number: len(narrator.steps) <= MOST_SEEN
         self._result: Result | None = None
         self._has_beginning = skipped == 0
         self._is_playable = True
@@ -73,29 +73,29 @@ class RunRecorder(Observer, ProgramRewriter):
         """Take note of the devices before they begin; `picture` is that of their lecture."""
         self._emulator = emulator
         narrator, picture = self._narrator, picture or Picture()
-        narrator.looks.states.left_out = picture.bookkeeping
+        narrator.inspector.state_reader.hidden_attributes = picture.bookkeeping
         if picture.score and self._is_playable:
-            narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN_OF_A_GAME
-            narrator.roughly = lambda number: len(narrator.steps) <= MOST_OF_A_GAME
+            narrator.shows_state = lambda number: len(narrator.steps) <= MOST_SEEN_OF_A_GAME
+            narrator.shows_marks = lambda number: len(narrator.steps) <= MOST_OF_A_GAME
         narrator.watch(emulator, picture)
         emulator.before_close.append(self._narrator.scene.keep_looks)
 
     def begin_with(self, actions: Callable[[], object]) -> None:
         """Carry out what a person has done before the first step, and show it at step 0."""
         if self._has_beginning:
-            self._narrator.begin_with(actions)
+            self._narrator.apply_initial_actions(actions)
         else:
             actions()
 
     def look_at(self, steps: Collection[int]) -> None:
         """Show marks and states at some steps and just before them, however long the run is."""
-        usual = self._narrator.closely
-        near = {step - before for step in steps for before in range(LONGEST + 2)}
-        self._narrator.closely = lambda number: number in near or usual(number)
+        usual = self._narrator.shows_state
+        near = {step - before for step in steps for before in range(MAX_BATCH_STEPS + 2)}
+        self._narrator.shows_state = lambda number: number in near or usual(number)
 
     def leave_out_devices(self) -> None:
         """Keep only what a diagram or a table of the events needs, which takes much less time."""
-        self._narrator.closely, self._is_playable = (lambda number: number == 0), False
+        self._narrator.shows_state, self._is_playable = (lambda number: number == 0), False
 
     def keep_frozen_texts(self) -> None:
         """Word the table in `data` for the text formats. No events may be `skipped`."""
@@ -112,7 +112,7 @@ class RunRecorder(Observer, ProgramRewriter):
             is_listed = Path(file).resolve() in shown or Path(file).parent.resolve() in shown
             return is_listed or is_per_run_file(file)
 
-        self._narrator.looks.is_shown = cache(is_shown)
+        self._narrator.inspector.is_shown = cache(is_shown)
 
     def quote_no_conditions(self) -> None:
         """Give only the reasons for which the lecture has words."""
@@ -125,7 +125,7 @@ class RunRecorder(Observer, ProgramRewriter):
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the story."""
         self._narrator.on_event(event)
-        if self._frozen_texts is None or self._narrator.left_out:
+        if self._frozen_texts is None or self._narrator.omitted_event_count:
             return
         if self._emulator is None:
             self._frozen_texts.add(event)
@@ -147,8 +147,8 @@ class RunRecorder(Observer, ProgramRewriter):
         """Return the story of the run, which is over; by default with its own verdict."""
         narrator, verdict = self._narrator, verdict or verdict_of(result)
         self.end(result)
-        if narrator.left_out:
-            note = f"{narrator.left_out} later events are omitted"
+        if narrator.omitted_event_count:
+            note = f"{narrator.omitted_event_count} later events are omitted"
             verdict = replace(verdict, notes=[*verdict.notes, note])
         findings = findings_of(result, narrator, verdict)
         self.violation = findings.violation
@@ -161,12 +161,12 @@ class RunRecorder(Observer, ProgramRewriter):
         Those would be shown otherwise when the run has gone on. This ends the tracing of the run.
         """
         narrator = self._narrator
-        last = narrator.count if is_idle else narrator.settled
-        narrator.wait()
+        last = narrator.step_count if is_idle else narrator.settled
+        narrator.describe_pending_steps()
         narrator.stop_tracing()
         findings = findings_of(result, narrator)
         self.violation = findings.violation
-        narrator.steps = {number: step for number, step in narrator.steps.items() if number <= last}
+        narrator.discard_steps_after(last)
         return story_of(result.config.algorithm, about, narrator, findings)
 
     def data(

@@ -35,7 +35,7 @@ from emulators.runs.stepping.run_in_steps import config_of_branch, open_recordin
 from emulators.runs.stepping.stepper import Stepper
 from emulators.stand_ins.output_capture import capture_output, suppress_output
 from emulators.visualization.description import Step
-from emulators.visualization.narration.receive_batch import LONGEST
+from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.story import Caption, Story, story_from
 
 
@@ -108,7 +108,7 @@ def story_of_branch(config: RunConfig, stepper: Stepper) -> Story:
     bookmarks = stepper.bookmarks.on_branch(stepper.branch)
     marked = [bookmark.step for bookmark in bookmarks]
     last = min(stepper.furthest_position, max([MOST_SEEN, *marked]))
-    ahead = last + LONGEST + 1  # a step shows what its device does next
+    ahead = last + MAX_BATCH_STEPS + 1  # a step shows what its device does next
     further = dataclasses.replace(config_of_branch(config, stepper), steps=ahead)
     with repeated(further, None, True, wanted=marked, program=stepper.branch.program) as (
         recorder,

@@ -30,7 +30,7 @@ from emulators.visualization.description import NOBODY, EventRow, Step
 from emulators.visualization.failure.findings import Findings, findings_of, judged
 from emulators.visualization.narration.guarded_calls import StudentCalls
 from emulators.visualization.narration.narrator import Narrator
-from emulators.visualization.narration.receive_batch import LONGEST
+from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.narration.scene import MOST_INSPECTED
 from emulators.visualization.step_filter import StepFilter
 
@@ -130,7 +130,7 @@ class Lookahead:
         if self._follower is None or self._follower[0] is not trace:
             narrator = Narrator(self.student_calls, traces=False)
             narrator.watch(emulator, config.declared_lecture.picture)
-            narrator.wanted = lambda step: step >= stepper.position
+            narrator.is_wanted = lambda step: step >= stepper.position
             self._follower = trace, narrator, 0
         _, narrator, heard = self._follower
         with emulator.watchdog:
@@ -140,7 +140,7 @@ class Lookahead:
             step = narrator.end() if stepper.ended else narrator.steps[max(narrator.steps)]
             self.findings = findings_of(result_so_far(config, emulator), narrator)
         self._follower, self.rows = (trace, narrator, len(trace)), narrator.rows
-        self.files.update(narrator.looks.files)
+        self.files.update(narrator.inspector.files)
         return judged(
             structs.replace(step, number=stepper.position, detail=_UNREPEATABLE), self.findings
         )
@@ -172,7 +172,7 @@ class Lookahead:
 
     def _look(self, config: RunConfig, stepper: Stepper, number: int, before: int) -> None:
         """Let the copy run until a step is described."""
-        if self._is_over and self._narrator is not None and number > self._narrator.count:
+        if self._is_over and self._narrator is not None and number > self._narrator.step_count:
             return
         narrator, emulator = self._copy_before(config, stepper, number, before)
         while narrator.settled < number and not (emulator.ended or emulator.is_waiting):
@@ -188,20 +188,20 @@ class Lookahead:
         That is the present copy, unless it has already passed the step.
         """
         narrator, emulator = self._narrator, self._emulator
-        if narrator is not None and number - before > narrator.count:
+        if narrator is not None and number - before > narrator.step_count:
             self._begin_at(stepper, number - before)
         if narrator is None or emulator is None or number <= max(self._first, narrator.settled):
             self._end_copy()
             self._begin_at(stepper, number - before)
             narrator = Narrator(self.student_calls)
             narrator.may_quote_code = not runs_reference_solution(config)
-            narrator.wanted = lambda step: step >= self._first_seen
+            narrator.is_wanted = lambda step: step >= self._first_seen
             emulator = stepper.new_emulator(narrator)
             self._narrator, self._emulator = narrator, emulator
             narrator.watch(emulator, config.declared_lecture.picture)
-            narrator.scene.selected = self._selected
+            narrator.scene.selected_device = self._selected
             if any(action.step == 0 for action in stepper.branch.actions):
-                narrator.begin_with(partial(emulator.advance, 0, once=True))
+                narrator.apply_initial_actions(partial(emulator.advance, 0, once=True))
         return narrator, emulator
 
     def _begin_at(self, stepper: Stepper, first: int) -> None:
@@ -215,11 +215,11 @@ class Lookahead:
             narrator.end()
         elif emulator.is_waiting and not self._is_over:
             self._is_over = True
-            narrator.wait()
+            narrator.describe_pending_steps()
         if len(narrator.rows) >= len(self.rows) and self.findings.verdict is None:
             self.rows = narrator.rows
             self.findings = findings_of(result_so_far(config, emulator), narrator)
-        self.files.update(narrator.looks.files)
+        self.files.update(narrator.inspector.files)
         if len(self._known) > _MOST_KEPT:
             self._known.clear()
         for number in [*narrator.steps]:
@@ -249,15 +249,19 @@ class Lookahead:
 def _before_batch(stepper: Stepper, number: int) -> int:
     """Return a step before the receipts that may be in a row with a step, or lead to its send."""
     step, trace = stepper.emulator.steps, stepper.trace
-    if number > step + LONGEST:
-        return number - LONGEST
+    if number > step + MAX_BATCH_STEPS:
+        return number - MAX_BATCH_STEPS
     events = (trace[place] for place in range(len(trace) - 1, -1, -1))
     steps = islice((event for event in events if is_step_event(event)), max(0, step - number), None)
     own = next(groupby(steps, key=lambda event: (event.device, event.time)), (None, ()))[1]
     are_sends = [event.kind != "receive" for event in own]
     sends = len([*takewhile(bool, are_sends)])
     receipts = len([*takewhile(not_, are_sends[sends:])])
-    return min(number, step + 1) - 1 - (sends + receipts if receipts and sends <= LONGEST else 0)
+    return (
+        min(number, step + 1)
+        - 1
+        - (sends + receipts if receipts and sends <= MAX_BATCH_STEPS else 0)
+    )
 
 
 def result_so_far(config: RunConfig, emulator: SteppingEmulator) -> Result:

@@ -13,9 +13,8 @@ from emulators.inspection.source import cached_source_lines
 from emulators.visualization.causes import pasts
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.failure.findings import Findings, judged
-from emulators.visualization.failure.indicators import Label
-from emulators.visualization.failure.indicators import lines_of as lines_of_lights
-from emulators.visualization.failure.wording import headed_by_failure, is_headline
+from emulators.visualization.failure.indicators import Label, list_indicator_lines
+from emulators.visualization.failure.wording import is_failure_step, promote_failure_to_headline
 from emulators.visualization.history import Arrow, EventIndex, Span, lanes_at
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.network.board import Board, Boards
@@ -83,7 +82,7 @@ def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> 
     start = usual.number if findings.failure is None else findings.failure.step
     return replace(
         story_from(title, about, steps, narrator.rows),
-        sources=_excerpts(steps, narrator.looks.files),
+        sources=_excerpts(steps, narrator.inspector.files),
         start=start if start in narrator.steps else steps[-1].number,
     )
 
@@ -122,11 +121,11 @@ def illustrated(story: Story) -> Story:
     boards = Boards(story.steps)
     rows = story.rows
     count = len(story.steps[-1].devices)
-    failing = next(filter(is_headline, story.steps), None)
+    failing = next(filter(is_failure_step, story.steps), None)
     return replace(
         story,
         labels=tuple(_indicators(story.steps)),
-        headed=failing and headed_by_failure(failing, rows),
+        headed=failing and promote_failure_to_headline(failing, rows),
         boards=tuple(
             boards.of(
                 step,
@@ -144,12 +143,12 @@ def illustrated(story: Story) -> Story:
 
 def _indicators(steps: Iterable[Step]) -> Iterator[list[list[Label]]]:
     """Yield the wordings of each step's indicator. A failure is too large for a cache key."""
-    cached_lines = cache(lines_of_lights)
+    cached_lines = cache(list_indicator_lines)
     for step in steps:
         if step.failure is None:
             yield cached_lines(step.lights, step.is_end)
         else:
-            yield lines_of_lights(step.lights, step.is_end, step.failure)
+            yield list_indicator_lines(step.lights, step.is_end, step.failure)
 
 
 def _excerpts(steps: Iterable[Step], files: Mapping[str, str]) -> tuple[Excerpt, ...]:

@@ -31,7 +31,7 @@ from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.scenarios.actions import Action
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.description import EventRow, Step
-from emulators.visualization.failure.indicators import indicator_wordings
+from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.lookahead import result_so_far
 from emulators.visualization.sentences import names_of
 from emulators.website.continuation import Continuation
@@ -171,7 +171,7 @@ def _so_far(verdict: RunVerdict, step: Step) -> RunVerdict:
         headline += f", and no property is violated up to step {step.number:,}"
     notes = [note for note in verdict.notes if note not in verdict.property_notes]
     # The verdict stands directly above the indicator, so it has that color unless a note warns.
-    indicator = indicator_wordings(step.lights, has_ended=False)
+    indicator = list_indicator_labels(step.lights, has_ended=False)
     is_good = not notes and any(label.tone == GOOD for label in indicator)
     tone = GOOD if is_good else verdict.tone
     return replace(verdict, tone=tone, headline=headline, notes=notes, property_notes=())

@@ -42,7 +42,7 @@ export function showKeyMoment({ key_moment: moment, number, failure }: Step): vo
   if (strip.textContent !== text) strip.textContent = text; // else a screen reader would repeat it at every step
 }
 
-/** Show what was last printed before a failure. The twin of `printed_before_failure` in `emulators/visualization/failure/wording.py`. */
+/** Show what was last printed before a failure. The twin of `label_printed_lines` in `emulators/visualization/failure/wording.py`. */
 function showPrinted({ failure, is_focused, devices, number }: Step): void {
   const printed = is_focused ? failure?.printed ?? [] : [];
   find("#printed").hidden = !printed.length;
@@ -55,7 +55,7 @@ function showPrinted({ failure, is_focused, devices, number }: Step): void {
   }));
 }
 
-/** The twin of `heading_of` in `emulators/visualization/failure/wording.py`. */
+/** The twin of `format_failure_heading` in `emulators/visualization/failure/wording.py`. */
 function headingOf({ lights }: Step, { title, heading }: Failure): string {
   const violated = lights.filter(({ holds }) => holds === false);
   return title === "error" || (violated.length === 1 && violated[0]!.title === title) ? "✗ " : `✗ ${heading || title}: `;

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.runs.run import RunConfig, in_steps
 from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.visualization.failure.wording import headed_by_failure
+from emulators.visualization.failure.wording import promote_failure_to_headline
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import plain
 
@@ -214,6 +214,6 @@ def test_the_step_of_a_violation_shows_no_key_moment(tmp_path):
     with closing(stepper), closing(Lookahead()) as lookahead:
         steps = (lookahead.step(config, stepper, number) for number in range(200))
         step = next(step for step in steps if step.failure)
-        shown = headed_by_failure(step, lookahead.rows)
+        shown = promote_failure_to_headline(step, lookahead.rows)
     assert plain(step.key_moment.sentence) not in plain(shown.above)
     assert shown.key_moment is None

@@ -22,12 +22,14 @@ def key_moments(lecture, algorithm, devices, exercises=SOLUTIONS, seed=2, **opti
     options |= {"max_messages": 200, "max_time": 15.0}
     config = RunConfig(lecture, algorithm, "async", devices, seed, exercises, **options)
     narrator = Narrator()
-    narrator.wanted = lambda number: False  # as in a jump, which is much quicker
+    narrator.is_wanted = lambda number: False  # as in a jump, which is much quicker
     with suppress_output(), prepared(config, observers=[narrator], quiet=True) as run:
         narrator.watch(run.emulator, config.declared_lecture.picture)
         run.go()
-        narrator.wait()
-    steps = (narrator.key_moments.add_to(Step(number, 0)) for number in range(narrator.count + 1))
+        narrator.describe_pending_steps()
+    steps = (
+        narrator.key_moments.add_to(Step(number, 0)) for number in range(narrator.step_count + 1)
+    )
     return [plain(step.sentence) for step in steps if step.sentence]
 
 

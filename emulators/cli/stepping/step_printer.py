@@ -19,7 +19,7 @@ from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Stepper
 from emulators.visualization.description import NOBODY, Failure, KeyMoment, Part, Step
-from emulators.visualization.failure.wording import printed_before_failure
+from emulators.visualization.failure.wording import label_printed_lines
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import names_of
 from emulators.visualization.step_filter import StepFilter
@@ -84,7 +84,7 @@ class Teller:
         ]
         for line in device_lines(step, changed):
             print(line)
-        for label, text in printed_before_failure(step):
+        for label, text in label_printed_lines(step):
             print(f"  {in_colors((label, Part(text)))}")
         if step.failure is not None and step.failure.step == step.number:
             print(failure_in_words(step.failure))

@@ -9,7 +9,7 @@ from emulators.base.device_names import NO_NAMES, Names, name_with_index
 from emulators.events.text_output import colorize, colorize_for_device
 from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, Step
 from emulators.visualization.marks import value_in_words
-from emulators.visualization.narration.state import with_named_route
+from emulators.visualization.narration.state import name_devices_in_route
 from emulators.visualization.sentences import names_of
 
 CHANGED = "*"
@@ -70,10 +70,10 @@ def state_lines(view: DeviceView, names: Names = NO_NAMES) -> Iterator[str]:
     before = {change.line: change.before for change in view.changed}
     for number, line in enumerate(view.state):
         indent = "  " * line.depth
-        text = " = ".join(filter(None, (line.name, with_named_route(line.text, names))))
+        text = " = ".join(filter(None, (line.name, name_devices_in_route(line.text, names))))
         text = f"in {text}:" if line.is_function else text
         if number in before:
-            was = f"was {with_named_route(before[number], names)}" if before[number] else "new"
+            was = f"was {name_devices_in_route(before[number], names)}" if before[number] else "new"
             yield _changed(f" {indent}{text}   ({was})")
         else:
             yield f"  {indent}{text}"

@@ -15,7 +15,7 @@ from emulators.visualization.sentences import shown
 _LONGEST_NOTE = 48
 
 
-def with_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
+def focus_on_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
     """Return a step whose failure shows the messages of a chain, with what has come of each."""
     failure = step.failure
     if failure is None or failure.title == DEADLOCK or (failure.focus and failure.focus.guilty):

@@ -50,7 +50,7 @@ class Failures:
     """Describes the ways in which a run has failed so far; its end is the step `last`."""
 
     def __init__(self, result: Result, narrator: Narrator) -> None:
-        self.last = narrator.count + 1
+        self.last = narrator.step_count + 1
         self._result, self._run = result, result.emulator
         self._rows, self._sightings = narrator.rows, narrator.sightings
         self._names = narrator.scene.names

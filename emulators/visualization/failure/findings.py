@@ -82,7 +82,7 @@ def findings_of(result: Result, narrator: Narrator, verdict: RunVerdict | None =
         return Findings(lights, rules, None, verdict)
     told, key = narrator.sightings.told, (first.step, first.violation.reason)
     failure = told.get(key) or first.describe()
-    if first.step < narrator.count:  # no later event belongs to that step
+    if first.step < narrator.step_count:  # no later event belongs to that step
         told[key] = failure
     failure = replace(
         failure,

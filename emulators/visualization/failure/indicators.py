@@ -38,7 +38,7 @@ class Label(NamedTuple):
     step: int = -1
 
 
-def tone_of(light: Light, has_ended: bool) -> str:
+def classify_light(light: Light, has_ended: bool) -> str:
     """Return the tone of a light. Before the end, one that nothing speaks against is good."""
     if light.holds is not None:
         return GOOD if light.holds else BAD
@@ -47,7 +47,7 @@ def tone_of(light: Light, has_ended: bool) -> str:
     return OPEN if has_ended or light.outcome else GOOD
 
 
-def indicator_wordings(
+def list_indicator_labels(
     lights: Sequence[Light], has_ended: bool, failure: Failure | None = None
 ) -> list[Label]:
     """Return the ways to word the indicator, the longest first. A run without lights has none.
@@ -56,7 +56,7 @@ def indicator_wordings(
     """
     by_tone: dict[str, list[Light]] = {BAD: [], OPEN: [], GOOD: [], NEUTRAL: []}
     for light in lights:
-        by_tone[tone_of(light, has_ended)].append(light)
+        by_tone[classify_light(light, has_ended)].append(light)
     if violated := sorted(by_tone[BAD], key=lambda light: light.step):
         return _labels(_describe_violations(violated), BAD, violated[0].step)
     if failure is not None:
@@ -72,11 +72,11 @@ def indicator_wordings(
     return _labels([NOTHING_TO_CHECK], NEUTRAL) if lights else []
 
 
-def lines_of(
+def list_indicator_lines(
     lights: Sequence[Light], has_ended: bool, failure: Failure | None = None
 ) -> list[list[Label]]:
     """Return the wordings of the indicator as the page of a run takes them: each as a line."""
-    return [[label] for label in indicator_wordings(lights, has_ended, failure)] or [[]]
+    return [[label] for label in list_indicator_labels(lights, has_ended, failure)] or [[]]
 
 
 def _describe_violations(violated: Sequence[Light]) -> list[str]:

@@ -18,23 +18,23 @@ from emulators.visualization.description import (
     Sentence,
     Step,
 )
-from emulators.visualization.narration.headline import BETWEEN
+from emulators.visualization.narration.headline import NOTE_SEPARATOR
 from emulators.visualization.sentences import names_of, plain, sentence_of
 
 
-def heading_of(step: Step, failure: Failure) -> str:
+def format_failure_heading(step: Step, failure: Failure) -> str:
     """Return what stands before the sentence of a failure: its name, unless one light is that."""
     violated = [light.title for light in step.lights if light.holds is False]
     is_named = violated == [failure.title] or failure.title == ERROR
     return "✗ " if is_named else f"✗ {failure.heading or failure.title}: "
 
 
-def is_headline(step: Step) -> bool:
+def is_failure_step(step: Step) -> bool:
     """Return whether the failure of a run is the headline of a step: it is where it happens."""
     return step.failure is not None and step.failure.step == step.number
 
 
-def printed_before_failure(step: Step) -> list[tuple[Part, str]]:
+def label_printed_lines(step: Step) -> list[tuple[Part, str]]:
     """Return the output that a step shows with its failure: for each line, a label and its text."""
     if step.failure is None or not step.is_focused:
         return []
@@ -47,21 +47,21 @@ def printed_before_failure(step: Step) -> list[tuple[Part, str]]:
     return lines
 
 
-def raiser_of(step: Step) -> int:
+def find_raising_device(step: Step) -> int:
     """Return the device whose line has raised the exception that a step shows, or `NOBODY`."""
     failure = step.failure if step.is_focused else None
     devices = failure.devices if failure and failure.title == ERROR else ()
     return next((index for index in devices if step.devices[index].place), NOBODY)
 
 
-def headed_by_failure(step: Step, rows: Sequence[EventRow] = ()) -> Step:
+def promote_failure_to_headline(step: Step, rows: Sequence[EventRow] = ()) -> Step:
     """Return a step with its failure as the headline, if it happens there.
 
     The line above it then has what else the step has said, and the note on a person's actions.
     What the acting device logs in `rows` is left out where the failure repeats what it does.
     """
     failure = step.failure
-    if failure is None or not is_headline(step):
+    if failure is None or not is_failure_step(step):
         return step
     told = plain(step.sentence)
     is_repeated = plain(failure.sentence).startswith(told.partition(": ")[0])
@@ -77,7 +77,7 @@ def headed_by_failure(step: Step, rows: Sequence[EventRow] = ()) -> Step:
         above = _without_logs(above, step, rows)
     return replace(
         step,
-        sentence=(Part(heading_of(step, failure)), *failure.sentence),
+        sentence=(Part(format_failure_heading(step, failure)), *failure.sentence),
         above=above,
         detail=failure.beyond,
         is_rule=False,
@@ -92,8 +92,8 @@ def _without_logs(line: Sentence, step: Step, rows: Sequence[EventRow]) -> Sente
         row for row in rows if (row.step, row.kind, row.device) == (step.number, "log", step.actor)
     )
     logs = {sentence_of(row, names_of(step.devices)) for row in own}
-    notes = (tuple(parts) for is_gap, parts in groupby(line, BETWEEN.__eq__) if not is_gap)
-    return tuple(part for note in notes if note not in logs for part in (BETWEEN, *note))[1:]
+    notes = (tuple(parts) for is_gap, parts in groupby(line, NOTE_SEPARATOR.__eq__) if not is_gap)
+    return tuple(part for note in notes if note not in logs for part in (NOTE_SEPARATOR, *note))[1:]
 
 
 def _capitalized(text: str) -> str:

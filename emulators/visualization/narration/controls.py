@@ -24,7 +24,7 @@ from emulators.visualization.narration.scene import MOST_INSPECTED
 from emulators.visualization.refusal import Refusal
 
 
-class Controls:
+class ControlTracker:
     """Looks at the requests and timers of a run. What has not changed stays the same object."""
 
     def __init__(self, run: Simulation, hidden_timers: Collection[str] = ()) -> None:

@@ -70,7 +70,7 @@ class Looks:
         self.is_shown: Callable[[str], bool] = lambda file: True
         self._layout, self._student_calls = layout, student_calls
         self._legends: dict[type, str] = {}
-        self.states = state.States()
+        self.state_reader = state.States()
 
     def at(self, device: Any, frames: Sequence[FrameType], stacks: state.Stacks | None) -> Look:
         """Return what is seen of a device; its state only with the `stacks` of its tasks."""
@@ -152,7 +152,7 @@ class Looks:
         }
         try:
             return self._student_calls.call(
-                type(device), "state", lambda: self.states.of(device, visible)
+                type(device), "state", lambda: self.state_reader.of(device, visible)
             )
         except (Exception, Unresponsive) as error:
             return state.unreadable(safe_str(error))

@@ -38,7 +38,7 @@ from emulators.visualization.sentences import (
     with_devices,
 )
 
-BETWEEN = Part("   ·   ")
+NOTE_SEPARATOR = Part("   ·   ")
 """Separates the notes of an aside."""
 _FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
 OUTCOMES = (*_FAULTS, "switch", "enter", "respond", "cut", "todo", "swap")
@@ -393,7 +393,7 @@ def _changed_attributes(view: DeviceView) -> list[str]:
 
 def join_notes(notes: Iterable[Sentence]) -> Sentence:
     """Return the aside that has these notes."""
-    return _join(notes, BETWEEN)
+    return _join(notes, NOTE_SEPARATOR)
 
 
 def _join(sentences: Iterable[Sentence], separator: Part) -> Sentence:

@@ -37,7 +37,7 @@ from emulators.visualization.description import (
 )
 from emulators.visualization.narration.batch_tracker import Batches
 from emulators.visualization.narration.broadcasts import Sending
-from emulators.visualization.narration.controls import Controls
+from emulators.visualization.narration.controls import ControlTracker
 from emulators.visualization.narration.device_inspection import Look, Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls, of_program, stack
 from emulators.visualization.narration.headline import Draft, describe_broadcast, headline
@@ -93,9 +93,9 @@ class Narrator(Observer, ProgramRewriter):
         skipped: int = 0,
         most: int = sys.maxsize,
     ) -> None:
-        self.wanted: Callable[[int], bool] = lambda number: True
-        self.closely: Callable[[int], bool] = lambda number: True
-        self.roughly: Callable[[int], bool] = lambda number: False
+        self.is_wanted: Callable[[int], bool] = lambda number: True
+        self.shows_state: Callable[[int], bool] = lambda number: True
+        self.shows_marks: Callable[[int], bool] = lambda number: False
         self.names_attributes = True
         self.may_quote_code = True
         self._explains = explains
@@ -104,13 +104,13 @@ class Narrator(Observer, ProgramRewriter):
         self._most = most
 
         self.steps: dict[int, Step] = {}
-        self.count = 0
-        self.left_out = 0
+        self.step_count = 0
+        self.omitted_event_count = 0
         self.main_file = ""
         self._calls = student_calls or StudentCalls()
         self._layout = LectureLayout(Picture())
-        self.looks = Looks(self._layout, self._calls)
-        self._rows = EventRows(self._layout, self.looks, self._calls)
+        self.inspector = Looks(self._layout, self._calls)
+        self._rows = EventRows(self._layout, self.inspector, self._calls)
         self.rows = self._rows.rows
         self.sightings = Sightings(self.rows, self._current_step)
         self.key_moments = KeyMomentTracker(self._layout, self._calls, self.rows)
@@ -148,10 +148,10 @@ class Narrator(Observer, ProgramRewriter):
         """Describe the beginning of a run whose devices are constructed."""
         self._layout.picture = picture
         self._run = run
-        self.scene = Scene(run, self._layout, self.looks, self._calls)
+        self.scene = Scene(run, self._layout, self.inspector, self._calls)
         class_files = self._tracer.class_files = _class_files(run.devices)
         self.main_file = class_files[0] if class_files else ""
-        self.looks.main_folder = os.path.dirname(self.main_file)
+        self.inspector.main_folder = os.path.dirname(self.main_file)
         rule = sentences.rule_of(run.devices)
         self._rule = (Part(rule),) if rule else ()
         refresh_line_cache()
@@ -160,7 +160,7 @@ class Narrator(Observer, ProgramRewriter):
             with run.watchdog:
                 self.key_moments.watch(run)
         self._batches = Batches(run, self.scene, self._rows, self._layout, self._tracer)
-        self._controls = Controls(run, self._layout.picture.hidden_timers)
+        self._controls = ControlTracker(run, self._layout.picture.hidden_timers)
         with run.watchdog:
             self._controls.note_start()
         self.sightings.watch(run)
@@ -172,7 +172,7 @@ class Narrator(Observer, ProgramRewriter):
         for event in self._early:
             self.on_event(event)
 
-    def begin_with(self, actions: Callable[[], object]) -> None:
+    def apply_initial_actions(self, actions: Callable[[], object]) -> None:
         """Describe the beginning again, after what a person has done before the first step."""
         assert self._run is not None
         self._is_beginning = True
@@ -185,7 +185,7 @@ class Narrator(Observer, ProgramRewriter):
     def settled(self) -> int:
         """The number of steps that nothing later can add to."""
         batch = self._batches.present
-        first = self.count if batch is None else batch.step
+        first = self.step_count if batch is None else batch.step
         return min([first, self.key_moments.first_open_step, *self._drafts]) - 1
 
     def end(self) -> Step:
@@ -193,12 +193,12 @@ class Narrator(Observer, ProgramRewriter):
         assert self._run is not None
         self._tracer.sleep()
         with self._run.watchdog:
-            self.wait()
+            self.describe_pending_steps()
             self.scene.stirred.update(self._run.ports)
-            self.wanted = self.closely = lambda number: True
-            self._describe(self.count + 1, None)
-        end = self.steps[self.count + 1] = replace(
-            self.steps[self.count + 1], is_end=True, timers=()
+            self.is_wanted = self.shows_state = lambda number: True
+            self._describe(self.step_count + 1, None)
+        end = self.steps[self.step_count + 1] = replace(
+            self.steps[self.step_count + 1], is_end=True, timers=()
         )
         self.stop_tracing()
         return end
@@ -212,11 +212,17 @@ class Narrator(Observer, ProgramRewriter):
         """Describe the step at hand now, although its device has not stopped."""
         self._close()
 
-    def wait(self) -> None:
+    def describe_pending_steps(self) -> None:
         """Describe all steps so far, because the run is over or waits for the user."""
         self._close()
         self._end_handling()
         self.key_moments.end_all_turns()
+
+    def discard_steps_after(self, last_step: int) -> None:
+        """Remove the descriptions of all later steps."""
+        for number in list(self.steps):
+            if number > last_step:
+                del self.steps[number]
 
     # -- listening
 
@@ -231,7 +237,7 @@ class Narrator(Observer, ProgramRewriter):
         tracer = self._tracer
         begins_step = is_step_event(event)
         if begins_step:
-            self._trace_after(self.count + 1, is_receipt=event[0] == "receive")
+            self._trace_after(self.step_count + 1, is_receipt=event[0] == "receive")
         if not tracer.is_awake:
             self._hear(self._run, event, begins_step)
             return
@@ -251,21 +257,21 @@ class Narrator(Observer, ProgramRewriter):
             return False
         if run.is_user_acting or self._skipped or len(self.rows) >= self._most:
             return False
-        count = self.count
-        return not (self.wanted(count + 2) or self.wanted(count + 1) or self.wanted(count))
+        count = self.step_count
+        return not (self.is_wanted(count + 2) or self.is_wanted(count + 1) or self.is_wanted(count))
 
     def _skip_step(self, run: Simulation, event: RawEvent) -> None:
         """Count a send or a receipt that nobody looks at. This is the hot path of a jump."""
         kind = event[0]
         self._close()
-        self.count += 1
+        self.step_count += 1
         self._controls.note(kind)
         with beside_run(run.scheduler):
-            self._rows.add(event, self.count, line=0)
+            self._rows.add(event, self.step_count, line=0)
         row = self.rows[-1]
         self._note_broadcast(row)
         self._open = _Open(row)
-        self.key_moments.note(event, self.count)
+        self.key_moments.note(event, self.step_count)
         if row.device is not None:
             self.scene.note(kind, row.device)
             self._last[row.device] = row
@@ -281,11 +287,11 @@ class Narrator(Observer, ProgramRewriter):
 
     def _is_followed(self, number: int) -> bool:
         """Return whether the devices are looked at in a step."""
-        return self.wanted(number) and len(self.rows) < self._most and self.closely(number)
+        return self.is_wanted(number) and len(self.rows) < self._most and self.shows_state(number)
 
     def _current_step(self) -> int:
         """Return the step to which an event belongs now: the open one, or else the next."""
-        return self.count if self._open is not None else self.count + 1
+        return self.step_count if self._open is not None else self.step_count + 1
 
     def _hear(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         kind, _, device, _ = event
@@ -294,14 +300,14 @@ class Narrator(Observer, ProgramRewriter):
         self._controls.note(kind)
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
             self.scene.note(kind, device)
-        step = self.count
+        step = self.step_count
         if self._skipped:
             self._skipped -= 1
         elif len(self.rows) < self._most:
             self._add_row(run, event, begins_step)
             step = self.rows[-1].step
         elif kind != "round":
-            self.left_out += 1
+            self.omitted_event_count += 1
         self.key_moments.note(event, step)
 
     def _advance(self, event: RawEvent) -> None:
@@ -309,12 +315,14 @@ class Narrator(Observer, ProgramRewriter):
         kind, _, device, subject = event
         is_same_device = self._open is not None and self._open.event.device == device
         self._close(sends_more=kind == "send" and is_same_device)
-        self.count += 1
+        self.step_count += 1
         self._note_takeover()
         if kind in ("send", "undeliverable") and self._reasons is not None:
             # Even a send that is not shown is an answer to a message that is.
             self._reasons.sends(device, self._execution_of(subject[SERIAL]), subject[DESTINATION])
-        if not (kind in STEPS and self._is_followed(self.count) and self._batches.goes_on(event)):
+        if not (
+            kind in STEPS and self._is_followed(self.step_count) and self._batches.goes_on(event)
+        ):
             self._end_batch()
 
     def _note_takeover(self) -> None:
@@ -322,13 +330,13 @@ class Narrator(Observer, ProgramRewriter):
         takeover = getattr(self._run, "schedule_takeover", None)  # Only a run in steps has one.
         if takeover is not None and takeover is not self._takeover and takeover.has_begun:
             self._takeover = takeover
-            self._step_after_takeover = self.count
+            self._step_after_takeover = self.step_count
 
     def _add_row(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         if run.is_user_acting and self._open is None and self._paused and not begins_step:
             self._open, self._told = self._paused  # what a person does there belongs to it
-        number = self.count if begins_step or self._is_beginning else self._current_step()
-        frames = of_program(stack(sys._getframe())) if self.wanted(number) else []
+        number = self.step_count if begins_step or self._is_beginning else self._current_step()
+        frames = of_program(stack(sys._getframe())) if self.is_wanted(number) else []
         lines = (frame.f_lineno for frame in frames if frame.f_code.co_filename == self.main_file)
         with beside_run(run.scheduler):
             self._rows.add(event, number, next(lines, 0), run.is_user_acting)
@@ -355,7 +363,7 @@ class Narrator(Observer, ProgramRewriter):
                 self.key_moments.set_suspended(device, is_stepped or is_in_receive_all(item))
             if is_stepped:
                 return
-            if self._open and self.wanted(self.count) and is_in_receive_all(item):
+            if self._open and self.is_wanted(self.step_count) and is_in_receive_all(item):
                 return
         if self._tracer.is_awake:
             with self._tracer.paused():
@@ -371,7 +379,7 @@ class Narrator(Observer, ProgramRewriter):
 
     def _open_step(self, event: EventRow, frames: list[FrameType]) -> _Open:
         """Begin the step of a message, and follow what its device does with received ones."""
-        number = self.count
+        number = self.step_count
         device = event.device
         before = self._last.get(NOBODY if device is None else device)
         is_same_device = before is not None and before.step == number - 1
@@ -379,10 +387,10 @@ class Narrator(Observer, ProgramRewriter):
         is_overdue = len(self._drafts) >= _MOST_HANDLED
         if self._batches.present is None and (is_overdue or not is_same_device):
             self._end_handling()
-        if device is None or not (self.wanted(number) and self.closely(number)):
+        if device is None or not (self.is_wanted(number) and self.shows_state(number)):
             return _Open(event)
         self._controls.begin_step(device)
-        place = self.looks.place_of(frames)
+        place = self.inspector.place_of(frames)
         if event.kind not in STEPS:
             self._end_handling()
             return _Open(event, place)
@@ -404,7 +412,11 @@ class Narrator(Observer, ProgramRewriter):
         if self._explains:
             if self._reasons is None:
                 self._reasons = ReasonFinder(
-                    tracer, tracer.effects, self._layout, self.looks.is_shown, self.may_quote_code
+                    tracer,
+                    tracer.effects,
+                    self._layout,
+                    self.inspector.is_shown,
+                    self.may_quote_code,
                 )
             self._reasons.receives(event.step, cause, frames)
 
@@ -437,7 +449,7 @@ class Narrator(Observer, ProgramRewriter):
         if step is None or self._run is None:
             return
         self._paused = (step, self._told) if step.event.kind in ("idle", "timeout") else None
-        if self.wanted(step.event.step):
+        if self.is_wanted(step.event.step):
             self._describe(step.event.step, step._replace(sends_more=sends_more))
         else:
             self._told = len(self.rows)
@@ -446,11 +458,11 @@ class Narrator(Observer, ProgramRewriter):
         run, scene, first = self._run, self.scene, self._told
         assert run is not None
         self._told = len(self.rows)
-        if not self.wanted(number):
+        if not self.is_wanted(number):
             return
         event = step.event if step else None
         actor = NOBODY if event is None or event.device is None else event.device
-        is_close = self.closely(number) or self.sightings.has_violation_at(number)
+        is_close = self.shows_state(number) or self.sightings.has_violation_at(number)
         draft = Draft(
             self.rows[first:],
             scene.names,
@@ -459,7 +471,7 @@ class Narrator(Observer, ProgramRewriter):
             declared=self._layout.picture.sentences or {},
             follows_takeover=number == self._step_after_takeover,
         )
-        is_seen = is_close or self.roughly(number)
+        is_seen = is_close or self.shows_marks(number)
         if is_seen:
             scene.read_states(is_close)
             if self._seen != number - 1:

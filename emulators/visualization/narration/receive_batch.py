@@ -22,9 +22,9 @@ from emulators.visualization.narration.device_inspection import Look
 from emulators.visualization.narration.headline import Draft
 from emulators.visualization.narration.stored_messages import StoredMessage, stored_in, taken_out
 
-LONGEST = 200
+MAX_BATCH_STEPS = 200
 """Steps up to which a batch is followed."""
-_MAX_MOMENTS = 4 * LONGEST
+_MAX_MOMENTS = 4 * MAX_BATCH_STEPS
 
 
 class Sight(NamedTuple):
@@ -116,7 +116,7 @@ class Batch:
     @property
     def is_full(self) -> bool:
         """Whether it has as many steps as are followed."""
-        return self.length >= LONGEST
+        return self.length >= MAX_BATCH_STEPS
 
     @property
     def begins_turn(self) -> bool:

@@ -40,7 +40,7 @@ class Scene:
     ) -> None:
         self.stirred = set(run.ports)
         self.flags: defaultdict[int, set[str]] = defaultdict(set)
-        self.selected = NOBODY
+        self.selected_device = NOBODY
         self.devices: tuple[DeviceView, ...] = ()
         self.names: Mapping[int, str] = {}
         self.network = Network()
@@ -131,7 +131,9 @@ class Scene:
         if index in self._kept:
             return self._kept[index]
         port = self._run.ports[index]
-        closely = is_acting or index == self.selected or len(self._run.ports) <= MOST_INSPECTED
+        closely = (
+            is_acting or index == self.selected_device or len(self._run.ports) <= MOST_INSPECTED
+        )
         stacks = self._stacks(port, frames) if closely and self._reads_states else None
         if frames is None:
             coroutine = port.main_task.coroutine if port.main_task else None

@@ -111,7 +111,7 @@ class States:
     """Reads the states of the devices of a run, without the attributes that are `left_out`."""
 
     def __init__(self) -> None:
-        self.left_out: Collection[str] = ()
+        self.hidden_attributes: Collection[str] = ()
         self._forms: dict[type, str] = {}
         self._attributes: dict[type, OwnAttributes] = {}
         self._last: dict[int, Node] = {}
@@ -121,9 +121,9 @@ class States:
     def of(self, device: object, stacks: Stacks) -> Node:
         """Return the state of a device."""
         old, attributes = self._last.get(id(device), UNSEEN), self._own(device)
-        if self.left_out:
+        if self.hidden_attributes:
             attributes = {
-                name: attributes[name] for name in attributes if name not in self.left_out
+                name: attributes[name] for name in attributes if name not in self.hidden_attributes
             }
         self._above = []
         self._named = {id(value): name for name, value in reversed(attributes.items())}
@@ -365,7 +365,7 @@ def _route(node: Node) -> str:
     return f", from device {source} to device {destination}"
 
 
-def with_named_route(text: str, names: Names) -> str:
+def name_devices_in_route(text: str, names: Names) -> str:
     """Return the text of a line in which the ends of a message have the names of their devices."""
     if not names:
         return text

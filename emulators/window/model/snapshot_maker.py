@@ -14,7 +14,7 @@ from emulators.runs.config import OWN_CLOCKS_LABEL
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.visualization.description import EventRow
-from emulators.visualization.failure.chain_focus import with_chain
+from emulators.visualization.failure.chain_focus import focus_on_chain
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import names_of
 from emulators.window.model.refusals import refusals_of_run
@@ -45,7 +45,7 @@ class SnapshotMaker:
         emulator = stepper.emulator
         step = self.lookahead.step(config, stepper, stepper.position, hurried=not slow)
         if step.is_focused and (why := self.chains.get(stepper.branch)):
-            step = with_chain(step, self.lookahead.rows, why)
+            step = focus_on_chain(step, self.lookahead.rows, why)
         kept, events = self._new_events(self.lookahead.rows, step.rows)
         failure = self.lookahead.findings.failure
         if stepper.ended:

@@ -13,7 +13,7 @@ from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QTextBrowser, QWid
 
 from emulators.base.outcomes import BAD, GOOD, NEUTRAL, OPEN, SIGNS
 from emulators.visualization.description import Light
-from emulators.visualization.failure.indicators import Label, indicator_wordings, tone_of
+from emulators.visualization.failure.indicators import Label, classify_light, list_indicator_labels
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.open_questions import has_pending_question
@@ -185,7 +185,7 @@ class Header(QWidget):
             step = snapshot.failure_step
             where = "the end" if step == snapshot.end else f"step {step}"
             return [Label(f"{SIGNS[BAD]} this run fails at {where}", BAD, step)]
-        return indicator_wordings(snapshot.lights, snapshot.ended, snapshot.step.failure)
+        return list_indicator_labels(snapshot.lights, snapshot.ended, snapshot.step.failure)
 
     def _on_click(self) -> None:
         """Go to the step of a violation. From there, or without one, list the properties."""
@@ -200,8 +200,10 @@ class Header(QWidget):
 def _listing_html(lights: Sequence[Light], has_ended: bool, theme: Theme) -> str:
     """Return a table with the name of each property and what is known of it, violations first."""
     rows = []
-    for light in sorted(lights, key=lambda light: _LISTED_TONES.index(tone_of(light, has_ended))):
-        tone = tone_of(light, has_ended)
+    for light in sorted(
+        lights, key=lambda light: _LISTED_TONES.index(classify_light(light, has_ended))
+    ):
+        tone = classify_light(light, has_ended)
         name = escape(f"{SIGNS[tone]} {light.title}")
         style = f"color:{theme.of_tone(tone)}; white-space:nowrap; padding-right:16px"
         rows.append(f"<tr><td style='{style}'>{name}<td>{escape(light.text)}")

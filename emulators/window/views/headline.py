@@ -18,7 +18,7 @@ from PyQt6.QtWidgets import QVBoxLayout, QWidget
 
 from emulators.base.outcomes import BAD
 from emulators.visualization.description import KeyMoment, Part, Sentence, Step
-from emulators.visualization.failure.wording import headed_by_failure, is_headline
+from emulators.visualization.failure.wording import is_failure_step, promote_failure_to_headline
 from emulators.visualization.sentences import plain
 from emulators.visualization.story import Caption
 from emulators.window.model.session import Session
@@ -143,7 +143,7 @@ class Headline(QWidget):
             self.double_clicked.emit()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        self.show_step(headed_by_failure(snapshot.step, self._session.events))
+        self.show_step(promote_failure_to_headline(snapshot.step, self._session.events))
 
     def _on_failed(self, text: str) -> None:
         """Say that there is no run yet, if the exercise file could not be loaded."""
@@ -242,7 +242,7 @@ class Headline(QWidget):
         step = self._step
         caption = self._styled_caption()
         styled_lead: Styled = self._styled_sentence
-        note_must_stay = step.is_end or is_headline(step)
+        note_must_stay = step.is_end or is_failure_step(step)
         if self._editor_height:
             note = None
         elif caption is None:
@@ -289,7 +289,7 @@ class Headline(QWidget):
         if note is not None:
             lead_slot = max(lead.height, min(lead_slot, room - note.height))
         caption_leads = self._session.is_presented and bool(self.caption)
-        is_key_moment = self._is_key_step and not caption_leads and not is_headline(self._step)
+        is_key_moment = self._is_key_step and not caption_leads and not is_failure_step(self._step)
         highlight = self._highlight if is_key_moment else ""
         self.lead.place(lead, top + (lead_slot - lead.height) / 2, highlight)
         return self.note.place(note, top + lead_slot)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from itertools import groupby
 
 from emulators.visualization.description import KeyMoment, Part, Sentence, Step
-from emulators.visualization.failure.wording import is_headline, printed_before_failure
-from emulators.visualization.narration.headline import BETWEEN
+from emulators.visualization.failure.wording import is_failure_step, label_printed_lines
+from emulators.visualization.narration.headline import NOTE_SEPARATOR
 from emulators.visualization.story import Caption
 from emulators.window.widgets.text_block import Span, spans_of
 from emulators.window.widgets.theme import Theme
@@ -18,13 +18,13 @@ _MAX_CLOCK_LENGTH = 16
 
 def clock_of(step: Step) -> str:
     """Return the short detail of an ordinary step: its round or its time."""
-    is_verdict = step.is_end or is_headline(step)
+    is_verdict = step.is_end or is_failure_step(step)
     return "" if is_verdict or len(step.detail) > _MAX_CLOCK_LENGTH else step.detail
 
 
 def notes_of(step: Step) -> list[Sentence]:
     """Return the notes that go with the headline of a step. The last is the most important."""
-    groups = groupby(step.above, lambda part: part == BETWEEN)
+    groups = groupby(step.above, lambda part: part == NOTE_SEPARATOR)
     notes = [tuple(parts) for is_separator, parts in groups if not is_separator]
     if notes:
         # A reason ends with a colon, which leads nowhere below the headline.
@@ -40,7 +40,7 @@ def note_spans(notes: list[Sentence], theme: Theme, size: float) -> list[Span]:
     parts: list[Part] = []
     for note in notes:
         if parts:
-            parts.append(BETWEEN)
+            parts.append(NOTE_SEPARATOR)
         parts += [Part(part.text, part.device) for part in note]
     return spans_of(parts, theme, size, theme.muted)
 
@@ -69,6 +69,6 @@ def key_moment_spans(moment: KeyMoment, theme: Theme, size: float) -> list[Span]
 def output_spans(step: Step, theme: Theme, size: float) -> list[Span]:
     """Return what the program has printed last before a failure, side by side."""
     parts: list[Part] = []
-    for label, text in printed_before_failure(step):
+    for label, text in label_printed_lines(step):
         parts += [label, Part(f"{text}     ")]
     return spans_of(parts, theme, size, theme.text)

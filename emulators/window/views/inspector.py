@@ -9,7 +9,7 @@ from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 
 from emulators.base.device_names import capitalize_first, device_name
 from emulators.visualization.description import NOBODY, Place
-from emulators.visualization.failure.wording import raiser_of
+from emulators.visualization.failure.wording import find_raising_device
 from emulators.visualization.sentences import named
 from emulators.visualization.story import Story
 from emulators.window.model.session import NONE, Session
@@ -76,7 +76,10 @@ class Inspector(QWidget):
         session = self.session
         if session.selected_device != NONE:
             return session.selected_device
-        if session.snapshot is not None and (raiser := raiser_of(session.snapshot.step)) != NOBODY:
+        if (
+            session.snapshot is not None
+            and (raiser := find_raising_device(session.snapshot.step)) != NOBODY
+        ):
             return raiser
         if session.snapshot is not None and session.snapshot.step.actor != NOBODY:
             return session.snapshot.step.actor
@@ -95,7 +98,7 @@ class Inspector(QWidget):
         snapshot, device = session.snapshot, session.device(self.index)
         if device is None or snapshot is None or not self.isVisible():
             return
-        is_error = device.index == raiser_of(snapshot.step)
+        is_error = device.index == find_raising_device(snapshot.step)
         has_results = (
             snapshot.ended and session.selected_device == NONE and _RESULTS in snapshot.output
         )

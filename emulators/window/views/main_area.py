@@ -7,7 +7,7 @@ from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QSplitter, QWidget
 
 from emulators.visualization.description import NOBODY
-from emulators.visualization.failure.wording import raiser_of
+from emulators.visualization.failure.wording import find_raising_device
 from emulators.visualization.network.lane_table import comfortable_height
 from emulators.window.actions import Actions
 from emulators.window.model.session import Session
@@ -160,7 +160,7 @@ class MainArea(QSplitter):
         answer has it.
         """
         snapshot, answer = self._session.snapshot, self._questions.answer
-        is_error = snapshot is not None and raiser_of(snapshot.step) != NOBODY
+        is_error = snapshot is not None and find_raising_device(snapshot.step) != NOBODY
         is_answered = answer is not None and any(line.is_marked for line in answer.why.lines)
         if is_error and not is_answered and not self._spacetime.is_comparing:
             return _AT_ERROR

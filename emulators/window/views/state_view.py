@@ -23,7 +23,7 @@ from PyQt6.QtWidgets import QTextBrowser, QToolTip
 
 from emulators.base.device_names import NO_NAMES, Names, explain_indices
 from emulators.visualization.description import DeviceView, StateLine
-from emulators.visualization.narration.state import with_named_route
+from emulators.visualization.narration.state import name_devices_in_route
 from emulators.visualization.why_questions.question_parser import format_question, make_line_subject
 from emulators.window.views.link_cursor import LinkCursor
 from emulators.window.widgets.basic import describe_widget, signal
@@ -252,8 +252,8 @@ class StateView(Lines):
             if number in before:
                 marked.append(len(rows))
             headings.append(_HEADING_SEPARATOR.join(branch[:-1]))
-            old = with_named_route(before[number], names) if number in before else None
-            value = _value(with_named_route(line.text, names), old, theme)
+            old = name_devices_in_route(before[number], names) if number in before else None
+            value = _value(name_devices_in_route(line.text, names), old, theme)
             value = link(f"{_WHY}{number}", value, theme.text)
             html = f"{link(target, name, theme.muted)}  {value}"
             rows.append(paragraph(html, line.depth * em, em))

@@ -8,7 +8,7 @@ from PyQt6.QtCore import QEvent, Qt
 from PyQt6.QtGui import QMouseEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QWidget
 
-from emulators.visualization.failure.wording import heading_of, is_headline
+from emulators.visualization.failure.wording import format_failure_heading, is_failure_step
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import changes_room, paint_strip
@@ -96,9 +96,9 @@ class FailureStrip(Strip):
     def spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
         """Return the title of the failure and its sentence."""
         step = snapshot.step
-        if (failure := step.failure) is None or is_headline(step):
+        if (failure := step.failure) is None or is_failure_step(step):
             return []
-        title = Span(heading_of(step, failure), size, theme.bad, bold=True)
+        title = Span(format_failure_heading(step, failure), size, theme.bad, bold=True)
         spans = [title, *spans_of(failure.sentence, theme, size, theme.text)]
         is_new = failure.beyond not in step.detail
         return [*spans, Span(f"   {failure.beyond}", size, theme.muted)] if is_new else spans

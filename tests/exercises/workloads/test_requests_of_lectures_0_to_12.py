@@ -6,7 +6,7 @@ from emulators.base.outcomes import BAD, GOOD
 from emulators.base.usage_error import UsageError
 from emulators.grading.mutants import mutants
 from emulators.runs.run import EXERCISES
-from emulators.visualization.narration.controls import Controls
+from emulators.visualization.narration.controls import ControlTracker
 from tests.exercises.workloads.cases import Case, played
 from tests.exercises.workloads.lectures_0_to_12 import CASES
 from tests.framework.command_line import ROOT
@@ -146,7 +146,7 @@ def test_a_key_may_be_looked_up_before_it_has_data(tmp_path):
 
 def test_the_key_that_was_put_last_is_offered_for_a_lookup(tmp_path):
     with played(FIRST[11].config(tmp_path), "live; request 0 put 9") as run:
-        controls = Controls(run.stepper.emulator)
+        controls = ControlTracker(run.stepper.emulator)
         controls.note("request")
         controls.requests()
         run.stepper.step()

@@ -17,8 +17,12 @@ from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.network import Network
 from emulators.visualization import description, story
-from emulators.visualization.failure.indicators import lines_of
-from emulators.visualization.failure.wording import headed_by_failure, heading_of, is_headline
+from emulators.visualization.failure.indicators import list_indicator_lines
+from emulators.visualization.failure.wording import (
+    format_failure_heading,
+    is_failure_step,
+    promote_failure_to_headline,
+)
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.packing import unpacked
 from emulators.visualization.step_filter import StepFilter
@@ -60,14 +64,21 @@ def words(sentence):
 
 
 def _seen(step, rows, last):
-    failure, step = None if is_headline(step) else step.failure, headed_by_failure(step, rows)
+    failure, step = (
+        None if is_failure_step(step) else step.failure,
+        promote_failure_to_headline(step, rows),
+    )
     return {
         "count": f"step {min(step.number, last)} of {last}",
         "above": words(step.above).rstrip().removesuffix(":"),
         "sentence": words(step.sentence),
         "detail": step.detail,
-        "failure": heading_of(step, failure) + words(failure.sentence) if failure else "",
-        "lights": [label.text for label in lines_of(step.lights, step.is_end, step.failure)[0]],
+        "failure": format_failure_heading(step, failure) + words(failure.sentence)
+        if failure
+        else "",
+        "lights": [
+            label.text for label in list_indicator_lines(step.lights, step.is_end, step.failure)[0]
+        ],
     }
 
 

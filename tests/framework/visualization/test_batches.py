@@ -298,7 +298,7 @@ def test_the_run_is_the_same_with_a_narrator(program, run):
 def test_a_batch_that_is_longer_than_is_followed_pairs_no_message_with_another_effect(
     program, monkeypatch
 ):
-    monkeypatch.setattr(receive_batch, "LONGEST", 2)
+    monkeypatch.setattr(receive_batch, "MAX_BATCH_STEPS", 2)
     steps, _ = of_host(program(LOOP))
     assert (news(steps), len(steps[-1].batch)) == ([(), (), (1, 2, 3)], 3)
 

@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.visualization.description import Light
-from emulators.visualization.failure.indicators import indicator_wordings
+from emulators.visualization.failure.indicators import list_indicator_labels
 
 OPEN_SO_FAR = Light("a", "a", None, "")
 HOLDS = Light("b", "b", True, "")
@@ -31,16 +31,16 @@ IDLE = Light("fairness", "fairness", None, "", outcome="nothing to judge")
     ],
 )
 def test_the_indicator_names_the_worst_outcome(lights, has_ended, text, tone):
-    label = indicator_wordings(lights, has_ended)[0]
+    label = list_indicator_labels(lights, has_ended)[0]
     assert (label.text, label.tone) == (text, tone)
 
 
 def test_several_violations_lead_to_the_first_and_are_counted_in_a_narrow_line():
-    assert indicator_wordings([DEADLOCK, VIOLATED], True) == [
+    assert list_indicator_labels([DEADLOCK, VIOLATED], True) == [
         ("✗ safety is violated, and 1 more", "bad", 7),
         ("✗ 2 violated", "bad", 7),
     ]
 
 
 def test_a_run_without_properties_has_no_indicator():
-    assert indicator_wordings([], True) == []
+    assert list_indicator_labels([], True) == []

@@ -176,7 +176,7 @@ def test_an_answer_counts_although_the_page_ends_before_it(program):
 
 def test_the_history_stays_short_while_a_device_sends_and_never_waits(program, monkeypatch):
     monkeypatch.setattr(step_tracer, "_MAX_HISTORY", 50)
-    monkeypatch.setattr(receive_batch, "LONGEST", 5)
+    monkeypatch.setattr(receive_batch, "MAX_BATCH_STEPS", 5)
     recorder, lengths = RunRecorder(), []
     config = program("for _ in range(100):\n    self.answer(message)")
     begin_step = step_tracer.StepTracer.begin_step
