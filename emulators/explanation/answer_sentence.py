@@ -7,7 +7,7 @@ from emulators.events.differences import format_pair
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.snapshots import ABSENT
 from emulators.events.value_text import format_message
-from emulators.explanation.dependences import Graph
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.line_text import describe_execution
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.status_text import fate_of, how_it_stands
@@ -15,7 +15,7 @@ from emulators.explanation.step_text import format_actor, prepare_describer
 from emulators.properties import subjects
 
 
-def compose_answer_sentence(graph: Graph, lead: Lead) -> str:
+def compose_answer_sentence(graph: DependenceGraph, lead: Lead) -> str:
     """Return in one sentence what has made the subject of a lead as it is."""
     subject, decisive, happening = lead.subject, lead.decisive, lead.happening
     if subject in graph.history.values and lead.call is None:
@@ -39,7 +39,7 @@ def _line(lead: Lead) -> str:
     return f"line {lead.decisive.statement.lines[0]}" if lead.decisive else "given code"
 
 
-def _of_handling(graph: Graph, lead: Lead, envelope: RawEnvelope) -> str:
+def _of_handling(graph: DependenceGraph, lead: Lead, envelope: RawEnvelope) -> str:
     _, serial, sender, destination, *_ = envelope
     receiver = format_actor(destination, graph.history.names)
     what = f"{format_message(envelope)} from {format_actor(sender, graph.history.names)}"
@@ -53,7 +53,7 @@ def _of_handling(graph: Graph, lead: Lead, envelope: RawEnvelope) -> str:
     return f"No line of {receiver}'s program changed or sent anything in response to {what}."
 
 
-def _of_value(graph: Graph, lead: Lead) -> str:
+def _of_value(graph: DependenceGraph, lead: Lead) -> str:
     owner = format_actor(lead.subject.device, graph.history.names)
     name = f"{graph.history.values[lead.subject].name} of {owner}"
     if not lead.changes:

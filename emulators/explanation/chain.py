@@ -9,10 +9,11 @@ from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import Why
 from emulators.explanation.answer_sentence import compose_answer_sentence
-from emulators.explanation.dependences import Graph, IsGiven, Link, may_have_effect
-from emulators.explanation.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.dependence_kinds import DependenceKind
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.execution_traits import may_have_effect
 from emulators.explanation.faults import draft_fault_steps
-from emulators.explanation.history import History
+from emulators.explanation.history_search import IsProvided
 from emulators.explanation.omissions.lost_state import find_loss_in_restart
 from emulators.explanation.omissions.search import Omissions, find_omissions
 from emulators.explanation.reporting import attach_device_names
@@ -34,7 +35,9 @@ from emulators.explanation.slicing_criteria import Lead, Leads
 from emulators.explanation.status_text import notes_on
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_effects import effects_by_cause
-from emulators.explanation.timeline import Timeline
+from emulators.explanation.timeline import TimelineBuilder
+from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.tracing.history import TraceHistory
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 
@@ -75,14 +78,17 @@ class _Parts:
 
 
 def build_chain(
-    history: History, about: Sequence[Subject], is_given: IsGiven, named: Collection[Subject]
+    history: TraceHistory,
+    about: Sequence[Subject],
+    is_given: IsProvided,
+    named: Collection[Subject],
 ) -> Why:
     """Return how some subjects have come about, up to the `moment` of a traced run.
 
     A property has `named` some of them.
     """
     graph = _graph(history, about, is_given)
-    finder = Leads(graph, about, history.moment)
+    finder = Leads(graph, about, history.goal_clock)
     followed = [finder.of(subject) for subject in about[:_MOST_FOLLOWED]]
     leads = followed + [Lead(subject) for subject in about[_MOST_FOLLOWED:]]
     central = [lead for lead in leads if lead.subject in named] or leads
@@ -109,16 +115,16 @@ def build_chain(
         selected=select_executions(graph, reached, required, _central_causes(central), max_score),
         omissions=omissions.steps,
         marked=raising,
-        clock=history.moment,
+        clock=history.goal_clock,
         notes=list(notes_on(graph, leads, omissions.tells_of_mail)),
     )
     return _fit(graph, parts)
 
 
-def answer_question(history: History, subject: Subject, step: int | None) -> Why:
+def answer_question(history: TraceHistory, subject: Subject, step: int | None) -> Why:
     """Return the step that has made a subject as it is at a step, or at the end, with its lines."""
     graph = _graph(history, [subject], lambda statement: False)
-    lead = Leads(graph, [subject], history.moment, step).of(subject)
+    lead = Leads(graph, [subject], history.goal_clock, step).of(subject)
     first = _answering_executions(graph, lead)
     causes = {execution.cause for execution in first}
     reached = [
@@ -128,7 +134,7 @@ def answer_question(history: History, subject: Subject, step: int | None) -> Why
         )
         if entry.execution.cause in causes and not entry.execution.statement.is_dispatch
     ]
-    clock = first[0].number + 1 if first and subject.kind != subjects.DEVICE else history.moment
+    clock = first[0].number + 1 if first and subject.kind != subjects.DEVICE else history.goal_clock
     restart = find_loss_in_restart(graph, [lead], ())
     parts = _Parts(
         leads=[lead],
@@ -141,30 +147,34 @@ def answer_question(history: History, subject: Subject, step: int | None) -> Why
     return _fit(graph, parts)
 
 
-def _answering_executions(graph: Graph, lead: Lead) -> list[Execution]:
+def _answering_executions(graph: DependenceGraph, lead: Lead) -> list[Execution]:
     """Return the executions that answer a question by themselves."""
-    executions = [edge.execution for edge in lead.starts if edge.link is Link.WAITS]
+    executions = [edge.execution for edge in lead.starts if edge.link is DependenceKind.WAITS]
     if lead.decisive is not None:
         executions.append(lead.decisive)
     if not executions:
-        executions = [edge.execution for edge in lead.starts[:1] if edge.link is not Link.LATELY]
+        executions = [
+            edge.execution for edge in lead.starts[:1] if edge.link is not DependenceKind.LATELY
+        ]
 
     is_about_receipt = lead.subject.kind == subjects.IGNORED and bool(lead.handled)
     if is_about_receipt and graph.has_had_effect(lead.handled[0]):
         lead.refusal = None
-        return list(filter(may_have_effect, graph.done_for(lead.handled[0]))) or executions
+        return list(filter(may_have_effect, graph.get_executions(lead.handled[0]))) or executions
     return executions
 
 
-def _graph(history: History, about: Sequence[Subject], is_given: IsGiven) -> Graph:
+def _graph(
+    history: TraceHistory, about: Sequence[Subject], is_given: IsProvided
+) -> DependenceGraph:
     keys = next((subject.path[1:] for subject in about if subject.kind == subjects.VALUE), ())
-    return Graph(history, [key for key in keys if isinstance(key, int)], is_given)
+    return DependenceGraph(history, [key for key in keys if isinstance(key, int)], is_given)
 
 
 def _starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterator[Reached]:
     """Return where the search begins; each further subject is a little farther away."""
     for place, lead in enumerate(lead for lead in leads if lead.starts):
-        offset = Link.SUBJECT.length(place)
+        offset = DependenceKind.SUBJECT.length(place)
         if named and lead.subject not in named:
             offset += _UNNAMED
         if lead.subject.kind == subjects.VALUE:
@@ -174,7 +184,7 @@ def _starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterat
 
 
 def _slice_from_known_line(
-    graph: Graph, starts: Sequence[Reached], omissions: Omissions
+    graph: DependenceGraph, starts: Sequence[Reached], omissions: Omissions
 ) -> list[Reached]:
     """Return a slice that follows the values of the known line, and neglects other devices."""
     certain = omissions.certain
@@ -182,7 +192,7 @@ def _slice_from_known_line(
     for start in starts:
         if start.link in BESIDE:
             moved.append(_farther(start, _OF_BYSTANDER))
-        elif certain is not None or start.link is not Link.DECIDES:
+        elif certain is not None or start.link is not DependenceKind.DECIDES:
             moved.append(_farther(start, _BESIDE_KNOWN_LINE))
         else:
             moved.append(start)
@@ -200,12 +210,13 @@ def _farther(entry: Reached, distance: float) -> Reached:
     return entry._replace(distance=entry.distance + distance)
 
 
-def _decisive_executions(graph: Graph, leads: Sequence[Lead]) -> list[Execution]:
+def _decisive_executions(graph: DependenceGraph, leads: Sequence[Lead]) -> list[Execution]:
     """Return the student's executions that have made the subjects as they are."""
     return [
         execution
         for execution in filter(None, (lead.decisive for lead in leads))
-        if not graph.is_given(execution.statement) and role_of(graph, execution) is not Role.OUTPUT
+        if not graph.is_provided(execution.statement)
+        and role_of(graph, execution) is not Role.OUTPUT
     ]
 
 
@@ -227,11 +238,11 @@ def _is_misaddressed(leads: Sequence[Lead]) -> bool:
     return any(lead.happening and lead.happening.kind == "undeliverable" for lead in leads)
 
 
-def _fit(graph: Graph, parts: _Parts) -> Why:
+def _fit(graph: DependenceGraph, parts: _Parts) -> Why:
     """Return the explanation, without its least important parts if it would be too long."""
     history = graph.history
     effects = effects_by_cause(graph, parts.leads, parts.omissions)
-    timeline = Timeline(history, effects, parts.marked)
+    timeline = TimelineBuilder(history, effects, parts.marked)
     selected = list(parts.selected)
     with_lines = {execution.cause for execution in selected}
     # A step without lines is worth its room if it has an effect, or if it is the subject itself.
@@ -242,7 +253,7 @@ def _fit(graph: Graph, parts: _Parts) -> Why:
         if cause not in with_lines and (own_effects or cause in of_subject)
     ][:_MAX_STEPS_WITHOUT_LINES]
     while True:
-        drafts = timeline.drafts_of(selected, context, parts.omissions)
+        drafts = timeline.draft_steps(selected, context, parts.omissions)
         faults = draft_fault_steps(history, parts.leads, drafts, selected, parts.clock)
         steps, lines = timeline.build(selected, context, [*parts.omissions, *faults])
         why = Why(
@@ -265,7 +276,7 @@ def _fit(graph: Graph, parts: _Parts) -> Why:
             return why
 
 
-def _step_of(history: History, lead: Lead) -> int | None:
+def _step_of(history: TraceHistory, lead: Lead) -> int | None:
     """Return the step that has made a subject as it is."""
     if lead.changes:
         return min(lead.changes[-1].step, history.steps + 1)

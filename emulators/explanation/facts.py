@@ -15,7 +15,7 @@ from emulators.events.differences import format_pair
 from emulators.events.outlines import Collection, Record, Word
 from emulators.events.snapshots import OPAQUE
 from emulators.events.value_text import format_value
-from emulators.explanation.executions import MOST_NOTED, Execution
+from emulators.explanation.tracing.executions import MAX_RECORDED, Execution
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.inspection.syntax_trees import called_name
 
@@ -58,7 +58,7 @@ class Fact(NamedTuple):
         return f"{self.claim} ({self.values})" if self.values else self.claim
 
 
-def deciding_parts(
+def find_deciding_operands(
     test: ast.expr, outcome: bool, is_evaluated: Callable[[ast.expr], bool] | None
 ) -> Iterator[tuple[ast.expr, bool]]:
     """Yield the operands of ``and``, ``or`` and ``not`` that decided a condition, with their truth.
@@ -67,31 +67,31 @@ def deciding_parts(
     `is_evaluated`, an operation that may have been short-circuited is yielded as a whole.
     """
     if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
-        yield from deciding_parts(test.operand, not outcome, is_evaluated)
+        yield from find_deciding_operands(test.operand, not outcome, is_evaluated)
     elif not isinstance(test, ast.BoolOp):
         yield test, outcome
     elif isinstance(test.op, ast.And) == outcome:  # it took every operand
         for operand in test.values:
             if not isinstance(operand, ast.Constant):
-                yield from deciding_parts(operand, outcome, is_evaluated)
+                yield from find_deciding_operands(operand, outcome, is_evaluated)
     elif is_evaluated is None:
         yield test, outcome
     elif not any(isinstance(operand, ast.Constant) for operand in test.values):
         evaluated = [operand for operand in test.values if is_evaluated(operand)]
         if evaluated:
-            yield from deciding_parts(evaluated[-1], outcome, is_evaluated)
+            yield from find_deciding_operands(evaluated[-1], outcome, is_evaluated)
 
 
-def facts_of(execution: Execution) -> list[Fact]:
+def find_facts(execution: Execution) -> list[Fact]:
     """Return the facts that decided the condition of an execution, in the order of evaluation."""
     test = execution.statement.nodes[0]
     if execution.outcome is None or not isinstance(test, ast.expr):
         return []
     condition = _Condition(execution)
     # A long comprehension leaves no room for the values of the operands after it.
-    has_all_values = len(execution.values) < MOST_NOTED
+    has_all_values = len(execution.values) < MAX_RECORDED
     is_evaluated = condition.is_evaluated if has_all_values else None
-    parts = deciding_parts(test, bool(execution.outcome), is_evaluated)
+    parts = find_deciding_operands(test, bool(execution.outcome), is_evaluated)
     facts = (condition.fact(part, is_true) for part, is_true in parts)
     return list({fact.claim: fact for fact in facts}.values())
 
@@ -110,7 +110,7 @@ class _Condition:
         return any(part in self._values for part in ast.walk(node))
 
     def fact(self, node: ast.expr, is_true: bool) -> Fact:
-        """Return what is known from the truth of one of the `deciding_parts`."""
+        """Return what is known from the truth of one of the `find_deciding_operands`."""
         if isinstance(node, ast.Compare) and len(node.ops) == 1:
             return self._comparison(node, is_true)
         if isinstance(node, ast.Compare):

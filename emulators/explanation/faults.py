@@ -18,12 +18,12 @@ from emulators.events.envelopes import (
     RawEnvelope,
 )
 from emulators.events.text_output import format_fault_reason
-from emulators.explanation.executions import Cause, Execution
-from emulators.explanation.history import Happening, History
-from emulators.explanation.mailboxes import READS_OF_MAIL, envelope_of
-from emulators.explanation.positions import position_of_event
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.tracing.executions import Cause, Execution
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
+from emulators.explanation.tracing.positions import locate_event
 from emulators.properties import subjects
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
@@ -33,7 +33,7 @@ _OF_DEVICES = ("restart", "crash", "timeout", "switch", "pause")
 
 
 def draft_fault_steps(
-    history: History,
+    history: TraceHistory,
     leads: Sequence[Lead],
     steps: Sequence[StepDraft],
     shown: Sequence[Execution],
@@ -45,7 +45,7 @@ def draft_fault_steps(
     """
     faults = [
         happening
-        for happening in history.happenings
+        for happening in history.traced_events
         if happening.kind in FAULT_BY_EVENT and happening.clock <= clock
     ]
     if leads and _is_local_exception(leads[0], shown):
@@ -65,7 +65,7 @@ def draft_fault_steps(
         *_faults_of_devices(history, faults, devices, losses, steps),
     ]
     told = {step.position for step in steps}
-    distinct = {fault.number: fault for fault in chosen if position_of_event(fault) not in told}
+    distinct = {fault.number: fault for fault in chosen if locate_event(fault) not in told}
     drafts = [_describe_fault(history, fault) for fault in distinct.values()]
     # A message to a device that is down says no more than the crash does.
     down = {fault.device for fault in chosen if fault.kind == "crash"}
@@ -80,43 +80,43 @@ def _is_local_exception(lead: Lead, shown: Sequence[Execution]) -> bool:
     if lead.happening is None or lead.happening.kind != "fail":
         return False
     return not any(
-        execution.messages or not execution.statement.effects.isdisjoint(READS_OF_MAIL)
+        execution.messages or not execution.statement.effects.isdisjoint(RECEIVE_CALLS)
         for execution in shown
     )
 
 
 def _losses_that_matter(
-    history: History,
-    faults: Sequence[Happening],
+    history: TraceHistory,
+    faults: Sequence[TracedEvent],
     leads: Sequence[Lead],
     devices: Collection[int | None],
-) -> list[Happening]:
+) -> list[TracedEvent]:
     """Return the losses of the messages that the violation names, or else of the likeliest ones."""
     losses = [fault for fault in faults if fault.kind == "lose"]
     named = _named_messages(leads)
-    if of_named := [loss for loss in losses if envelope_of(loss)[SERIAL] in named]:
+    if of_named := [loss for loss in losses if loss.envelope[SERIAL] in named]:
         return of_named
     unrepeated = _never_repeated(history, losses)
     return [loss for loss in unrepeated if not devices or _is_between(loss, devices)]
 
 
-def _never_repeated(history: History, losses: Sequence[Happening]) -> list[Happening]:
+def _never_repeated(history: TraceHistory, losses: Sequence[TracedEvent]) -> list[TracedEvent]:
     """Return the losses after which no message of the same class got through on the same link."""
     last_received: dict[tuple[int, int, type], int] = {}
-    for _, _, _, envelope in history.events("receive"):
+    for _, _, _, envelope in history.iter_events("receive"):
         link = envelope[SENDER], envelope[DESTINATION], envelope[CLASS]
         last_received[link] = max(last_received.get(link, 0), envelope[SERIAL])
     unrepeated = []
     for loss in losses:
-        envelope = envelope_of(loss)
+        envelope = loss.envelope
         link = envelope[SENDER], envelope[DESTINATION], envelope[CLASS]
         if last_received.get(link, 0) < envelope[SERIAL]:
             unrepeated.append(loss)
     return unrepeated
 
 
-def _is_between(loss: Happening, devices: Collection[int | None]) -> bool:
-    envelope = envelope_of(loss)
+def _is_between(loss: TracedEvent, devices: Collection[int | None]) -> bool:
+    envelope = loss.envelope
     return envelope[SENDER] in devices or envelope[DESTINATION] in devices
 
 
@@ -126,13 +126,16 @@ def _named_messages(leads: Sequence[Lead]) -> set[object]:
 
 
 def _faults_of_messages(
-    history: History, faults: Sequence[Happening], leads: Sequence[Lead], causes: Sequence[Cause]
-) -> Iterator[Happening]:
+    history: TraceHistory,
+    faults: Sequence[TracedEvent],
+    leads: Sequence[Lead],
+    causes: Sequence[Cause],
+) -> Iterator[TracedEvent]:
     """Yield the last duplication, delay and forgery of a message that a step receives."""
     receipts = [receipt for cause in causes for receipt in (cause, *cause.batch)]
     serials = {receipt.envelope[SERIAL] for receipt in receipts if receipt.envelope}
     ignored = [lead for lead in leads if lead.subject.kind == subjects.IGNORED]
-    originals = {history.original_of(serial) for serial in serials | _named_messages(ignored)}
+    originals = {history.find_original(serial) for serial in serials | _named_messages(ignored)}
     receivers = {cause.device for cause in causes}
     kinds = {"duplicate", "delay", "corrupt"}
     for fault in reversed(faults):
@@ -140,22 +143,22 @@ def _faults_of_messages(
         if kind not in kinds or (kind == "duplicate" and envelope[SERIAL] not in history.receipts):
             continue
         is_forged_for_step = isinstance(envelope, ForgedEnvelope) and device in receivers
-        if is_forged_for_step or history.original_of(envelope[SERIAL]) in originals:
+        if is_forged_for_step or history.find_original(envelope[SERIAL]) in originals:
             kinds.remove(kind)
             yield fault
 
 
 def _faults_of_devices(
-    history: History,
-    faults: Sequence[Happening],
+    history: TraceHistory,
+    faults: Sequence[TracedEvent],
     devices: Collection[int | None],
-    losses: Sequence[Happening],
+    losses: Sequence[TracedEvent],
     steps: Sequence[StepDraft],
-) -> Iterator[Happening]:
+) -> Iterator[TracedEvent]:
     """Yield the last fault of each device of the steps, and of those that they counted on."""
     envelopes = (step.cause.envelope for step in steps if step.cause)
     senders = {envelope[SENDER] for envelope in envelopes if envelope}
-    unreachable = {envelope_of(loss)[DESTINATION] for loss in losses}
+    unreachable = {loss.envelope[DESTINATION] for loss in losses}
     counted_on = senders | unreachable | _partners_of(history, devices)
     if not counted_on and any(device in history.waiting for device in devices):
         # Devices that have exchanged no message yet may be waiting for any other one.
@@ -172,10 +175,10 @@ def _faults_of_devices(
                 yield fault
 
 
-def _partners_of(history: History, devices: Collection[int | None]) -> set[int]:
+def _partners_of(history: TraceHistory, devices: Collection[int | None]) -> set[int]:
     """Return the devices that have written to some devices, or that these have written to."""
     partners = set()
-    for _, _, sender, envelope in history.events("send"):
+    for _, _, sender, envelope in history.iter_events("send"):
         if sender in devices:
             partners.add(envelope[DESTINATION])
         if envelope[DESTINATION] in devices:
@@ -183,20 +186,20 @@ def _partners_of(history: History, devices: Collection[int | None]) -> set[int]:
     return partners
 
 
-def _describe_fault(history: History, fault: Happening) -> StepDraft:
+def _describe_fault(history: TraceHistory, fault: TracedEvent) -> StepDraft:
     kind, _, device, _ = fault.event
     text = history.describer.sentence(fault.event)
     if kind == "restart":
         text = f"{capitalize_first(device_name(device, history.names))} crashes and restarts"
     elif kind == "switch" and fault.execution:
         text += f" (line {fault.execution.statement.lines[0]})"
-    return StepDraft(position_of_event(fault), f"{text}.", device, fault.step, is_fault=True)
+    return StepDraft(locate_event(fault), f"{text}.", device, fault.step, is_fault=True)
 
 
-def _describe_losses(history: History, losses: Sequence[Happening]) -> StepDraft:
+def _describe_losses(history: TraceHistory, losses: Sequence[TracedEvent]) -> StepDraft:
     """Return one step for all losses, at the time of the first."""
     first = losses[0]
-    envelopes = [envelope_of(loss) for loss in losses]
+    envelopes = [loss.envelope for loss in losses]
     if len(losses) == 1:
         text = history.describer.sentence(first.event)
     else:
@@ -208,10 +211,10 @@ def _describe_losses(history: History, losses: Sequence[Happening]) -> StepDraft
     if len(reasons) == 1:
         text += with_names(reasons.pop(), history.names)
     _, _, device, _ = first.event
-    return StepDraft(position_of_event(first), f"{text}.", device, first.step, is_fault=True)
+    return StepDraft(locate_event(first), f"{text}.", device, first.step, is_fault=True)
 
 
-def _describe_routes(history: History, envelopes: Sequence[RawEnvelope]) -> str:
+def _describe_routes(history: TraceHistory, envelopes: Sequence[RawEnvelope]) -> str:
     senders = list_devices(sorted({envelope[SENDER] for envelope in envelopes}), history.names)
     destinations = sorted({int(envelope[DESTINATION]) for envelope in envelopes})
     receivers = list_devices(destinations, history.names)

@@ -11,9 +11,9 @@ from emulators.events.envelopes import DESTINATION, RawEnvelope
 from emulators.events.outlines import Collection, Record, Word
 from emulators.events.snapshots import ABSENT, OPAQUE, is_whole
 from emulators.events.value_text import format_message, format_value
-from emulators.explanation.executions import MOST_NOTED, Execution, Write
-from emulators.explanation.facts import OPPOSITES, SIGNS, deciding_parts
-from emulators.explanation.statements import Kind
+from emulators.explanation.facts import OPPOSITES, SIGNS, find_deciding_operands
+from emulators.explanation.tracing.executions import MAX_RECORDED, Execution, Write
+from emulators.explanation.tracing.statements import StatementKind
 from emulators.inspection.syntax_trees import called_name
 
 _LONGEST = 84
@@ -47,7 +47,7 @@ class _Line:
         noted = [(parts[int(part)], value) for part, value in own]
         self._values = dict(noted)
         self._varying = {part for part, value in noted if self._values[part] != value}
-        if len(execution.values) >= MOST_NOTED:  # later turns of a comprehension are missing
+        if len(execution.values) >= MAX_RECORDED:  # later turns of a comprehension are missing
             self._varying.update(self._values)
         self._said: set[ast.AST] = set()
 
@@ -63,7 +63,7 @@ class _Line:
     def summary(self) -> str:
         if effects := "; ".join([*self._written(), *self._sent()]):
             return effects
-        if self._statement.kind is not Kind.TEST:
+        if self._statement.kind is not StatementKind.TEST:
             return ""
         variables = [
             node
@@ -81,11 +81,13 @@ class _Line:
         """Return what the execution has found or done."""
         execution, statement = self._execution, self._statement
         node = statement.nodes[0] if statement.nodes else None
-        if statement.kind is Kind.LOOP:
+        if statement.kind is StatementKind.LOOP:
             turns = execution.outcome  # None if some turns were not traced
             if turns is not None and isinstance(node, ast.expr) and True in statement.branches:
                 yield ("ran 0 times", "ran once", f"ran {turns} times")[min(turns, 2)]
-        elif statement.kind in (Kind.TEST, Kind.FILTER) and isinstance(node, ast.expr):
+        elif statement.kind in (StatementKind.TEST, StatementKind.FILTER) and isinstance(
+            node, ast.expr
+        ):
             if execution.outcome is not None and not isinstance(node, ast.Constant):
                 yield self._condition(node, bool(execution.outcome))
         else:
@@ -123,7 +125,7 @@ class _Line:
             parts[part] for part, _ in values if isinstance(part, int) and parts.get(part) in inside
         ]
         last = next((test for test in reversed(tests) if isinstance(test, ast.Compare)), None)
-        if last is not None and len(values) < MOST_NOTED:
+        if last is not None and len(values) < MAX_RECORDED:
             self._varying -= {last.left, *last.comparators}
             if compared := self._compared(last, self._values[last] is True):
                 yield f"in the last iteration {compared}"
@@ -133,7 +135,7 @@ class _Line:
 
     def _reasons(self, test: ast.expr, outcome: bool) -> Iterator[str]:
         """Return the true facts by which a condition has its outcome."""
-        for part, is_true in deciding_parts(test, outcome, self._is_evaluated):
+        for part, is_true in find_deciding_operands(test, outcome, self._is_evaluated):
             if isinstance(part, ast.Compare):
                 yield self._compared(part, is_true)
             elif shown := self._shown(part):
@@ -178,7 +180,7 @@ class _Line:
         statement = self._statement
         pairs = [
             pair
-            for pair in zip(statement.binds, self._execution.bound, strict=False)
+            for pair in zip(statement.bound_names, self._execution.bound_values, strict=False)
             if pair[1] is not OPAQUE
         ]
         value = getattr(statement.nodes[0], "value", None) if statement.nodes else None
@@ -197,7 +199,7 @@ class _Line:
     def _returned(self, node: ast.AST | None) -> Iterator[str]:
         result = node.value if isinstance(node, ast.Return) else node
         if (
-            self._statement.kind is Kind.RETURN
+            self._statement.kind is StatementKind.RETURN
             and isinstance(result, ast.expr)
             and result in self._values
             and self._values[result] is not None
@@ -263,12 +265,12 @@ class _Line:
 
     def _named(self) -> Iterator[str]:
         statement = self._statement
-        if statement.kind is Kind.FILTER:
-            bound = zip(statement.binds, self._execution.bound, strict=False)
+        if statement.kind is StatementKind.FILTER:
+            bound = zip(statement.bound_names, self._execution.bound_values, strict=False)
             yield from (
                 f"{name} = {format_value(value, 30, exact=True)}"
                 for name, value in bound
-                if name in statement.reads and value is not OPAQUE
+                if name in statement.read_names and value is not OPAQUE
             )
         inner = {
             part

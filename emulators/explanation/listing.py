@@ -12,10 +12,10 @@ from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import display_path
 from emulators.events.scalar_text import cut_text
 from emulators.explanation.answer import WhyLine
-from emulators.explanation.executions import Execution
-from emulators.explanation.history import History
 from emulators.explanation.line_text import describe_execution, describe_result, summarize_execution
-from emulators.explanation.statements import Statement
+from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.history import TraceHistory
+from emulators.explanation.tracing.statements import Statement
 
 MAX_LINES_PER_STEP = 3
 _MAX_CODE_LENGTH = 160
@@ -31,7 +31,7 @@ def list_code_lines(statement: Statement) -> list[int]:
 
 
 def list_lines(
-    history: History, executions: Sequence[Execution], marked: Collection[Execution]
+    history: TraceHistory, executions: Sequence[Execution], marked: Collection[Execution]
 ) -> list[WhyLine]:
     """Return the lines of some executions, which are in order of time.
 
@@ -48,14 +48,14 @@ def list_lines(
         execution
         for waiting in history.waiting.values()
         if waiting is not None and not history.is_cut
-        for execution in waiting.with_callers()
+        for execution in waiting.iter_call_stack()
         if execution.outcome is None
     ]
     lines = []
     for (file, line), sharing in by_line.items():
         ending = [other for other in sharing if list_code_lines(other.statement)[-1] == line]
         first = sharing[0]
-        function = first.statement.function.shown
+        function = first.statement.function.display_function
         is_marked = any(other in marked and other.statement.lines[0] == line for other in sharing)
         finished = [other for other in ending if other not in unfinished or not other.writes]
         values = _values_of_line(finished, history.names)

@@ -20,19 +20,14 @@ from emulators.course.catalog import current_course
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.explanation.answer import Why
 from emulators.explanation.chain import answer_question, build_chain
-from emulators.explanation.dependences import IsGiven
-from emulators.explanation.planning import plan_stretches
-from emulators.explanation.replay import (
-    CutShort,
-    Repetition,
-    repetition_of,
-    trace,
-    with_tracer,
-)
-from emulators.explanation.sparse_tracer import NamedEvents, SparseTracer
-from emulators.explanation.statements import Statement
-from emulators.explanation.survey import Survey
-from emulators.explanation.tracer import MOST_EXECUTIONS, Tracer
+from emulators.explanation.history_search import IsProvided
+from emulators.explanation.replay import CutShort, Repetition, make_repetition, trace, with_tracer
+from emulators.explanation.tracing.planning import plan_stretches
+from emulators.explanation.tracing.sparse_tracer import NamedEvents, SparseTracer
+from emulators.explanation.tracing.statements import Statement
+from emulators.explanation.tracing.survey import Survey
+from emulators.explanation.tracing.tracer import MAX_EXECUTIONS, Tracer
+from emulators.explanation.tracing.watched_values import ComputedValue
 from emulators.explanation.violations import (
     find_failure_location,
     find_flood_subjects,
@@ -43,7 +38,6 @@ from emulators.explanation.violations import (
     list_subjects,
     make_stop_condition,
 )
-from emulators.explanation.watched_values import ComputedValue
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.properties.violation import Violation
@@ -84,11 +78,11 @@ def explain(
         if isinstance(tracer, Survey) and is_loop:
             tracer.endless_line = endless_line or find_failure_location(violation)
             if tracer.endless_line is None:
-                tracer.max_ticks_without_wait = MOST_EXECUTIONS
+                tracer.max_ticks_without_wait = MAX_EXECUTIONS
         elif isinstance(tracer, Survey) and shows_early:
             tracer.max_ticks = _TICKS_OF_FLOOD
             tracer.max_ticks_without_wait = _TICKS_OF_FLOOD // 2
-        trace(tracer, repeat or repetition_of(config, recording, about), program, config)
+        trace(tracer, repeat or make_repetition(config, recording, about), program, config)
 
     def answer(tracer: Tracer) -> Why:
         if shows_early and tracer.is_cut:
@@ -125,7 +119,7 @@ def ask(
         tracer.may_stop = lambda: (
             subject.kind != subjects.IGNORED or has_seen_enough(tracer, [subject])
         )
-        trace(tracer, repetition_of(config, recording, [subject]), program, config)
+        trace(tracer, make_repetition(config, recording, [subject]), program, config)
 
     def answer(tracer: Tracer) -> Why:
         if tracer.is_cut and not tracer.is_in_endless_loop:
@@ -183,7 +177,7 @@ def _names_late_message(about: Sequence[Subject]) -> bool:
     return any(isinstance(serial, int) and serial > _LATE_MESSAGE for serial in serials)
 
 
-def _given_code(config: RunConfig) -> IsGiven:
+def _given_code(config: RunConfig) -> IsProvided:
     """Return what tells the statements that are as in the template, or in a file of the course."""
     template, folder = UnchangedCode(config.lecture), exercise_file(config).parent.resolve()
     homes = {Path(home, "exercises").resolve() for home in current_course().roots} - {folder}

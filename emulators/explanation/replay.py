@@ -14,7 +14,7 @@ from emulators.base.source_locations import is_library_file
 from emulators.events.event_text import EventDescriber
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import attach_device_names
-from emulators.explanation.tracer import Tracer
+from emulators.explanation.tracing.tracer import Tracer
 from emulators.kernel.coroutines import Killed
 from emulators.properties.subjects import Subject
 from emulators.runs.config import RunConfig
@@ -28,7 +28,7 @@ from emulators.stand_ins.output_capture import listening_to_output, suppress_out
 
 Repetition = Callable[[Tracer], object]
 """Does a run once more with a tracer: as an observer, with its `program`, and after `watch`."""
-ANOTHER_RUN = "the program does something else when the run is repeated"
+DIVERGENCE_REASON = "the program does something else when the run is repeated"
 _OBJECTS = 5_000_000
 """New objects before a collection of garbage: all of the history is in use."""
 
@@ -45,7 +45,7 @@ class CutShort(Untraceable):
         super().__init__(f"it executes more than {statements:,} statements before it gets there")
 
 
-def repetition_of(
+def make_repetition(
     config: RunConfig, recording: Path | None, about: Sequence[Subject]
 ) -> Repetition:
     """Return what repeats the run of a configuration, or of a recording."""
@@ -69,7 +69,7 @@ def repetition_of(
             )
             tracer.watch(run.emulator)
             if run.go_in_series().departure and not (tracer.is_cut or tracer.has_stopped):
-                raise Untraceable(ANOTHER_RUN)
+                raise Untraceable(DIVERGENCE_REASON)
             _print_results(run, about)
 
     return repeat

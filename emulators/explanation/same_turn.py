@@ -8,12 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from emulators.explanation.dependences import Graph, turn_of
-from emulators.explanation.executions import Cause, Execution
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.execution_traits import find_iteration
+from emulators.explanation.tracing.executions import Cause, Execution
 
 
 def add_consistently(
-    graph: Graph,
+    graph: DependenceGraph,
     execution: Execution,
     selected: Sequence[Execution],
     fixed: Collection[Execution],
@@ -37,7 +38,9 @@ def add_consistently(
     return [*extended, execution]
 
 
-def _in_central_step(graph: Graph, execution: Execution, central: Sequence[Cause]) -> Execution:
+def _in_central_step(
+    graph: DependenceGraph, execution: Execution, central: Sequence[Cause]
+) -> Execution:
     """Return the execution of the same statement for a message that the violation names, if any.
 
     A write stays where it is, because the violation may depend on the very value that it wrote.
@@ -46,28 +49,30 @@ def _in_central_step(graph: Graph, execution: Execution, central: Sequence[Cause
         return execution
     for cause in central:
         if cause.device == execution.cause.device:
-            for other in reversed(graph.done_for(cause)):
+            for other in reversed(graph.get_executions(cause)):
                 if other.statement is execution.statement:
                     return other
     return execution
 
 
-def _in_best_turn(graph: Graph, execution: Execution, selected: Sequence[Execution]) -> Execution:
+def _in_best_turn(
+    graph: DependenceGraph, execution: Execution, selected: Sequence[Execution]
+) -> Execution:
     """Return the execution in the turn that is shown, or in the turn for the key in question."""
-    if turn_of(execution) is None:
+    if find_iteration(execution) is None:
         return execution
     siblings = [
         other
         for other in execution.call.executions
         if other.statement is execution.statement and other.cause is execution.cause
     ]
-    shown_turns = [turn_of(other) for other in selected if other.call is execution.call]
-    in_shown_turn = [other for other in siblings if turn_of(other) in shown_turns]
+    shown_turns = [find_iteration(other) for other in selected if other.call is execution.call]
+    in_shown_turn = [other for other in siblings if find_iteration(other) in shown_turns]
     if in_shown_turn:
         return in_shown_turn[0]
-    if graph.has_keys(execution):
+    if graph.has_seen_keys(execution):
         return execution
-    return next(filter(graph.has_keys, siblings), execution)
+    return next(filter(graph.has_seen_keys, siblings), execution)
 
 
 def _governing(condition: Execution, inner: Execution) -> Execution | None:

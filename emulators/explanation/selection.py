@@ -5,12 +5,13 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 
-from emulators.explanation.dependences import FRAMEWORK_ATTRIBUTES, Graph, Link
-from emulators.explanation.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.dependence_kinds import DependenceKind
+from emulators.explanation.dependences import FRAMEWORK_ATTRIBUTES, DependenceGraph
 from emulators.explanation.listing import MAX_LINES_PER_STEP, list_code_lines
 from emulators.explanation.same_turn import add_consistently
 from emulators.explanation.slicing import BESIDE, Reached, Role, role_of
-from emulators.explanation.statements import Kind, Statement
+from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.tracing.statements import Statement, StatementKind
 
 _USUAL_LINES = 6
 _MAX_LINES = 8
@@ -36,7 +37,7 @@ _EVENT_IN_CENTRAL_STEP = -2.5
 
 
 def select_executions(
-    graph: Graph,
+    graph: DependenceGraph,
     reached: Sequence[Reached],
     required: Sequence[Execution],
     central: Sequence[Cause] = (),
@@ -48,11 +49,13 @@ def select_executions(
     are those that the violation names, and their executions are preferred. Beyond the
     `required` ones, a line with a score above `max_score` would only be padding.
     """
-    own = [entry for entry in reached if not graph.is_given(entry.execution.statement)]
+    own = [entry for entry in reached if not graph.is_provided(entry.execution.statement)]
     if all(entry.execution.statement.function.is_body for entry in own):
         own = list(reached)
     else:
-        required = [execution for execution in required if not graph.is_given(execution.statement)]
+        required = [
+            execution for execution in required if not graph.is_provided(execution.statement)
+        ]
 
     selected: list[Execution] = []
     for execution in required:
@@ -80,29 +83,29 @@ def select_executions(
     return selected
 
 
-def _score(graph: Graph, entry: Reached, central: Sequence[Cause]) -> float:
+def _score(graph: DependenceGraph, entry: Reached, central: Sequence[Cause]) -> float:
     """Return how little an execution tells about the violation."""
     execution = entry.execution
     role = role_of(graph, execution)
     # A line that takes a message tells a lot if its result, such as None, is the value in question.
-    has_given_value = role is Role.WAIT and entry.link is Link.VARIABLE
+    has_given_value = role is Role.WAIT and entry.link is DependenceKind.VARIABLE
     score = entry.distance if has_given_value else entry.distance + role.added
     if execution.cause in central:
         score += _EVENT_IN_CENTRAL_STEP if execution.events else _IN_CENTRAL_STEP
-    if _is_initialization(execution) and entry.link is not Link.VARIABLE:
+    if _is_initialization(execution) and entry.link is not DependenceKind.VARIABLE:
         score += _UNUSED_INITIALIZATION
-    is_late = execution.number >= graph.history.moment and execution.cause.kind != OUTSIDE
+    is_late = execution.number >= graph.history.goal_clock and execution.cause.kind != OUTSIDE
     if is_late and entry.link in BESIDE:
         score += _AFTER_VIOLATION
     return score
 
 
-def _is_routine(graph: Graph, execution: Execution) -> bool:
+def _is_routine(graph: DependenceGraph, execution: Execution) -> bool:
     statement = execution.statement
     if statement.function.name in ("__new__", "create_device"):
         return True  # it only chooses the class of a device
     match statement.nodes:
-        case [ast.Expr(value=ast.Call(args=[], keywords=[]))] if execution.inner:
+        case [ast.Expr(value=ast.Call(args=[], keywords=[]))] if execution.children:
             return True  # the lines of the method that it calls say more
     return role_of(graph, execution) in _ROUTINE or _is_fixed(execution)
 
@@ -110,23 +113,23 @@ def _is_routine(graph: Graph, execution: Execution) -> bool:
 def _is_initialization(execution: Execution) -> bool:
     """Return whether a statement gives a local variable a value that no message can affect."""
     statement = execution.statement
-    is_local = bool(statement.binds) and not statement.function.is_body
-    return is_local and statement.kind is Kind.PLAIN and _is_fixed(execution)
+    is_local = bool(statement.bound_names) and not statement.function.is_body
+    return is_local and statement.kind is StatementKind.PLAIN and _is_fixed(execution)
 
 
 def _is_fixed(execution: Execution) -> bool:
     """Return whether a statement uses nothing but literals, the index and the number of devices."""
     attributes = {name.lstrip("_") for name, _ in execution.reads}
-    if not attributes <= FRAMEWORK_ATTRIBUTES - {"medium"} or execution.inner:
+    if not attributes <= FRAMEWORK_ATTRIBUTES - {"medium"} or execution.children:
         return False
-    return set(execution.statement.reads) <= {"self"}
+    return set(execution.statement.read_names) <= {"self"}
 
 
 def _cost_of_adding(execution: Execution, selected: Sequence[Execution]) -> float:
     """Prefer a line that fits under a step that is shown, and that is unlike the lines there."""
     in_step = [other for other in selected if other.cause is execution.cause]
     cost = _NEEDS_ANOTHER_STEP if _count_lines(in_step) % MAX_LINES_PER_STEP == 0 else 0.0
-    if not in_step and execution.statement.kind is Kind.TEST and _is_fixed(execution):
+    if not in_step and execution.statement.kind is StatementKind.TEST and _is_fixed(execution):
         cost += _STEP_ONLY_FOR_ROLE
     alike = [
         other
@@ -165,7 +168,7 @@ def _is_new(execution: Execution, selected: Sequence[Execution]) -> bool:
     """A line is shown once. A comprehension and its condition must fit under one step together."""
     statement = execution.statement
     for other in selected:
-        if other.outer is execution or execution.outer is other:
+        if other.parent is execution or execution.parent is other:
             if _count_lines([other, execution]) > MAX_LINES_PER_STEP:
                 return False
         elif other.statement.function.file == statement.function.file and (

@@ -16,9 +16,11 @@ from math import inf
 from typing import NamedTuple
 
 from emulators.events.outlines import Collection
-from emulators.explanation.dependences import Graph, Link, is_idle
-from emulators.explanation.executions import RESUME, Execution
-from emulators.explanation.statements import Kind, Statement
+from emulators.explanation.dependence_kinds import DependenceKind
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.execution_traits import is_idle
+from emulators.explanation.tracing.executions import RESUME, Execution
+from emulators.explanation.tracing.statements import Statement, StatementKind
 
 _FARTHEST = 9.9
 _MOST_VISITED = 300
@@ -59,10 +61,10 @@ class Reached(NamedTuple):
 
     distance: float
     execution: Execution
-    link: Link = Link.DECIDES
+    link: DependenceKind = DependenceKind.DECIDES
 
 
-def role_of(graph: Graph, execution: Execution) -> Role:
+def role_of(graph: DependenceGraph, execution: Execution) -> Role:
     """Return what an execution does."""
     statement, function = execution.statement, execution.statement.function
     node = statement.nodes[0] if statement.nodes else None
@@ -78,7 +80,7 @@ def role_of(graph: Graph, execution: Execution) -> Role:
         return Role.WAIT
     if execution.cause.kind == RESUME and not graph.has_had_effect(execution.cause):
         return Role.POLL
-    if statement.kind is Kind.LOOP and execution.outcome == 0:  # it has skipped its body
+    if statement.kind is StatementKind.LOOP and execution.outcome == 0:  # it has skipped its body
         return Role.CONDITION
     if _passes_over_itself(execution):
         return Role.DISPATCH
@@ -86,14 +88,14 @@ def role_of(graph: Graph, execution: Execution) -> Role:
 
 
 _ROLES = {
-    **dict.fromkeys((Kind.TEST, Kind.FILTER, Kind.ITEM), Role.CONDITION),
-    Kind.LOOP: Role.LOOP,
+    **dict.fromkeys((StatementKind.TEST, StatementKind.FILTER, StatementKind.ITEM), Role.CONDITION),
+    StatementKind.LOOP: Role.LOOP,
 }
 
 
 def _rules_out_a_kind(execution: Execution) -> bool:
     """Return whether an execution is, or is called by, a false test like ``message.is_grant()``."""
-    test = execution if execution.statement.kind is Kind.TEST else execution.call.caller
+    test = execution if execution.statement.kind is StatementKind.TEST else execution.call.caller
     if test is None or test.outcome is not False or not test.messages:
         return False
     match test.statement.nodes:
@@ -109,7 +111,7 @@ def _passes_over_itself(execution: Execution) -> bool:
         case ast.Compare(
             left=ast.Name(), ops=[ast.NotEq()], comparators=[ast.Attribute(attr="index")]
         ):
-            return statement.kind is Kind.TEST and statement.loop is not None
+            return statement.kind is StatementKind.TEST and statement.loop is not None
     return False
 
 
@@ -127,14 +129,14 @@ def _role_of_simple(execution: Execution, node: ast.AST) -> Role:
         return Role.COPY
     if isinstance(node, ast.Expr):
         return Role.CALL
-    return Role.SETUP if execution.inner else Role.JUMP
+    return Role.SETUP if execution.children else Role.JUMP
 
 
 def _only_passes_on(execution: Execution, node: ast.AST) -> bool:
     """Return whether a statement gives a value another name, or is a function's routine end."""
     if isinstance(node, ast.Assign):
         # A second name for a collection is no mere copy: a change shows through both.
-        is_shared = any(isinstance(value, Collection) for value in execution.bound)
+        is_shared = any(isinstance(value, Collection) for value in execution.bound_values)
         return isinstance(node.value, (ast.Name, ast.Attribute)) and not is_shared
     if isinstance(node, ast.Return) and isinstance(
         node.value, (ast.Name, ast.Attribute, ast.Constant)
@@ -144,26 +146,34 @@ def _only_passes_on(execution: Execution, node: ast.AST) -> bool:
 
 
 _WITHIN_ONE_STEP = {
-    Link.CONTROL: 0.5,
-    Link.FILTER: 0.5,
-    Link.RESULT: 0.5,
-    Link.CALLER: 1.5,
-    Link.ARGUMENT: 1.5,
-    Link.VARIABLE: 2.0,
+    DependenceKind.CONTROL: 0.5,
+    DependenceKind.FILTER: 0.5,
+    DependenceKind.RESULT: 0.5,
+    DependenceKind.CALLER: 1.5,
+    DependenceKind.ARGUMENT: 1.5,
+    DependenceKind.VARIABLE: 2.0,
 }
 _OF_VALUES = frozenset(
-    {Link.VARIABLE, Link.ATTRIBUTE, Link.FIRST_VALUE, Link.CONSTANT, Link.SENDER}
+    {
+        DependenceKind.VARIABLE,
+        DependenceKind.ATTRIBUTE,
+        DependenceKind.FIRST_VALUE,
+        DependenceKind.CONSTANT,
+        DependenceKind.SENDER,
+    }
 )
-BESIDE = frozenset({Link.BEFORE, Link.AFTER, Link.CALLEE, Link.LATELY})
+BESIDE = frozenset(
+    {DependenceKind.BEFORE, DependenceKind.AFTER, DependenceKind.CALLEE, DependenceKind.LATELY}
+)
 """Links to lines that merely stand nearby. They can still show where something is missing."""
 
 
-def length_within_step(link: Link, rank: int) -> float:
+def length_within_step(link: DependenceKind, rank: int) -> float:
     """Follow only the links that stay in one step, as the answer to a question does."""
     return _WITHIN_ONE_STEP.get(link, inf)
 
 
-def length_along_values(link: Link, rank: int) -> float:
+def length_along_values(link: DependenceKind, rank: int) -> float:
     """Prefer the lines that have computed a statement's values to those that stand nearby.
 
     That suits a failure whose own line is certain, such as an exception.
@@ -175,9 +185,9 @@ def length_along_values(link: Link, rank: int) -> float:
 
 
 def nearest(
-    graph: Graph,
+    graph: DependenceGraph,
     starts: Iterable[Reached],
-    length_of: Callable[[Link, int], float] = Link.length,
+    length_of: Callable[[DependenceKind, int], float] = DependenceKind.length,
 ) -> list[Reached]:
     """Return the executions within reach, the nearest first (Dijkstra).
 
@@ -196,10 +206,10 @@ def nearest(
         found[execution] = entry
         visits[execution.statement] += 1
         factor = role_of(graph, execution).factor * (
-            _THROUGH_GIVEN if graph.is_given(execution.statement) else 1
+            _THROUGH_GIVEN if graph.is_provided(execution.statement) else 1
         )
-        for other, link, rank in graph.dependences(execution):
-            if link is Link.CONSTANT and graph.is_given(execution.statement):
+        for other, link, rank in graph.find_dependences(execution):
+            if link is DependenceKind.CONSTANT and graph.is_provided(execution.statement):
                 continue
             further = distance + factor * length_of(link, rank)
             if further <= _FARTHEST and other not in found:

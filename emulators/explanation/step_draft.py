@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from emulators.explanation.executions import Cause, Execution
-from emulators.explanation.positions import Position
+from emulators.explanation.tracing.executions import Cause, Execution
+from emulators.explanation.tracing.positions import TracePosition
 
 
 @dataclass(eq=False)
 class StepDraft:
     """What a step says, when it happens, and which executions belong under it."""
 
-    position: Position
+    position: TracePosition
     text: str
     """One or two whole sentences."""
     device: int | None

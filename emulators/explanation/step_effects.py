@@ -6,14 +6,14 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from emulators.events.snapshots import ABSENT
-from emulators.explanation.dependences import Graph
-from emulators.explanation.executions import OUTSIDE, Cause, Execution
-from emulators.explanation.history import Happening, History
-from emulators.explanation.positions import position_of_event
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import describe_change, prepare_describer, shorten_message
-from emulators.explanation.watched_values import WatchedValue
+from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.positions import locate_event
+from emulators.explanation.tracing.watched_values import WatchedValue
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
 _MAX_CHANGES = 2
@@ -26,11 +26,11 @@ class StepEffect(NamedTuple):
     text: str
     clock: int
     execution: Execution | None = None
-    happening: Happening | None = None
+    happening: TracedEvent | None = None
 
 
 def effects_by_cause(
-    graph: Graph, leads: Sequence[Lead], other_steps: Sequence[StepDraft]
+    graph: DependenceGraph, leads: Sequence[Lead], other_steps: Sequence[StepDraft]
 ) -> dict[Cause, list[StepEffect]]:
     """Return the causes that some leads name, the most telling first, each with its effects.
 
@@ -38,9 +38,7 @@ def effects_by_cause(
     """
     told = {step.position for step in other_steps if step.cause is None}
     leads = [
-        lead
-        for lead in leads
-        if not lead.happening or position_of_event(lead.happening) not in told
+        lead for lead in leads if not lead.happening or locate_event(lead.happening) not in told
     ]
     history = graph.history
     values = [history.values[lead.subject] for lead in leads if lead.subject in history.values]
@@ -58,7 +56,7 @@ def effects_by_cause(
     }
 
 
-def describe_event_effect(history: History, happening: Happening) -> StepEffect:
+def describe_event_effect(history: TraceHistory, happening: TracedEvent) -> StepEffect:
     """Return what a device does in an event, as in "enters the critical section"."""
     text = prepare_describer(history, happening).predicate(happening.event)
     text = shorten_message(text, happening.event)
@@ -66,7 +64,7 @@ def describe_event_effect(history: History, happening: Happening) -> StepEffect:
 
 
 def _effects_on(
-    graph: Graph, lead: Lead, values: Sequence[WatchedValue]
+    graph: DependenceGraph, lead: Lead, values: Sequence[WatchedValue]
 ) -> list[tuple[Cause | None, StepEffect | None]]:
     history = graph.history
     effects: list[tuple[Cause | None, StepEffect | None]] = []
@@ -89,16 +87,18 @@ def _effects_on(
     return effects
 
 
-def _effect_on_value(graph: Graph, cause: Cause, watched: WatchedValue) -> StepEffect | None:
+def _effect_on_value(
+    graph: DependenceGraph, cause: Cause, watched: WatchedValue
+) -> StepEffect | None:
     """Return what a cause has done to a value, or that it has left the value as it was."""
     changes = [change for change in watched.changes if change.cause is cause]
     if changes:
         last = changes[-1]
         return StepEffect(describe_change(watched, last.old, last.new), last.clock, last.execution)
-    executions = graph.done_for(cause)
+    executions = graph.get_executions(cause)
     if not executions:
         return None
     clock = executions[-1].number
-    earlier = watched.until(clock)
+    earlier = watched.list_changes_until(clock)
     value = earlier[-1].new if earlier else ABSENT
     return StepEffect(describe_change(watched, value, value), clock)

@@ -7,10 +7,10 @@ from emulators.base.time_units import seconds
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.events.value_text import format_message
-from emulators.explanation.executions import BATCH, MESSAGE, START, TIMER, Cause
-from emulators.explanation.history import Happening, History
 from emulators.explanation.line_text import format_change
-from emulators.explanation.watched_values import WatchedValue
+from emulators.explanation.tracing.executions import BATCH, MESSAGE, START, TIMER, Cause
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.watched_values import WatchedValue
 
 MAX_MESSAGE_LENGTH = 48
 """Of a message in the sentence of a step. The lines below it have the values that matter."""
@@ -21,18 +21,18 @@ def format_actor(device: int | None, names: Names) -> str:
     return "the run" if device is None else device_name(device, names)
 
 
-def describe_time(history: History, time: int, number: int) -> str:
+def describe_time(history: TraceHistory, time: int, number: int) -> str:
     """Return "In round 2" or "At 0.08 s" for the event or the cause with this time and number."""
     if history.run is None or not history.run.in_rounds:
         return f"At {seconds(time):.2f} s"
-    for happening in reversed(history.happenings):
+    for happening in reversed(history.traced_events):
         kind, _, _, round_number = happening.event
         if kind == "round" and happening.number < number:
             return f"In round {round_number}"
     return "In round 1"
 
 
-def describe_cause(history: History, cause: Cause) -> str:
+def describe_cause(history: TraceHistory, cause: Cause) -> str:
     """Return why a device runs, as a sentence without its full stop."""
     if cause.kind == MESSAGE and cause.event is not None:
         return shorten_message(history.describer.sentence(cause.event), cause.event)
@@ -55,11 +55,11 @@ def shorten_message(text: str, event: RawEvent) -> str:
     return text.replace(format_message(envelope), format_message(envelope, MAX_MESSAGE_LENGTH), 1)
 
 
-def prepare_describer(history: History, happening: Happening) -> EventDescriber:
+def prepare_describer(history: TraceHistory, happening: TracedEvent) -> EventDescriber:
     """Return the run's describer, which has been told of the operation that an event may end."""
     kind, _, device, _ = happening.event
     if kind in ("respond", "refuse"):
-        for earlier in reversed(history.happenings):
+        for earlier in reversed(history.traced_events):
             earlier_kind, _, earlier_device, _ = earlier.event
             is_call = earlier_kind == "invoke" and earlier_device == device
             if is_call and earlier.number < happening.number:

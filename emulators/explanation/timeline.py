@@ -9,24 +9,24 @@ from emulators.base.device_names import capitalize_first
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import WhyLine, WhyStep
-from emulators.explanation.executions import (
+from emulators.explanation.line_text import describe_result
+from emulators.explanation.listing import MAX_LINES_PER_STEP, list_code_lines, list_lines
+from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.step_effects import StepEffect, describe_event_effect
+from emulators.explanation.step_text import describe_cause, describe_time, format_actor
+from emulators.explanation.tracing.calls import TracedCall
+from emulators.explanation.tracing.executions import (
     MESSAGE,
     OUTSIDE,
     RESUME,
     TIMER,
-    Call,
     Cause,
     Execution,
 )
-from emulators.explanation.history import History
-from emulators.explanation.line_text import describe_result
-from emulators.explanation.listing import MAX_LINES_PER_STEP, list_code_lines, list_lines
-from emulators.explanation.mailboxes import events_of
-from emulators.explanation.positions import Position, position_of_cause, position_of_execution
-from emulators.explanation.statements import Kind
-from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_effects import StepEffect, describe_event_effect
-from emulators.explanation.step_text import describe_cause, describe_time, format_actor
+from emulators.explanation.tracing.history import TraceHistory
+from emulators.explanation.tracing.mailboxes import find_events
+from emulators.explanation.tracing.positions import TracePosition, locate_cause, locate_execution
+from emulators.explanation.tracing.statements import StatementKind
 
 _MAX_PRINTED_PER_STEP = 3
 _MAX_EFFECTS = 2
@@ -36,12 +36,12 @@ _MAX_EFFECTS = 2
 class _Entry:
     """A step with the executions under it. Without a `draft`, they are constants of the program."""
 
-    position: Position
+    position: TracePosition
     draft: StepDraft | None
     executions: list[Execution] = field(default_factory=list)
 
 
-class Timeline:
+class TimelineBuilder:
     """Builds the steps and lines of an explanation from the parts that were chosen for it.
 
     `effects` has what each cause has done to the subjects. `marked` executions get the marker.
@@ -49,7 +49,7 @@ class Timeline:
 
     def __init__(
         self,
-        history: History,
+        history: TraceHistory,
         effects: dict[Cause, list[StepEffect]],
         marked: Collection[Execution] = (),
     ) -> None:
@@ -57,7 +57,7 @@ class Timeline:
         self._effects = effects
         self._marked = marked
 
-    def drafts_of(
+    def draft_steps(
         self, selected: Sequence[Execution], causes: Sequence[Cause], special: Sequence[StepDraft]
     ) -> list[StepDraft]:
         """Return the steps for some executions and `causes`, together with the `special` ones."""
@@ -90,12 +90,12 @@ class Timeline:
         Otherwise it goes under its cause, unless it only defines a constant of the program.
         """
         history = self._history
-        constants = _Entry(Position(-1, False, 0), None)
+        constants = _Entry(TracePosition(-1, False, 0), None)
         of_special = {draft: _Entry(draft.position, draft) for draft in special}
         of_cause: dict[Cause, list[Execution]] = {cause: [] for cause in causes}
         of_cause.update({draft.cause: [] for draft in special if draft.cause})
 
-        for execution in sorted(selected, key=lambda other: position_of_execution(history, other)):
+        for execution in sorted(selected, key=lambda other: locate_execution(history, other)):
             owner = self._claiming_step(execution, special, selected)
             if owner is not None and _has_room(of_special[owner].executions, execution):
                 of_special[owner].executions.append(execution)
@@ -130,11 +130,13 @@ class Timeline:
     ) -> bool:
         """Return whether another line of a device comes between an execution and its step."""
         statement = execution.statement
-        if statement.kind is Kind.LOOP or statement.function.is_body:  # they span the other lines
+        if (
+            statement.kind is StatementKind.LOOP or statement.function.is_body
+        ):  # they span the other lines
             return False
-        start = position_of_execution(self._history, execution)
+        start = locate_execution(self._history, execution)
         return any(
-            start < position_of_execution(self._history, other) < draft.position
+            start < locate_execution(self._history, other) < draft.position
             for other in selected
             if other.cause.device == draft.device and not _belongs_to(other, draft)
         )
@@ -150,14 +152,14 @@ class Timeline:
         """Return the steps of one cause. It takes several if it has many lines."""
         interruptions = [entry.position for entry in specials if entry.executions]
         other_lines = [
-            position_of_execution(self._history, other)
+            locate_execution(self._history, other)
             for other in shown
-            if other.cause is not cause and other.statement.kind is not Kind.LOOP
+            if other.cause is not cause and other.statement.kind is not StatementKind.LOOP
         ]
         parts = list(self._split(executions, [*interruptions, *other_lines])) or [[]]
         if executions and cause.kind == MESSAGE:
-            start = position_of_cause(self._history, cause)
-            end = position_of_execution(self._history, executions[0])
+            start = locate_cause(self._history, cause)
+            end = locate_execution(self._history, executions[0])
             if any(start <= other < end for other in interruptions):
                 parts.insert(0, [])  # the receipt, then the other step, and then these lines
         effects = self._effects_to_tell(cause, shown)
@@ -178,7 +180,7 @@ class Timeline:
         return entries
 
     def _split(
-        self, executions: list[Execution], interruptions: Sequence[Position]
+        self, executions: list[Execution], interruptions: Sequence[TracePosition]
     ) -> Iterator[list[Execution]]:
         """Yield runs of executions that fit under one step, and that no other step interrupts."""
         part: list[Execution] = []
@@ -191,14 +193,14 @@ class Timeline:
             yield part
 
     def _continues(
-        self, part: list[Execution], rest: list[Execution], interruptions: Sequence[Position]
+        self, part: list[Execution], rest: list[Execution], interruptions: Sequence[TracePosition]
     ) -> bool:
         previous = part[-1]
         execution = rest[0]
-        if execution.outer is previous and _has_room(part, execution):
+        if execution.parent is previous and _has_room(part, execution):
             return True
-        start = position_of_execution(self._history, previous)
-        end = position_of_execution(self._history, execution)
+        start = locate_execution(self._history, previous)
+        end = locate_execution(self._history, execution)
         if not _has_room(part, execution) or any(start < other < end for other in interruptions):
             return False
         if _root_call(execution) is not _root_call(previous):  # as a constructor and `run`
@@ -214,7 +216,7 @@ class Timeline:
         """Return the effects of a cause, apart from the events that a line under it shows."""
         history = self._history
         effects = self._effects.get(cause, [])
-        sent = history.sent_for(cause)
+        sent = history.get_sent_serials(cause)
         has_line_that_sends = any(other.cause is cause and other.events for other in shown)
         if not effects and sent and not has_line_that_sends:
             first = describe_event_effect(history, history.sends[sent[0]])
@@ -230,9 +232,9 @@ class Timeline:
         if not part and not effects and cause.kind not in (MESSAGE, TIMER):
             return None
         if part and (not is_opening or cause.kind != MESSAGE):
-            position = position_of_execution(history, part[0])
+            position = locate_execution(history, part[0])
         else:
-            position = position_of_cause(history, cause)
+            position = locate_cause(history, cause)
         step = cause.first_step if is_opening else part[0].step
         device = part[0].call.owner if part and cause.device is None else cause.device
 
@@ -263,16 +265,16 @@ class Timeline:
         if _is_constructing(part[0]) and is_opening:
             if root.owner is None:
                 return "At the start"
-            crashes = events_of(history, root.owner, "crash")
+            crashes = find_events(history, root.owner, "crash")
             if any(crash.clock <= part[0].number for crash in crashes):
                 return f"{capitalize_first(name)} is created anew, for its restart"
             return f"{capitalize_first(name)} is created"
         if cause.kind == OUTSIDE:
             owner = "" if root.owner is None else f" on {name}"
-            return f"The check calls {root.function.shown.name}(){owner}"
+            return f"The check calls {root.function.display_function.name}(){owner}"
         if is_opening and cause.kind != RESUME:
             return describe_cause(history, cause)
-        function = part[0].statement.function.shown.name
+        function = part[0].statement.function.display_function.name
         return f"{self._lead_in(cause, is_opening)}, {name} continues in {function}()"
 
     def _finish(self, draft: StepDraft, lines: tuple[int, ...], printed: list[str]) -> WhyStep:
@@ -303,7 +305,7 @@ class Timeline:
 
         printed: dict[_Entry, list[str]] = {}
         for line in self._history.printed.under(*of_cause):
-            position = position_of_execution(self._history, line.execution)
+            position = locate_execution(self._history, line.execution)
             first, *later = of_cause[line.cause]
             begun = [entry for entry in later if entry.position <= position]
             printed.setdefault(begun[-1] if begun else first, []).append(line.text)
@@ -318,12 +320,12 @@ def _belongs_to(execution: Execution, draft: StepDraft) -> bool:
         return True
     return any(
         caller in draft.evidence and caller.cause is execution.cause
-        for caller in execution.with_callers()
+        for caller in execution.iter_call_stack()
     )
 
 
-def _root_call(execution: Execution) -> Call:
-    *_, outermost = execution.with_callers()
+def _root_call(execution: Execution) -> TracedCall:
+    *_, outermost = execution.iter_call_stack()
     return outermost.call
 
 

@@ -9,9 +9,9 @@ from emulators.base.errors import Unresponsive
 from emulators.base.source_locations import SourceLocation
 from emulators.events.model import RawEvent
 from emulators.events.value_text import format_message
-from emulators.explanation.history import Happening
-from emulators.explanation.replay import ANOTHER_RUN, CutShort, Untraceable
-from emulators.explanation.tracer import STEPS, Tracer
+from emulators.explanation.replay import DIVERGENCE_REASON, CutShort, Untraceable
+from emulators.explanation.tracing.history import TracedEvent
+from emulators.explanation.tracing.tracer import MESSAGE_STEP_KINDS, Tracer
 from emulators.properties import subjects
 from emulators.properties.property_interface import PropertyInterface
 from emulators.properties.subjects import Subject
@@ -46,12 +46,14 @@ def has_seen_enough(tracer: Tracer, about: Sequence[Subject]) -> bool:
     """Return whether the rest of a run adds nothing: no call of a check, and no receipt."""
     return all(
         subject.kind != subjects.CALL
-        and (subject.kind != subjects.IGNORED or tracer.receipt_of(subject.path[0]) is not None)
+        and (subject.kind != subjects.IGNORED or tracer.find_receipt(subject.path[0]) is not None)
         for subject in about
     )
 
 
-def make_stop_condition(violation: Violation, tracer: Tracer) -> Callable[[Happening | None], bool]:
+def make_stop_condition(
+    violation: Violation, tracer: Tracer
+) -> Callable[[TracedEvent | None], bool]:
     """Return what tells that a replay has come to a violation: its property, or else its events.
 
     Of a long run, the part with the messages that it is about is enough.
@@ -69,7 +71,7 @@ def make_stop_condition(violation: Violation, tracer: Tracer) -> Callable[[Happe
     is_first_failure = violation.property == _FAILS and not (violation.events or violation.about)
     judges = cache(partial(_judges, tracer, violation))
 
-    def is_complete(happening: Happening | None) -> bool:
+    def is_complete(happening: TracedEvent | None) -> bool:
         if is_first_failure:
             return happening is not None and _is_failure_of_device(happening.event)
         if awaited and happening is not None:
@@ -81,7 +83,7 @@ def make_stop_condition(violation: Violation, tracer: Tracer) -> Callable[[Happe
         if is_of_events and not violation.at_end:
             return True
         is_long = is_of_messages and tracer.progress > OF_BEGINNING
-        return is_long and all(tracer.receipt_of(subject.path[0]) for subject in violation.about)
+        return is_long and all(tracer.find_receipt(subject.path[0]) for subject in violation.about)
 
     return is_complete
 
@@ -103,7 +105,7 @@ def find_subjects_in_run(
     if tracer.is_cut and not tracer.is_in_endless_loop:
         raise CutShort(tracer)
     if not _has_violation(tracer, violation) and not (tracer.is_cut and violation.at_end):
-        raise CutShort(tracer) if tracer.is_cut else Untraceable(ANOTHER_RUN)
+        raise CutShort(tracer) if tracer.is_cut else Untraceable(DIVERGENCE_REASON)
     return _with_devices(tracer, violation, about)
 
 
@@ -118,9 +120,9 @@ def find_flood_subjects(
 
 
 def _has_violation(tracer: Tracer, violation: Violation) -> bool:
-    if violation.property == _FAILS and not any(tracer.events("fail")):
+    if violation.property == _FAILS and not any(tracer.iter_events("fail")):
         return False
-    has_events = set(map(event_key, violation.events)) <= set(map(event_key, tracer.events()))
+    has_events = set(map(event_key, violation.events)) <= set(map(event_key, tracer.iter_events()))
     return has_events and _is_violated_alike(tracer, violation)
 
 
@@ -129,20 +131,22 @@ def _with_devices(tracer: Tracer, violation: Violation, about: list[Subject]) ->
     waiting = list(map(subjects.device, tracer.waiting))
     if violation.property in _OF_WAITING:
         return list(dict.fromkeys([*about, *waiting]))
-    failures = [subjects.event(event) for event in tracer.events() if _is_failure_of_device(event)]
+    failures = [
+        subjects.event(event) for event in tracer.iter_events() if _is_failure_of_device(event)
+    ]
     changed = [] if violation.changed is None else [subjects.device(violation.changed)]
     return about or failures[:1] or changed or waiting or list(map(subjects.device, tracer.devices))
 
 
 def _so_far(tracer: Tracer, about: list[Subject], like: RawEvent) -> list[Subject]:
     """Return the subjects of a run that was cut; a message `like` them stands for later ones."""
-    received = [*tracer.events("receive")][::-1][:_MOST_COMPARED]
+    received = [*tracer.iter_events("receive")][::-1][:_MOST_COMPARED]
     receipt = next((event for event in received if event[3][4] is like[3][4]), like)
     instead = {subjects.IGNORED: subjects.ignored(receipt)}
 
     def is_later(subject: Subject) -> bool:
         if subject.kind == subjects.EVENT:
-            return tracer.happening_of(subject) is None
+            return tracer.find_event(subject) is None
         return subject.kind in _OF_MESSAGES and subject.path[0] not in tracer.sends
 
     found = (
@@ -194,7 +198,7 @@ def _is_violated_alike(tracer: Tracer, violation: Violation) -> bool:
 
 def _send_like(tracer: Tracer, events: Sequence[RawEvent]) -> RawEvent | None:
     """Return the last traced send of a message with the content of some event's, or else any."""
-    sends = [*tracer.events("send")][::-1]
-    wanted = {format_message(event[3]) for event in events if event[0] in STEPS}
+    sends = [*tracer.iter_events("send")][::-1]
+    wanted = {format_message(event[3]) for event in events if event[0] in MESSAGE_STEP_KINDS}
     alike = (event for event in sends[:_MOST_COMPARED] if format_message(event[3]) in wanted)
     return next(alike, sends[0] if sends else None)

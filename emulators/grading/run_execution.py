@@ -30,7 +30,7 @@ from emulators.simulation.watchdog import strict_watchdog
 from emulators.stand_ins.output_capture import TextCapture, capture_output
 
 if TYPE_CHECKING:
-    from emulators.explanation.tracer import Tracer
+    from emulators.explanation.tracing.tracer import Tracer
     from emulators.export.run_data import RunRecorder
 
 MOST_OUTPUT = 1_000_000

@@ -8,25 +8,21 @@ from itertools import chain
 from emulators.base.device_names import device_name
 from emulators.events.envelopes import CLASS, DESTINATION, SENDER
 from emulators.events.value_text import format_message
-from emulators.explanation.dependences import Graph
-from emulators.explanation.executions import Execution
-from emulators.explanation.history import Happening, History
-from emulators.explanation.mailboxes import (
-    envelope_of,
-    events_of,
-    unread_by,
-)
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.omissions.return_reasons import reasons_for_return
 from emulators.explanation.omissions.unsent_messages import message_classes
-from emulators.explanation.positions import position_of_event
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.status_text import is_stopped_early
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, describe_time
+from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.mailboxes import find_events, find_unread_sends
+from emulators.explanation.tracing.positions import locate_event
 from emulators.properties import subjects
 
 
-def find_early_return(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
+def find_early_return(graph: DependenceGraph, leads: Sequence[Lead]) -> StepDraft | None:
     """Return the step in which a device that a violation names has returned with work undone."""
     for end, reasons in _returns_of(graph, _named_devices(graph.history, leads)):
         if undone := _describe_undone(graph, leads, end, stuck=()):
@@ -34,7 +30,7 @@ def find_early_return(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
     return None
 
 
-def find_return_of_partner(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
+def find_return_of_partner(graph: DependenceGraph, leads: Sequence[Lead]) -> StepDraft | None:
     """Return the step in which a device has returned that a stuck one may be waiting for.
 
     The mistake can be on either side: the stuck device may expect too much.
@@ -49,41 +45,41 @@ def find_return_of_partner(graph: Graph, leads: Sequence[Lead]) -> StepDraft | N
     return None
 
 
-def _is_about_all_devices(history: History, leads: Sequence[Lead]) -> bool:
+def _is_about_all_devices(history: TraceHistory, leads: Sequence[Lead]) -> bool:
     """Return whether a violation names all devices, as one does that has no subjects."""
     named = {lead.subject.device for lead in leads if lead.subject.kind == subjects.DEVICE}
     return named == set(history.devices)
 
 
 def _returns_of(
-    graph: Graph, devices: Iterable[int | None]
-) -> Iterator[tuple[Happening, list[Execution]]]:
+    graph: DependenceGraph, devices: Iterable[int | None]
+) -> Iterator[tuple[TracedEvent, list[Execution]]]:
     """Yield the end of each of some devices that the student's code has ended, with its reasons."""
     history = graph.history
     for device in dict.fromkeys(devices):
-        for end in events_of(history, device, "end")[-1:]:
-            reasons = reasons_for_return(graph, end) if end.clock <= history.moment else []
+        for end in find_events(history, device, "end")[-1:]:
+            reasons = reasons_for_return(graph, end) if end.clock <= history.goal_clock else []
             # If given code has made the decision, the device has stopped as the lecture intends.
-            if reasons and not graph.is_given(reasons[0].statement):
+            if reasons and not graph.is_provided(reasons[0].statement):
                 yield end, reasons
 
 
 def _draft_step(
-    history: History, end: Happening, reasons: list[Execution], undone: list[str]
+    history: TraceHistory, end: TracedEvent, reasons: list[Execution], undone: list[str]
 ) -> StepDraft:
     _, time, device, _ = end.event
     when = describe_time(history, time, end.number)
     text = " ".join([f"{when}, {device_name(device, history.names)} returns from run().", *undone])
-    return StepDraft(position_of_event(end), text, device, end.step, evidence=reasons)
+    return StepDraft(locate_event(end), text, device, end.step, evidence=reasons)
 
 
 def _describe_undone(
-    graph: Graph, leads: Sequence[Lead], end: Happening, stuck: Sequence[int]
+    graph: DependenceGraph, leads: Sequence[Lead], end: TracedEvent, stuck: Sequence[int]
 ) -> list[str]:
     """Return sentences about what a device had not sent, and not read, when it returned."""
     history = graph.history
     _, _, device, _ = end.event
-    unread = unread_by(history, device)
+    unread = find_unread_sends(history, device)
     named = [lead.happening for lead in leads if lead.happening and lead.happening in unread]
     unsent = _describe_unsent(history, device, leads, stuck)
     sentences = [unsent] if unsent else []
@@ -92,20 +88,20 @@ def _describe_undone(
     return sentences
 
 
-def _named_devices(history: History, leads: Sequence[Lead]) -> Iterator[int | None]:
+def _named_devices(history: TraceHistory, leads: Sequence[Lead]) -> Iterator[int | None]:
     """Yield the devices from which a violation expected more, the most certain one first."""
     for lead in leads:
         send = lead.happening if lead.subject.kind == subjects.IGNORED else None
         if send is not None and send.kind == "send" and not lead.handled:
-            destination = envelope_of(send)[DESTINATION]
-            if send in unread_by(history, destination):
+            destination = send.envelope[DESTINATION]
+            if send in find_unread_sends(history, destination):
                 yield destination
     for lead in leads:
         if lead.subject.kind in (subjects.DEVICE, subjects.MISSING):
             yield lead.subject.device
 
 
-def _stuck_devices(graph: Graph, leads: Sequence[Lead]) -> list[int]:
+def _stuck_devices(graph: DependenceGraph, leads: Sequence[Lead]) -> list[int]:
     """Return the waiting devices that a violation names, or else all that the run has left."""
     history = graph.history
     named = [lead.subject.device for lead in leads if lead.subject.kind == subjects.DEVICE]
@@ -116,26 +112,28 @@ def _stuck_devices(graph: Graph, leads: Sequence[Lead]) -> list[int]:
     return [
         device
         for device, waiting in history.waiting.items()
-        if waiting is not None and not graph.is_given(waiting.statement)
+        if waiting is not None and not graph.is_provided(waiting.statement)
     ]
 
 
-def _partners_of(graph: Graph, stuck: Sequence[int]) -> Iterator[int]:
+def _partners_of(graph: DependenceGraph, stuck: Sequence[int]) -> Iterator[int]:
     """Yield the devices that stuck ones may wait for, first those that they have written to."""
     if not stuck:
         return
     history = graph.history
-    returned = [device for _, _, device, _ in history.events("end")]
+    returned = [device for _, _, device, _ in history.iter_events("end")]
     for device in returned:
-        if any(envelope_of(send)[SENDER] in stuck for send in unread_by(history, device)):
+        if any(send.envelope[SENDER] in stuck for send in find_unread_sends(history, device)):
             yield device
-    for _, _, sender, envelope in history.events("send"):
+    for _, _, sender, envelope in history.iter_events("send"):
         if sender in stuck and envelope[DESTINATION] in returned:
             yield envelope[DESTINATION]
-    sends = list(history.events("send"))
+    sends = list(history.iter_events("send"))
     yield from (sender for _, _, sender, envelope in sends if envelope[DESTINATION] in stuck)
     yield from (
-        device for device in returned if graph.skipped(["send()"], device, -1, history.moment)
+        device
+        for device in returned
+        if graph.find_skipping_conditions(["send()"], device, -1, history.goal_clock)
     )
     # A device that has never sent anything may be one that only listens.
     yield from (sender for _, _, sender, _ in sends)
@@ -143,23 +141,23 @@ def _partners_of(graph: Graph, stuck: Sequence[int]) -> Iterator[int]:
 
 
 def _describe_unsent(
-    history: History, device: int, leads: Sequence[Lead], stuck: Sequence[int]
+    history: TraceHistory, device: int, leads: Sequence[Lead], stuck: Sequence[int]
 ) -> str:
     """Return a sentence about what a device has not sent before it returned, or else ""."""
     if history.gaps:
         return ""
-    sends = events_of(history, device, "send")
-    if not sends and events_of(history, device, "undeliverable"):
+    sends = find_events(history, device, "send")
+    if not sends and find_events(history, device, "undeliverable"):
         return "None of its messages had a valid address."
     if not sends:
         return "It never sent a message."
 
-    sent_classes = {envelope_of(send)[CLASS].__name__ for send in sends}
+    sent_classes = {send.envelope[CLASS].__name__ for send in sends}
     for name in _expected_classes(history, device, leads):
         if name not in sent_classes:
             return f"It never sent any {name}."
 
-    destinations = [envelope_of(send)[DESTINATION] for send in sends]
+    destinations = [send.envelope[DESTINATION] for send in sends]
     for other in stuck:
         if other not in destinations:
             return f"It never sent anything to {device_name(other, history.names)}."
@@ -167,7 +165,7 @@ def _describe_unsent(
     last_send = sends[-1]
     later_receipts = (
         receipt
-        for receipt in reversed(events_of(history, device, "receive"))
+        for receipt in reversed(find_events(history, device, "receive"))
         if receipt.number > last_send.number
     )
     last_receipt = next(later_receipts, None)
@@ -184,7 +182,7 @@ def _describe_unsent(
     return f"It never sent anything after it received {received}. It last sent {sent}."
 
 
-def _expected_classes(history: History, device: int, leads: Sequence[Lead]) -> Iterator[str]:
+def _expected_classes(history: TraceHistory, device: int, leads: Sequence[Lead]) -> Iterator[str]:
     """Yield the classes of messages that the violation misses from a device."""
     known = message_classes(history)
     for lead in leads:
@@ -194,14 +192,14 @@ def _expected_classes(history: History, device: int, leads: Sequence[Lead]) -> I
                 yield name
 
 
-def _describe_unread(history: History, send: Happening, others: int) -> str:
+def _describe_unread(history: TraceHistory, send: TracedEvent, others: int) -> str:
     """Return a sentence about a message that a device has left unread, with so many `others`."""
-    envelope = envelope_of(send)
+    envelope = send.envelope
     is_from_itself = envelope[SENDER] == envelope[DESTINATION]
     sender = "itself" if is_from_itself else device_name(envelope[SENDER], history.names)
     text = f"It never reads {_message_of(send)} from {sender}"
     return f"{text} (and {others:,} more)." if others else f"{text}."
 
 
-def _message_of(happening: Happening) -> str:
-    return format_message(envelope_of(happening), MAX_MESSAGE_LENGTH)
+def _message_of(happening: TracedEvent) -> str:
+    return format_message(happening.envelope, MAX_MESSAGE_LENGTH)

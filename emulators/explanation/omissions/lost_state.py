@@ -9,16 +9,18 @@ from typing import NamedTuple
 from emulators.base.device_names import capitalize_first, device_name
 from emulators.events.outlines import Collection
 from emulators.events.snapshots import ABSENT
-from emulators.explanation.dependences import STABLE, Graph, lost_by
-from emulators.explanation.executions import Execution, Write
-from emulators.explanation.history import Happening, History
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.execution_traits import find_restart_write
+from emulators.explanation.history_search import STABLE
 from emulators.explanation.line_text import format_change
-from emulators.explanation.mailboxes import events_of
-from emulators.explanation.positions import position_of_event, position_of_execution
 from emulators.explanation.slicing import Reached
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import describe_change, describe_time
+from emulators.explanation.tracing.executions import Execution, Write
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.mailboxes import find_events
+from emulators.explanation.tracing.positions import locate_event, locate_execution
 
 _MAX_DISTANCE = 5.0
 """State that is read farther from the violation has too little to do with it."""
@@ -30,13 +32,13 @@ _MAX_LOOK_BACK = 200
 class _Loss(NamedTuple):
     """A value that is lost in a restart: the `change` in words, and the constructor's line."""
 
-    restart: Happening
+    restart: TracedEvent
     change: str
     reset_by: Execution | None
 
 
 def find_loss_in_restart(
-    graph: Graph, leads: Sequence[Lead], reached: Sequence[Reached]
+    graph: DependenceGraph, leads: Sequence[Lead], reached: Sequence[Reached]
 ) -> StepDraft | None:
     """Return the restart in which a device has lost a value that the failure depends on."""
     history = graph.history
@@ -46,31 +48,31 @@ def find_loss_in_restart(
     _, _, device, _ = loss.restart.event
     name = capitalize_first(device_name(device, history.names))
     return StepDraft(
-        position_of_event(loss.restart),
+        locate_event(loss.restart),
         f"{name} crashes and restarts.",
         device,
         loss.restart.step,
-        evidence=list(filter(None, [graph.constant(STABLE, device), loss.reset_by])),
+        evidence=list(filter(None, [graph.find_constant(STABLE, device), loss.reset_by])),
         effect=f"{loss.change}: lost in the restart",
         is_fault=True,
     )
 
 
 def _losses_in_restarts(
-    history: History, leads: Sequence[Lead], reached: Sequence[Reached]
+    history: TraceHistory, leads: Sequence[Lead], reached: Sequence[Reached]
 ) -> Iterator[_Loss]:
     for lead in leads:
         for change in reversed(lead.changes[-2:]):
             if not change.is_restart:
                 continue
-            restarts = events_of(history, lead.subject.device, "restart")
+            restarts = find_events(history, lead.subject.device, "restart")
             earlier = [restart for restart in restarts if restart.clock <= change.clock]
             if earlier:
                 text = describe_change(history.values[lead.subject], change.old, change.new)
                 yield _Loss(earlier[-1], text, change.execution)
     for execution in _near(reached):
-        for reset in filter(None, (lost_by(write) for _, write in execution.reads)):
-            for restart in events_of(history, execution.cause.device, "restart"):
+        for reset in filter(None, (find_restart_write(write) for _, write in execution.reads)):
+            for restart in find_events(history, execution.cause.device, "restart"):
                 if restart.number == reset.restart:
                     text = format_change(reset.key, reset.old, reset.new)
                     yield _Loss(restart, text, reset.execution)
@@ -80,7 +82,7 @@ def _near(reached: Sequence[Reached]) -> list[Execution]:
     return [execution for distance, execution, _ in reached if distance <= _MAX_DISTANCE]
 
 
-def find_loss_in_transfer(graph: Graph, reached: Sequence[Reached]) -> list[StepDraft]:
+def find_loss_in_transfer(graph: DependenceGraph, reached: Sequence[Reached]) -> list[StepDraft]:
     """Return the steps in which state was saved and taken over, if a part that matters got lost.
 
     A part is lost if the device that saved the state had entries in a collection, and the device
@@ -96,7 +98,7 @@ def find_loss_in_transfer(graph: Graph, reached: Sequence[Reached]) -> list[Step
                 continue
             if origin.cause.device == device and not _has_restarted(history, origin, install):
                 continue
-            end_of_step = graph.done_for(install.cause)[-1].number + 1
+            end_of_step = graph.get_executions(install.cause)[-1].number + 1
             for name in names:
                 saved = _size_of(history, origin.cause.device, name, origin.number)
                 if saved and not _size_of(history, device, name, end_of_step):
@@ -120,17 +122,17 @@ def _is_collection(write: Write) -> bool:
     return isinstance(write.new, Collection)
 
 
-def _writes_of(history: History, device: int | None, before: int) -> Iterator[Write]:
+def _writes_of(history: TraceHistory, device: int | None, before: int) -> Iterator[Write]:
     """Yield the writes of a device before an execution, the latest first."""
     for execution in reversed(history.executions[:before]):
         if execution.writes and execution.cause.device == device:
             yield from reversed(execution.writes)
 
 
-def _replacements(history: History, device: int, names: Sequence[str]) -> Iterator[Execution]:
+def _replacements(history: TraceHistory, device: int, names: Sequence[str]) -> Iterator[Execution]:
     """Yield the last execution that has replaced each of some collections of a device."""
     remaining = set(names)
-    for write in _writes_of(history, device, history.moment):
+    for write in _writes_of(history, device, history.goal_clock):
         if write.is_attribute and write.key in remaining:
             remaining.remove(write.key)
             yield write.execution
@@ -138,7 +140,7 @@ def _replacements(history: History, device: int, names: Sequence[str]) -> Iterat
             return
 
 
-def _origin_of(graph: Graph, install: Execution) -> Execution | None:
+def _origin_of(graph: DependenceGraph, install: Execution) -> Execution | None:
     """Follow a value back through variables, attributes and messages to where it was built."""
     execution = install
     for _ in range(_MAX_COPIES):
@@ -161,10 +163,10 @@ def _reads_state_of_name(source: Execution, install: Execution) -> bool:
     return is_earlier_step and any(name in replaced for name, _ in source.reads)
 
 
-def _source_of(graph: Graph, execution: Execution) -> Execution | None:
+def _source_of(graph: DependenceGraph, execution: Execution) -> Execution | None:
     """Return the execution from which another one has got the compound value that it passes on."""
     for message in execution.messages:
-        if (send := graph.send_of(message)) is not None:
+        if (send := graph.find_send(message)) is not None:
             return send.execution
     for _, write in execution.reads:
         if write is not None and write.is_attribute and _is_collection(write):
@@ -175,18 +177,18 @@ def _source_of(graph: Graph, execution: Execution) -> Execution | None:
         if other.number < execution.number
     ]
     for other in reversed(earlier):
-        if not set(other.statement.binds).isdisjoint(execution.statement.reads):
+        if not set(other.statement.bound_names).isdisjoint(execution.statement.read_names):
             return other
     parameters = set(execution.call.function.parameters) - {"self"}
-    return None if parameters.isdisjoint(execution.statement.reads) else execution.call.caller
+    return None if parameters.isdisjoint(execution.statement.read_names) else execution.call.caller
 
 
-def _has_restarted(history: History, origin: Execution, install: Execution) -> bool:
-    restarts = events_of(history, install.cause.device, "restart")
+def _has_restarted(history: TraceHistory, origin: Execution, install: Execution) -> bool:
+    restarts = find_events(history, install.cause.device, "restart")
     return any(origin.number < restart.clock for restart in restarts)
 
 
-def _size_of(history: History, device: int, name: str, before: int) -> int:
+def _size_of(history: TraceHistory, device: int, name: str, before: int) -> int:
     """Return how many entries a collection of a device has at least, going by its writes."""
     is_present: dict[object, bool] = {}
     for write in _writes_of(history, device, before):
@@ -214,7 +216,7 @@ def _is_write_to(write: Write, name: str) -> bool:
 
 
 def _describe_transfer(
-    history: History, origin: Execution, install: Execution, name: str, size: int
+    history: TraceHistory, origin: Execution, install: Execution, name: str, size: int
 ) -> list[StepDraft]:
     entries = "1 entry" if size == 1 else f"{size} entries"
     texts = {
@@ -228,7 +230,7 @@ def _describe_transfer(
         when = describe_time(history, cause.time, cause.number)
         drafts.append(
             StepDraft(
-                position_of_execution(history, execution),
+                locate_execution(history, execution),
                 f"{when}, {device_name(cause.device, history.names)} {text}",
                 cause.device,
                 execution.step,

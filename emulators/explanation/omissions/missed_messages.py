@@ -8,21 +8,20 @@ from collections.abc import Iterator, Sequence
 from emulators.base.device_names import device_name
 from emulators.events.envelopes import ARRIVES, SENDER, SENT, SERIAL
 from emulators.events.value_text import format_message
-from emulators.explanation.dependences import Graph
-from emulators.explanation.executions import OUTSIDE, Cause, Execution
-from emulators.explanation.history import Happening, History
-from emulators.explanation.mailboxes import (
-    READS_WITHOUT_WAITING,
-    envelope_of,
-    events_of,
-    sends_to,
-)
-from emulators.explanation.positions import position_of_cause, position_of_execution
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.slicing import Reached
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.statements import Statement, effects_of
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, describe_cause, describe_time
+from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.mailboxes import (
+    NONBLOCKING_RECEIVE_CALLS,
+    find_events,
+    find_sends_to,
+)
+from emulators.explanation.tracing.positions import locate_cause, locate_execution
+from emulators.explanation.tracing.statements import Statement, find_effects
 from emulators.properties import subjects
 
 _MAX_DISTANCE = 6.0
@@ -31,18 +30,18 @@ _AS_CLOSE = 1.0
 """Two lines whose distances differ by no more than this matter equally."""
 
 
-def find_dropped_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
+def find_dropped_message(graph: DependenceGraph, leads: Sequence[Lead]) -> StepDraft | None:
     """Return the step in which a device has received a message that it needed, without effect."""
     history = graph.history
     for receipt, refusal in _needed_receipts(graph, leads):
-        has_written = any(execution.writes for execution in graph.done_for(receipt))
+        has_written = any(execution.writes for execution in graph.get_executions(receipt))
         if has_written or graph.has_had_effect(receipt) or receipt.taken_by is None:
             continue
         evidence = refusal if refusal is not None and refusal.cause is receipt else None
         if evidence is None and not receipt.is_used:
             evidence = receipt.taken_by
         return StepDraft(
-            position_of_cause(history, receipt),
+            locate_cause(history, receipt),
             f"{describe_cause(history, receipt)}, and does nothing with it.",
             receipt.device,
             receipt.first_step,
@@ -53,7 +52,7 @@ def find_dropped_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | Non
 
 
 def _needed_receipts(
-    graph: Graph, leads: Sequence[Lead]
+    graph: DependenceGraph, leads: Sequence[Lead]
 ) -> Iterator[tuple[Cause, Execution | None]]:
     """Yield receipts that should have had an effect, each with the condition that prevented it."""
     for lead in leads:
@@ -64,14 +63,14 @@ def _needed_receipts(
         if lead.subject.kind != subjects.DEVICE or device not in graph.history.waiting:
             continue
         # A stuck device may be waiting for a message that it has thrown away unopened.
-        for happening in reversed(events_of(graph.history, device, "receive")):
+        for happening in reversed(find_events(graph.history, device, "receive")):
             if happening.cause is not None and _is_discarded(graph.history, happening.cause):
                 yield happening.cause, None
         if lead.handled and lead.refusal is not None:
             yield lead.handled[0], lead.refusal
 
 
-def _is_discarded(history: History, receipt: Cause) -> bool:
+def _is_discarded(history: TraceHistory, receipt: Cause) -> bool:
     """Return whether a ``while`` loop has taken a message unopened, and asked for the next one.
 
     Otherwise, its mere arrival may have been a signal to go on, or may have been counted.
@@ -89,7 +88,7 @@ def _is_in_while_loop(execution: Execution) -> bool:
     return statement.loop is not None and any(head.lines[0] == statement.loop[0] for head in heads)
 
 
-def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | None:
+def find_early_read(graph: DependenceGraph, reached: Sequence[Reached]) -> StepDraft | None:
     """Return the step in which a device has found no mail, although some was on its way.
 
     The failure must depend on that read, and the device must not simply have tried again.
@@ -99,7 +98,7 @@ def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | Non
         execution = entry.execution
         if entry.distance > _MAX_DISTANCE or history.gaps:
             break
-        if not _is_empty_read(execution) or graph.is_given(execution.statement):
+        if not _is_empty_read(execution) or graph.is_provided(execution.statement):
             continue
         pending = _on_the_way(history, execution)
         if not pending or _ends_a_batch(history, execution):
@@ -111,7 +110,7 @@ def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | Non
     return None
 
 
-def find_read_before_answer(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
+def find_read_before_answer(graph: DependenceGraph, leads: Sequence[Lead]) -> StepDraft | None:
     """Return a read that has found no mail, if another line then threw away what it missed."""
     history = graph.history
     for lead in leads:
@@ -120,24 +119,24 @@ def find_read_before_answer(graph: Graph, leads: Sequence[Lead]) -> StepDraft | 
         )
         if receipt is None or receipt.taken_by is None or lead.happening is None or history.gaps:
             continue
-        if receipt.is_used and not graph.is_given(receipt.taken_by.statement):
+        if receipt.is_used and not graph.is_provided(receipt.taken_by.statement):
             continue
         # The message can be the answer only to something that the device had sent by then.
-        sends = events_of(history, receipt.device, "send")
-        for read in graph.last_executions(receipt.device, receipt.taken_by.number):
+        sends = find_events(history, receipt.device, "send")
+        for read in graph.find_last_executions(receipt.device, receipt.taken_by.number):
             if not sends or read.number < sends[0].clock:
                 break
-            is_own = not graph.is_given(read.statement)
+            is_own = not graph.is_provided(read.statement)
             if is_own and _is_empty_read(read) and not _is_same_poll(read, receipt.taken_by):
                 return _describe_early_read(history, read, [lead.happening])
     return None
 
 
 def _is_made_up_for(
-    history: History, pending: Sequence[Happening], read: Reached, reached: Sequence[Reached]
+    history: TraceHistory, pending: Sequence[TracedEvent], read: Reached, reached: Sequence[Reached]
 ) -> bool:
     """Return whether a line that the failure depends on as closely has got the mail later."""
-    receipts = [history.receipt_of(envelope_of(send)[SERIAL]) for send in pending]
+    receipts = [history.find_receipt(send.envelope[SERIAL]) for send in pending]
     takers = {receipt.taken_by for receipt in receipts if receipt is not None}
     return any(
         entry.execution in takers and entry.distance <= read.distance + _AS_CLOSE
@@ -149,7 +148,7 @@ def _is_empty_read(execution: Execution) -> bool:
     if _may_skip_read(execution.statement):
         return False
     return (
-        not execution.statement.effects.isdisjoint(READS_WITHOUT_WAITING)
+        not execution.statement.effects.isdisjoint(NONBLOCKING_RECEIVE_CALLS)
         and not execution.messages
         and execution.cause.kind != OUTSIDE
         and any(name.lstrip("_") == "medium" for name, _ in execution.reads)
@@ -165,23 +164,23 @@ def _may_skip_read(statement: Statement) -> bool:
                 optional += [part.body, part.orelse]
             elif isinstance(part, ast.BoolOp):
                 optional += part.values[1:]
-    return not effects_of(optional, statement.function).isdisjoint(READS_WITHOUT_WAITING)
+    return not find_effects(optional, statement.function).isdisjoint(NONBLOCKING_RECEIVE_CALLS)
 
 
-def _on_the_way(history: History, read: Execution) -> list[Happening]:
+def _on_the_way(history: TraceHistory, read: Execution) -> list[TracedEvent]:
     """Return the sends to a device that were made by the time of a read, and arrive after it."""
     time = read.cause.time
     pending = []
-    for send in sends_to(history, read.cause.device):
-        envelope = envelope_of(send)
+    for send in find_sends_to(history, read.cause.device):
+        envelope = send.envelope
         if envelope[SENT] <= time < envelope[ARRIVES]:
             pending.append(send)
     return pending
 
 
-def _ends_a_batch(history: History, read: Execution) -> bool:
+def _ends_a_batch(history: TraceHistory, read: Execution) -> bool:
     """Return whether a read has only found that there is no more mail after that just received."""
-    for receipt in reversed(events_of(history, read.cause.device, "receive")):
+    for receipt in reversed(find_events(history, read.cause.device, "receive")):
         if receipt.clock <= read.number:
             taker = receipt.execution
             is_just_now = receipt.time == read.cause.time
@@ -189,11 +188,13 @@ def _ends_a_batch(history: History, read: Execution) -> bool:
     return False
 
 
-def _is_tried_again(history: History, read: Execution) -> bool:
+def _is_tried_again(history: TraceHistory, read: Execution) -> bool:
     """Return whether a read is a poll: its line asks again before any other line gets a message."""
     device = read.cause.device
     later = (
-        receipt for receipt in events_of(history, device, "receive") if receipt.clock > read.number
+        receipt
+        for receipt in find_events(history, device, "receive")
+        if receipt.clock > read.number
     )
     receipt = next(later, None)
     if receipt is not None:
@@ -206,16 +207,21 @@ def _is_same_poll(read: Execution, taker: Execution) -> bool:
     if taker.statement is read.statement:
         return True
     # As in `letter = receive()`, followed by a loop that asks again while `letter is None`.
-    return bool(read.statement.binds) and read.statement.binds == taker.statement.binds
+    return (
+        bool(read.statement.bound_names)
+        and read.statement.bound_names == taker.statement.bound_names
+    )
 
 
-def _describe_early_read(history: History, read: Execution, pending: list[Happening]) -> StepDraft:
+def _describe_early_read(
+    history: TraceHistory, read: Execution, pending: list[TracedEvent]
+) -> StepDraft:
     device = read.cause.device
     assert device is not None
     when = describe_time(history, read.cause.time, read.cause.number)
     text = f"{when}, {device_name(device, history.names)} reads its mail, and finds none."
 
-    envelope = envelope_of(pending[0])
+    envelope = pending[0].envelope
     if len(pending) == 1:
         sender = device_name(envelope[SENDER], history.names)
         mail = f"{format_message(envelope, MAX_MESSAGE_LENGTH)} from {sender}"
@@ -227,5 +233,5 @@ def _describe_early_read(history: History, read: Execution, pending: list[Happen
         text += " can be read only in the next round."
     else:
         text += " cannot have arrived yet."
-    position = position_of_execution(history, read)
+    position = locate_execution(history, read)
     return StepDraft(position, text, device, read.step, evidence=[read])

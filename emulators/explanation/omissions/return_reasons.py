@@ -5,17 +5,18 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 
-from emulators.explanation.dependences import Graph
-from emulators.explanation.executions import Call, Execution
-from emulators.explanation.history import Happening
-from emulators.explanation.mailboxes import READS_OF_MAIL
-from emulators.explanation.statements import Kind
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.tracing.calls import TracedCall
+from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.history import TracedEvent
+from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
+from emulators.explanation.tracing.statements import StatementKind
 
 _MAX_LOOK_BACK = 200
 """How many of the last executions of a call are searched."""
 
 
-def reasons_for_return(graph: Graph, end: Happening) -> list[Execution]:
+def reasons_for_return(graph: DependenceGraph, end: TracedEvent) -> list[Execution]:
     """Return the executions that have made `run` return, the one that computed the answer first."""
     run = _call_of_run(graph, end)
     if run is None:
@@ -36,16 +37,16 @@ def _is_jump(execution: Execution) -> bool:
     return any(isinstance(node, (ast.Return, ast.Break)) for node in execution.statement.nodes)
 
 
-def _call_of_run(graph: Graph, end: Happening) -> Call | None:
+def _call_of_run(graph: DependenceGraph, end: TracedEvent) -> TracedCall | None:
     _, _, device, _ = end.event
-    for execution in graph.last_executions(device, end.clock):
-        *_, outermost = execution.with_callers()
+    for execution in graph.find_last_executions(device, end.clock):
+        *_, outermost = execution.iter_call_stack()
         if outermost.statement.function.name == "run":
             return outermost.call
     return None
 
 
-def _exit_of(graph: Graph, run: Call) -> Execution:
+def _exit_of(graph: DependenceGraph, run: TracedCall) -> Execution:
     """Return the execution after which `run` has stopped taking messages.
 
     That is the condition that has left the function or its last loop over messages, or the head of
@@ -54,12 +55,12 @@ def _exit_of(graph: Graph, run: Call) -> Execution:
     execution = _last_reader(graph, run)
     while (callee := _delegate_of(execution)) is not None:
         execution = _last_reader(graph, callee)
-    if execution.statement.kind is Kind.TEST or not _reads_mail(execution):
+    if execution.statement.kind is StatementKind.TEST or not _reads_mail(execution):
         return execution
     return _outermost_loop_around(execution)
 
 
-def _last_reader(graph: Graph, call: Call) -> Execution:
+def _last_reader(graph: DependenceGraph, call: TracedCall) -> Execution:
     """Return the last execution of a call that takes a message or ends that, or else its last."""
     recent = call.executions[-_MAX_LOOK_BACK:]
     for execution in reversed(recent):
@@ -68,7 +69,7 @@ def _last_reader(graph: Graph, call: Call) -> Execution:
     return recent[-1]
 
 
-def _delegate_of(execution: Execution) -> Call | None:
+def _delegate_of(execution: Execution) -> TracedCall | None:
     """Return the call to which a statement leaves all the sending and receiving of its function."""
     statement = execution.statement
     callees = _callees_of(execution)
@@ -79,13 +80,17 @@ def _delegate_of(execution: Execution) -> Call | None:
     return None if any(other.events or _reads_mail(other) for other in others) else callees[-1]
 
 
-def _ends_reading(graph: Graph, execution: Execution, recent: Sequence[Execution]) -> bool:
+def _ends_reading(
+    graph: DependenceGraph, execution: Execution, recent: Sequence[Execution]
+) -> bool:
     """Return whether a condition has left its function, or a loop that takes messages."""
     statement = execution.statement
-    if statement.kind is not Kind.TEST or execution.outcome is None:
+    if statement.kind is not StatementKind.TEST or execution.outcome is None:
         return False
     if statement.is_while:
-        return not execution.outcome and not graph.skips(execution).isdisjoint(READS_OF_MAIL)
+        return not execution.outcome and not graph.find_skipped_effects(execution).isdisjoint(
+            RECEIVE_CALLS
+        )
 
     # `branches` has the code that an outcome skips, so the opposite one has the code that ran.
     taken = [
@@ -104,16 +109,16 @@ def _reads_mail(execution: Execution) -> bool:
     pending = [execution]
     while pending:
         current = pending.pop()
-        if not current.statement.effects.isdisjoint(READS_OF_MAIL):
+        if not current.statement.effects.isdisjoint(RECEIVE_CALLS):
             return True
         for call in _callees_of(current):
             pending += call.executions[-_MAX_LOOK_BACK:]
     return False
 
 
-def _callees_of(execution: Execution) -> list[Call]:
-    inner = execution.inner or ()
-    return [call for call in inner if isinstance(call, Call) and call.executions]
+def _callees_of(execution: Execution) -> list[TracedCall]:
+    inner = execution.children or ()
+    return [call for call in inner if isinstance(call, TracedCall) and call.executions]
 
 
 def _outermost_loop_around(execution: Execution) -> Execution:
@@ -122,7 +127,7 @@ def _outermost_loop_around(execution: Execution) -> Execution:
     heads = [
         other
         for other in execution.call.executions
-        if other.statement.kind is Kind.LOOP and line in (other.statement.loop or ())
+        if other.statement.kind is StatementKind.LOOP and line in (other.statement.loop or ())
     ]
     if not heads:
         return execution
@@ -131,13 +136,13 @@ def _outermost_loop_around(execution: Execution) -> Execution:
 
 def _result_in(execution: Execution) -> Execution | None:
     """Return the statement by which the last function that a condition calls has returned."""
-    if execution.statement.kind not in (Kind.TEST, Kind.RETURN):
+    if execution.statement.kind not in (StatementKind.TEST, StatementKind.RETURN):
         return None
     calls = _callees_of(execution)
     if not calls:
         return None
     last = calls[-1].executions[-1]
-    if last.statement.kind is not Kind.RETURN:
+    if last.statement.kind is not StatementKind.RETURN:
         return None
     if last.values or len(calls[-1].executions) == 1:
         return last

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from emulators.explanation.dependences import Graph
-from emulators.explanation.executions import Execution
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.omissions.early_returns import find_early_return, find_return_of_partner
 from emulators.explanation.omissions.lost_state import find_loss_in_restart, find_loss_in_transfer
 from emulators.explanation.omissions.missed_messages import (
@@ -22,6 +21,7 @@ from emulators.explanation.omissions.waiting import find_waiting_devices
 from emulators.explanation.slicing import Reached, nearest
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.tracing.executions import Execution
 
 _DISTANCE = 0.8
 """How far from a violation the lines are that show what did not happen."""
@@ -51,7 +51,10 @@ class Omissions:
 
 
 def find_omissions(
-    graph: Graph, leads: Sequence[Lead], central: Sequence[Lead], starts: Sequence[Reached]
+    graph: DependenceGraph,
+    leads: Sequence[Lead],
+    central: Sequence[Lead],
+    starts: Sequence[Reached],
 ) -> Omissions:
     """Return the omissions behind a violation. The `central` leads are those that it names."""
     early_return = find_early_return(graph, central)

@@ -6,14 +6,14 @@ from collections.abc import Iterator, Sequence
 
 from emulators.base.device_names import capitalize_first, device_name, list_devices
 from emulators.base.phrases import wait_or_waits
-from emulators.explanation.dependences import Graph
-from emulators.explanation.executions import Execution
-from emulators.explanation.history import History
-from emulators.explanation.positions import Position
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.statements import Kind, Statement
 from emulators.explanation.status_text import is_busy, is_stopped_early, last_message_to, place_of
 from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.history import TraceHistory
+from emulators.explanation.tracing.positions import TracePosition
+from emulators.explanation.tracing.statements import Statement, StatementKind
 from emulators.properties import subjects
 
 _MAX_OTHER_PLACES = 2
@@ -21,7 +21,7 @@ _MAX_LOOK_BACK = 200
 
 
 def find_waiting_devices(
-    graph: Graph, leads: Sequence[Lead], has_early_return: bool
+    graph: DependenceGraph, leads: Sequence[Lead], has_early_return: bool
 ) -> StepDraft | None:
     """Return the last step of a run: who is still waiting, and on which condition.
 
@@ -47,7 +47,7 @@ def find_waiting_devices(
         sentences.append(last_message_to(graph, stuck[0]))
     sentences += _describe_others(history, first, others)
     return StepDraft(
-        Position(len(history.executions) + 1, False, 0),
+        TracePosition(len(history.executions) + 1, False, 0),
         " ".join(sentences),
         first,
         history.steps,
@@ -55,7 +55,7 @@ def find_waiting_devices(
     )
 
 
-def _describe_others(history: History, first: int, others: list[int]) -> Iterator[str]:
+def _describe_others(history: TraceHistory, first: int, others: list[int]) -> Iterator[str]:
     """Yield a sentence for each place at which some of the other devices wait."""
     statement = _statement_of(history, first)
     alike = [other for other in others if statement and _statement_of(history, other) is statement]
@@ -71,18 +71,18 @@ def _describe_others(history: History, first: int, others: list[int]) -> Iterato
         yield f"{name} {place} (and {len(more)} more)." if more else f"{name} {place}."
 
 
-def _statement_of(history: History, device: int) -> Statement | None:
+def _statement_of(history: TraceHistory, device: int) -> Statement | None:
     waiting = history.waiting[device]
     return waiting.statement if waiting else None
 
 
 def _loop_condition(waiting: Execution) -> Execution | None:
     """Return the condition that has last kept a device in the ``while`` loop in which it waits."""
-    for execution in waiting.with_callers():
+    for execution in waiting.iter_call_stack():
         line = execution.statement.lines[0]
         for earlier in reversed(execution.call.executions[-_MAX_LOOK_BACK:]):
             statement = earlier.statement
-            is_loop = statement.kind is Kind.TEST and statement.is_while
+            is_loop = statement.kind is StatementKind.TEST and statement.is_while
             if is_loop and line in statement.block and not statement.is_endless:
                 return earlier
     return None

@@ -9,7 +9,7 @@ from types import FrameType
 
 from emulators.course.layout import LectureLayout
 from emulators.events.model import RawEvent
-from emulators.explanation.executions import Cause, Execution
+from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.Medium import Medium
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
@@ -45,7 +45,7 @@ class Batches:
         """The number of executions at the last receipt."""
         self._unfinished: dict[int, list[Receipt]] = {}
         """The receipts of a `receive_all` that has not returned, because its device is paused."""
-        tracer.on_turn = self._on_turn
+        tracer.on_message_change = self._on_turn
         tracer.on_exhausted = self._on_exhausted
 
     def goes_on(self, event: RawEvent) -> bool:

@@ -16,9 +16,9 @@ from emulators.course.declaration import Picture
 from emulators.course.layout import LectureLayout
 from emulators.events.envelopes import DESTINATION, SERIAL
 from emulators.events.model import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_step_event
-from emulators.explanation.executions import Execution
-from emulators.explanation.printed_lines import is_printed_by_program
-from emulators.explanation.tracer import is_in_receive_all
+from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.printed_lines import is_printed_by_program
+from emulators.explanation.tracing.tracer import is_in_receive_all
 from emulators.inspection.source import refresh_line_cache
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.simulation.read_only import beside_run
@@ -141,7 +141,7 @@ class Narrator(Observer, ProgramRewriter):
 
     def rewrite(self, original: ProgramCode | None) -> ProgramCode:
         """Return the program with the hooks of the tracer."""
-        self._tracer.original = dict(original or {})  # a copy, as the tracer clears its own
+        self._tracer.original_code = dict(original or {})  # a copy, as the tracer clears its own
         return self._tracer.program
 
     def watch(self, run: Simulation, picture: Picture) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator
 from itertools import groupby, islice
 from typing import NamedTuple
 
-from emulators.explanation.printed_lines import MAX_RAW_LENGTH, format_printed
+from emulators.explanation.tracing.printed_lines import MAX_RAW_LENGTH, format_printed
 from emulators.visualization.description import Printed
 
 _MAX_PIECES = 100_000

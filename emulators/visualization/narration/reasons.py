@@ -17,11 +17,11 @@ from emulators.course.layout import LectureLayout
 from emulators.events.envelopes import SENDER
 from emulators.events.outlines import Collection
 from emulators.events.snapshots import ABSENT
-from emulators.explanation.effects import Effects
-from emulators.explanation.executions import Cause, Execution, Write
-from emulators.explanation.facts import Fact, facts_of
-from emulators.explanation.history import History
-from emulators.explanation.statements import Function, Kind, Statement
+from emulators.explanation.effects import EffectAnalysis
+from emulators.explanation.facts import Fact, find_facts
+from emulators.explanation.tracing.executions import Cause, Execution, Write
+from emulators.explanation.tracing.history import TraceHistory
+from emulators.explanation.tracing.statements import SourceFunction, Statement, StatementKind
 from emulators.inspection.syntax_trees import called_name
 from emulators.visualization.narration.reason_text import NO_REASON, Reason, format_reason
 
@@ -50,8 +50,8 @@ class ReasonFinder:
 
     def __init__(
         self,
-        history: History,
-        effects: Effects,
+        history: TraceHistory,
+        effects: EffectAnalysis,
         layout: LectureLayout,
         is_shown: Callable[[str], bool],
         may_quote_code: bool,
@@ -84,8 +84,8 @@ class ReasonFinder:
 
     def sends(self, device: int, execution: Execution | None, destination: object) -> None:
         """Note that a device sends a message in an execution, which is None in untraced code."""
-        if execution is not None and execution.in_hand is not None:
-            self._answered.add(execution.in_hand)
+        if execution is not None and execution.current_message is not None:
+            self._answered.add(execution.current_message)
             return
         causes = [cause for cause in self._receipts.values() if cause.device == device]
         if not causes:
@@ -104,7 +104,7 @@ class ReasonFinder:
 
     def reason_for(self, send: Execution | None) -> Reason:
         """Return why the program has come to a send, or `NO_REASON` if nothing says why."""
-        for execution in send.with_callers() if send else ():
+        for execution in send.iter_call_stack() if send else ():
             for statement in _enclosing_conditions(execution.statement):
                 if _is_null_check(statement) or _chooses_destination(statement):
                     continue
@@ -136,7 +136,7 @@ class ReasonFinder:
 
     def _silence(self, cause: Cause) -> Silence | None:
         executions = self._history.executions[self._start :]
-        work = [execution for execution in executions if execution.in_hand is cause]
+        work = [execution for execution in executions if execution.current_message is cause]
         writes = [write for execution in work for write in execution.writes]
         is_queued = any(_has_queued(write, cause) for write in writes)
         test = self._refusal(cause, work)
@@ -199,17 +199,17 @@ class ReasonFinder:
         return not _SENDS.isdisjoint(self._effects_of_skipped_code(test))
 
     def _effects_of_skipped_code(self, test: Execution) -> frozenset[str]:
-        return self._effects.skipped_by(test.statement, bool(test.outcome))
+        return self._effects.find_skipped(test.statement, bool(test.outcome))
 
     def _effects_of_chosen_code(self, test: Execution) -> frozenset[str]:
-        return self._effects.skipped_by(test.statement, not test.outcome)
+        return self._effects.find_skipped(test.statement, not test.outcome)
 
     def _depends_on_state(self, test: Execution) -> bool:
         """Return whether a condition reads the device, or a variable older than the messages."""
-        if "self" in test.statement.reads:
+        if "self" in test.statement.read_names:
             return True
         function = test.statement.function
-        variables = function.variables.intersection(test.statement.reads)
+        variables = function.variables.intersection(test.statement.read_names)
         reads_message = any(cause in test.messages for cause in self._receipts.values())
         if reads_message and len(variables) == 1:  # that is the message itself
             return False
@@ -219,7 +219,7 @@ class ReasonFinder:
             variables -= _bound_by(statement)
         return not variables.issubset(function.parameters)
 
-    def _receiving_statements(self, function: Function) -> Iterator[Statement]:
+    def _receiving_statements(self, function: SourceFunction) -> Iterator[Statement]:
         """Yield the statements of a function that took the messages, traced or not."""
         lines = {line for file, line in self._receiving_lines if file == function.file}
         for statement in function.statements:
@@ -229,7 +229,7 @@ class ReasonFinder:
     def _format(self, test: Execution) -> Reason:
         if test.cause.device is None or not self._is_shown(test.statement.function.file):
             return NO_REASON
-        reason = format_reason(facts_of(test), test.cause.device, self._layout)
+        reason = format_reason(find_facts(test), test.cause.device, self._layout)
         if reason.quotes_code and not self._may_quote_code:
             return NO_REASON
         return reason
@@ -244,7 +244,7 @@ def _bound_by(statement: Statement) -> set[str]:
     """Return the variables that a statement assigns, also with ``:=``."""
     parts = (part for node in statement.nodes for part in ast.walk(node))
     return {
-        *statement.binds,
+        *statement.bound_names,
         *(part.target.id for part in parts if isinstance(part, ast.NamedExpr)),
     }
 
@@ -254,7 +254,7 @@ def _after_work_on(cause: Cause, executions: Sequence[Execution]) -> Iterator[Ex
     touching = (execution for execution in executions if cause in execution.messages)
     first = next(touching, cause.taken_by)
     for execution in executions:
-        if execution.in_hand is not None or execution.cause.device != cause.device:
+        if execution.current_message is not None or execution.cause.device != cause.device:
             continue
         if first is None:
             yield execution
@@ -263,18 +263,20 @@ def _after_work_on(cause: Cause, executions: Sequence[Execution]) -> Iterator[Ex
             is_later = execution is not first and execution.cause.number >= cause.number
         else:
             is_later = execution.number > first.number
-        if is_later and any(caller.call is first.call for caller in execution.with_callers()):
+        if is_later and any(caller.call is first.call for caller in execution.iter_call_stack()):
             yield execution
 
 
 def _writes_read_by(execution: Execution, cause: Cause) -> list[Write]:
     """Return the writes of the work on a message that an execution has read."""
-    return [write for _, write in execution.reads if write and write.execution.in_hand is cause]
+    return [
+        write for _, write in execution.reads if write and write.execution.current_message is cause
+    ]
 
 
 def _handler_depth(execution: Execution, cause: Cause) -> int:
     """Return through how many functions a message was passed on the way to an execution."""
-    calls = (caller.call for caller in execution.with_callers())
+    calls = (caller.call for caller in execution.iter_call_stack())
     return sum(any(argument is cause.message for argument in call.arguments) for call in calls)
 
 
@@ -283,7 +285,7 @@ def _handler_depth(execution: Execution, cause: Cause) -> int:
 
 def _is_if(statement: Statement) -> bool:
     """Return whether a statement is the head of an ``if``, or the guard of a ``case``."""
-    return statement.kind is Kind.TEST and not statement.is_while
+    return statement.kind is StatementKind.TEST and not statement.is_while
 
 
 def _enclosing_conditions(statement: Statement) -> Iterator[Statement]:
@@ -322,7 +324,7 @@ def _is_short_of_count(test: Execution, cause: Cause) -> bool:
     writes = _writes_read_by(test, cause)
     if not writes:
         return False
-    facts = facts_of(test)
+    facts = find_facts(test)
     return bool(facts) and any(_is_raised_count(facts[-1], write) for write in writes)
 
 

@@ -11,8 +11,9 @@ from types import FrameType
 from typing import Any, NamedTuple
 
 from emulators.course.declaration import Score
-from emulators.explanation.executions import Cause, Execution, scope_of
-from emulators.explanation.statements import Kind
+from emulators.explanation.tracing.executions import Cause, Execution
+from emulators.explanation.tracing.statements import StatementKind
+from emulators.explanation.tracing.threads import find_message_scope
 from emulators.inspection.attributes import variables_of
 from emulators.inspection.frames import local_variables
 from emulators.visualization.block_tree import Block
@@ -133,7 +134,10 @@ class Batch:
         return {
             index
             for index, taker in enumerate(takers)
-            if handled and index not in handled and taker and taker.statement.kind is Kind.LOOP
+            if handled
+            and index not in handled
+            and taker
+            and taker.statement.kind is StatementKind.LOOP
         }
 
     # -- steps
@@ -165,7 +169,7 @@ class Batch:
         cause = receipt.cause
         self._indices[cause] = len(self.receipts)
         self.receipts.append(receipt)
-        is_in_hand = cause.taken_by is not None and cause.taken_by.in_hand is cause
+        is_in_hand = cause.taken_by is not None and cause.taken_by.current_message is cause
         self._hold(cause if is_in_hand else None, cause.taken_by)
         if is_same_call and receipt.receive_all is not None:  # no line of the program has run
             self.moments[-1] = self.moments[-1]._replace(received=len(self.receipts), in_hand=NONE)
@@ -204,7 +208,7 @@ class Batch:
         # Nothing happens between the end of one turn of a loop and the start of the next.
         is_next_turn = (
             execution is not None
-            and execution.statement.kind is Kind.ITEM
+            and execution.statement.kind is StatementKind.ITEM
             and execution.number == self._turn_ended_at
         )
         self._note(self.moments[-1].sight if is_next_turn else self._see(), execution)
@@ -222,8 +226,8 @@ class Batch:
         self._is_glance = (
             cause is not None
             and execution is not None
-            and execution.statement.kind is not Kind.LOOP
-            and not scope_of(cause, execution).is_firm
+            and execution.statement.kind is not StatementKind.LOOP
+            and not find_message_scope(cause, execution).is_firm
         )
 
     def _share_joint_work(self) -> None:
@@ -235,7 +239,7 @@ class Batch:
             execution: index
             for index, moment in enumerate(self.moments)
             if moment.execution is not None
-            for execution in moment.execution.with_callers()
+            for execution in moment.execution.iter_call_stack()
         }
         for execution, index in last_moments.items():
             used = self._indices_of(execution.messages)

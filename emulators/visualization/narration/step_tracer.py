@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from emulators.explanation.effects import Effects, functions_in
-from emulators.explanation.tracer import Tracer
+from emulators.explanation.effects import EffectAnalysis, parse_functions
+from emulators.explanation.tracing.tracer import Tracer
 from emulators.visualization.narration.guarded_calls import is_of_program
 
 _EXECUTIONS_PER_STEP = 1_000
@@ -26,25 +26,28 @@ class StepTracer(Tracer):
         super().__init__(())
         self.on_exhausted: Callable[[], None] = lambda: None
         """Called when it falls asleep in the middle of a step."""
-        self.at_limit = self._give_up
+        self.on_limit = self._give_up
         self.limit = _EXECUTIONS_PER_STEP
         self.max_depth = _MAX_CALL_DEPTH
-        self._effects: tuple[int, Effects] | None = None
+        self._effects: tuple[int, EffectAnalysis] | None = None
         self.class_files: list[str] = []
         """The files of the devices' classes and of their bases, from the subclass upward."""
         self.sleep()
 
     @property
-    def effects(self) -> Effects:
+    def effects(self) -> EffectAnalysis:
         """What the code of the program may do. A function can import a further file at any time."""
         if self._effects is None or self._effects[0] != len(self.functions):
             # A base class that a lecture provides is not traced, but its methods can send.
             untraced = [
-                functions_in(file)
+                parse_functions(file)
                 for file in self.class_files
                 if file not in self.functions and is_of_program(file)
             ]
-            self._effects = len(self.functions), Effects([*self.functions.values(), *untraced])
+            self._effects = (
+                len(self.functions),
+                EffectAnalysis([*self.functions.values(), *untraced]),
+            )
         return self._effects[1]
 
     def begin_step(self, is_receipt: bool, continues_work: bool) -> None:
@@ -64,7 +67,7 @@ class StepTracer(Tracer):
 
     def trim(self) -> None:
         """Discard the history if it is long. Call this when no step needs it any more."""
-        if len(self.executions) + len(self.happenings) > _MAX_HISTORY:
+        if len(self.executions) + len(self.traced_events) > _MAX_HISTORY:
             self.limit -= len(self.executions)
             self.discard_past()
 
@@ -75,7 +78,7 @@ class StepTracer(Tracer):
         """
         self.sleep()
         self.forget()
-        self.run = self.on_turn = None
+        self.run = self.on_message_change = None
         self.on_exhausted = lambda: None
 
     def _give_up(self) -> None:

@@ -15,7 +15,7 @@ from types import FrameType
 from typing import Any, TextIO
 
 from emulators.EmulatorStub import active_emulator
-from emulators.explanation.printed_lines import is_printed_by_program
+from emulators.explanation.tracing.printed_lines import is_printed_by_program
 from emulators.simulation.stepping_emulator import SteppingEmulator
 
 _MOST = 2_000_000

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.course.catalog import current_course
 from emulators.events.recording import encode_lines, event_to_line
-from emulators.explanation.tracer import Tracer
+from emulators.explanation.tracing.tracer import Tracer
 from emulators.grading.grader import prepare_data
 from emulators.grading.suites import suite
 from emulators.runs.config import RunConfig
@@ -168,7 +168,7 @@ def asleep():
 def dozing(executions):
     """Return a tracer that falls asleep after some executions, and wakes at the next event."""
     tracer = Tracer(())
-    tracer.limit, tracer.at_limit = executions, tracer.sleep
+    tracer.limit, tracer.on_limit = executions, tracer.sleep
     hear = tracer.on_event
 
     def on_event(event):
@@ -266,6 +266,6 @@ def test_hooks_change_no_run_of_a_reference_solution(lecture):
     )
     tracer = Tracer(())
     tracer.limit = 5_000
-    traced = events(config, tracer)[: len(tracer.happenings)]
+    traced = events(config, tracer)[: len(tracer.traced_events)]
     assert traced == events(config)[: len(traced)]
     assert tracer.executions

@@ -5,8 +5,9 @@ from dataclasses import replace
 import pytest
 
 from emulators.base.errors import Unresponsive
-from emulators.explanation import planning, queries, survey, tracer
+from emulators.explanation import queries
 from emulators.explanation.queries import ask, explain
+from emulators.explanation.tracing import planning, survey, tracer
 from emulators.properties import subjects as about
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import prepared
@@ -22,8 +23,8 @@ DEADLOCK = Violation("deadlock", "", "")
 @pytest.fixture(autouse=True)
 def small_limits(monkeypatch):
     """Let a run of a few hundred messages count as long."""
-    monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 500)
-    monkeypatch.setattr(queries, "MOST_EXECUTIONS", 2_000)
+    monkeypatch.setattr(tracer, "MAX_EXECUTIONS", 500)
+    monkeypatch.setattr(queries, "MAX_EXECUTIONS", 2_000)
     for name in ("_MAX_WHOLE", "_BEGINNING", "_LAST_STRETCH", "_END", "_AROUND_NAMED"):
         monkeypatch.setattr(planning, name, getattr(planning, name) // 50)
 
@@ -204,7 +205,7 @@ def test_a_late_question_has_the_same_answer_as_with_a_whole_trace(
     turn = "self.table[turn // 50] = turn\nif turn % 170 == 0:\n    self.x = note.number"
     config = ping_pong(tmp_path, turn)
     sparse = ask(config, subject, step)
-    monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 150_000)
+    monkeypatch.setattr(tracer, "MAX_EXECUTIONS", 150_000)
     whole = ask(config, subject, step)
     assert not sparse.problem
     assert (sparse.sentence, sparse.step, sparse.steps) == (whole.sentence, whole.step, whole.steps)

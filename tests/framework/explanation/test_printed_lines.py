@@ -1,9 +1,9 @@
 """A traced run keeps what its program prints, with the statement and the cause."""
 
-from emulators.explanation.executions import MESSAGE, START
-from emulators.explanation.printed_lines import MAX_PRINTED_WIDTH
-from emulators.explanation.replay import repetition_of, trace
-from emulators.explanation.tracer import Tracer
+from emulators.explanation.replay import make_repetition, trace
+from emulators.explanation.tracing.executions import MESSAGE, START
+from emulators.explanation.tracing.printed_lines import MAX_PRINTED_WIDTH
+from emulators.explanation.tracing.tracer import Tracer
 from tests.framework.explanation.programs import config_of
 
 
@@ -24,7 +24,7 @@ def printed_by(folder, *statements):
                 {"; ".join(statements)}
     """
     tracer = Tracer(())
-    trace(tracer, repetition_of(config_of(folder, program), None, ()), None)
+    trace(tracer, make_repetition(config_of(folder, program), None, ()), None)
     return tracer.printed
 
 

@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from emulators.base.errors import Unresponsive
-from emulators.explanation import tracer
 from emulators.explanation.answer import Why
 from emulators.explanation.chain import MAX_ROWS
 from emulators.explanation.queries import ask, explain
+from emulators.explanation.tracing import tracer
 from emulators.properties import subjects as about
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import prepared
@@ -209,7 +209,7 @@ def test_tracing_calls_no_function_of_the_program(tmp_path):
 
 
 def test_an_endless_loop_is_shown_without_waiting_for_it(tmp_path, monkeypatch):
-    monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 500)
+    monkeypatch.setattr(tracer, "MAX_EXECUTIONS", 500)
     text = """
     class Node(Device):
         def run(self):
@@ -401,7 +401,7 @@ def test_a_replay_without_the_violation_is_not_told_as_its_cause(largest):
 
 
 def test_a_long_computation_is_not_taken_for_a_wait(tmp_path, monkeypatch):
-    monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 500)
+    monkeypatch.setattr(tracer, "MAX_EXECUTIONS", 500)
     config = receiver(tmp_path, "for _ in range(900):", "    self.x += 1")
     why = explain(config, Violation("p", "", "", at_end=False, about=(about.value(1, "x"),)))
     assert line_with(why, "self.x += 1").values.endswith("x = 900, was 899")

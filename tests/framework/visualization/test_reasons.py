@@ -6,7 +6,7 @@ from contextlib import closing
 import pytest
 
 from emulators.course.declaration import Picture
-from emulators.explanation.tracer import Tracer
+from emulators.explanation.tracing.tracer import Tracer
 from emulators.export.repeated_run import run_again
 from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, in_steps, prepared

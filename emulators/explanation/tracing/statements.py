@@ -30,7 +30,7 @@ _COMPUTING = (
 _WITHOUT_EFFECT = frozenset({"isinstance", "len", "max", "min", "range", "sorted", "sum", "type"})
 
 
-class Kind(Enum):
+class StatementKind(Enum):
     """Kind of a statement. A `LOOP` evaluates its collection, and an `ITEM` begins each turn."""
 
     PLAIN = auto()
@@ -42,7 +42,7 @@ class Kind(Enum):
 
 
 @dataclass(eq=False)
-class Function:
+class SourceFunction:
     """A function, or the body of a class or of a file. `source` has the lines of that file.
 
     A lambda is shown as a part of the function that it lies `within`.
@@ -55,14 +55,14 @@ class Function:
     statements: list[Statement]
     """Those of the whole file, by their numbers."""
     parameters: tuple[str, ...] = ()
-    within: Function | None = None
-    owner: str = ""
+    within: SourceFunction | None = None
+    class_name: str = ""
     """The class in which it is written."""
 
     @property
-    def shown(self) -> Function:
+    def display_function(self) -> SourceFunction:
         """The function under whose name the lines of this one are shown."""
-        return self.within.shown if self.within else self
+        return self.within.display_function if self.within else self
 
     @property
     def is_body(self) -> bool:
@@ -72,7 +72,9 @@ class Function:
     @property
     def title(self) -> str:
         """Its name as a report has it: with that of its class."""
-        return f"{self.owner}.{self.name}" if self.owner and not self.is_body else self.name
+        return (
+            f"{self.class_name}.{self.name}" if self.class_name and not self.is_body else self.name
+        )
 
     @cached_property
     def bases(self) -> list[str]:
@@ -105,8 +107,8 @@ class Function:
 
     @cached_property
     def effects(self) -> frozenset[str]:
-        """What its own statements may do: see `effects_of`."""
-        return effects_of([self.node], self)
+        """What its own statements may do: see `find_effects`."""
+        return find_effects([self.node], self)
 
 
 @dataclass(eq=False)
@@ -118,12 +120,12 @@ class Statement:
     `branches` has the code that a condition skips, by its outcome.
     """
 
-    kind: Kind
-    function: Function
+    kind: StatementKind
+    function: SourceFunction
     nodes: Sequence[ast.AST]
     lines: range
     controls: tuple[Statement, ...] = ()
-    binds: tuple[str, ...] = ()
+    bound_names: tuple[str, ...] = ()
     is_while: bool = False
     loop: range | None = None
     """The lines of the innermost loop or comprehension that it is a part of."""
@@ -135,15 +137,15 @@ class Statement:
     branches: dict[bool, list[ast.stmt]] = field(default_factory=dict)
 
     @cached_property
-    def reads(self) -> tuple[str, ...]:
+    def read_names(self) -> tuple[str, ...]:
         """The variables that it may read."""
         updated = [node.target for node in self.nodes if isinstance(node, ast.AugAssign)]
         return (*names_in(self.nodes, ast.Load), *names_in(updated, ast.Store))
 
     @cached_property
     def effects(self) -> frozenset[str]:
-        """What it may do itself: see `effects_of`."""
-        return effects_of(self.nodes, self.function)
+        """What it may do itself: see `find_effects`."""
+        return find_effects(self.nodes, self.function)
 
     @cached_property
     def may_write(self) -> bool:
@@ -173,13 +175,17 @@ class Statement:
     def is_dispatch(self) -> bool:
         """Whether it only asks for the class of a value."""
         return (
-            self.kind in (Kind.TEST, Kind.ITEM) and bool(self.nodes) and _is_dispatch(self.nodes[0])
+            self.kind in (StatementKind.TEST, StatementKind.ITEM)
+            and bool(self.nodes)
+            and _is_dispatch(self.nodes[0])
         )
 
     @cached_property
     def skips(self) -> dict[bool, frozenset[str]]:
         """The effects of the code that it skips, by its outcome."""
-        return {outcome: effects_of(code, self.function) for outcome, code in self.branches.items()}
+        return {
+            outcome: find_effects(code, self.function) for outcome, code in self.branches.items()
+        }
 
 
 def names_in(nodes: Iterable[ast.AST], context: type[ast.expr_context]) -> tuple[str, ...]:
@@ -188,7 +194,7 @@ def names_in(nodes: Iterable[ast.AST], context: type[ast.expr_context]) -> tuple
     return tuple(dict.fromkeys(name.id for name in names if isinstance(name.ctx, context)))
 
 
-def effects_of(code: Iterable[ast.AST], function: Function) -> frozenset[str]:
+def find_effects(code: Iterable[ast.AST], function: SourceFunction) -> frozenset[str]:
     """Return what some code may do, apart from what the functions do that it calls.
 
     ``.name`` is a change in an attribute, ``name()`` a call, and ``=name`` a change of a variable.

@@ -9,14 +9,14 @@ from typing import Any, NamedTuple
 from emulators.events.outlines import Word
 from emulators.events.snapshots import ABSENT, CONTAINERS, is_whole, part_of, snapshot
 from emulators.events.value_text import format_value
-from emulators.explanation.executions import Cause, Execution
+from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.inspection.attributes import class_attribute, variables_of
 from emulators.properties.subjects import Subject
 
 _WIDTH, _DEPTH = 200, 5
 
 
-class Change(NamedTuple):
+class ValueChange(NamedTuple):
     """A new value. `execution` has written it; None is given code. `clock` counts executions.
 
     A change that `is_untraced` sums up what has happened to the value in a gap of the history.
@@ -40,7 +40,7 @@ class WatchedValue:
 
     def __init__(self, subject: Subject) -> None:
         self.subject = subject
-        self.changes: list[Change] = []
+        self.changes: list[ValueChange] = []
         self.path = subject.path
         self.name = str(subject.path[0]) + "".join(
             f"[{format_value(key)}]" for key in subject.path[1:]
@@ -76,7 +76,7 @@ class WatchedValue:
         writes = any(write.owner is self._object for write in execution.writes)
         return writes and not is_whole(self.value)
 
-    def until(self, clock: int, step: int | None = None) -> list[Change]:
+    def list_changes_until(self, clock: int, step: int | None = None) -> list[ValueChange]:
         """Return the changes before so many executions, and up to a step."""
         early = (change for change in self.changes if change.clock <= clock)
         return [change for change in early if step is None or change.step <= step]

@@ -15,11 +15,11 @@ from typing import Any, NamedTuple
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.header_schema import EventKey
 from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
-from emulators.explanation.executions import MESSAGE, Cause
-from emulators.explanation.history import Happening
-from emulators.explanation.statements import Statement
-from emulators.explanation.tracer import Tracer
-from emulators.explanation.watched_values import Change
+from emulators.explanation.tracing.executions import MESSAGE, Cause
+from emulators.explanation.tracing.history import TracedEvent
+from emulators.explanation.tracing.statements import Statement
+from emulators.explanation.tracing.tracer import Tracer
+from emulators.explanation.tracing.watched_values import ValueChange
 from emulators.kernel.scheduler import Task
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
@@ -104,7 +104,7 @@ class SparseTracer(Tracer):
         super().__init__(about)
         self.ticks = 0
         self.is_awake = False
-        self.at_limit = self._skip_ahead
+        self.on_limit = self._skip_ahead
         self._named = named
         self._is_endless = plan.is_endless
         self._ends_early = plan.is_endless or plan.ends_early
@@ -116,7 +116,7 @@ class SparseTracer(Tracer):
         # The current gap.
         self._begun: dict[StatementKey, int] = {}  # by the running task, with the last tick of each
         self._untraced: dict[int | None, set[StatementKey]] = {}
-        self._last_events: dict[Hashable, Happening] = {}
+        self._last_events: dict[Hashable, TracedEvent] = {}
         self._last_sent_to: dict[int, int] = {}
         self._switch()
 
@@ -237,7 +237,7 @@ class SparseTracer(Tracer):
             device = self._device(watched.subject.device)
             if device is not None and (new := watched.read(device)) != watched.value:
                 clock = len(self.executions)
-                change = Change(clock, watched.value, new, None, self.steps, is_untraced=True)
+                change = ValueChange(clock, watched.value, new, None, self.steps, is_untraced=True)
                 watched.changes.append(change)
                 watched.value = new
 
@@ -277,7 +277,7 @@ class SparseTracer(Tracer):
         if kind == "receive":
             cause = Cause(MESSAGE, device, self._number, self.steps, self.steps, time, event)
             cause.is_merged = True  # nobody has seen what became of it
-        happening = Happening(event, self._number, self.steps, len(self.executions), cause, None)
+        happening = TracedEvent(event, self._number, self.steps, len(self.executions), cause, None)
         for role in roles:
             self._last_events[role] = happening
         if kind == "crash" and self.run is not None:
@@ -305,15 +305,15 @@ class SparseTracer(Tracer):
                 roles.append((kind, "of the last message to", destination))
         return roles
 
-    def _keep(self, happening: Happening) -> None:
+    def _keep(self, happening: TracedEvent) -> None:
         kind, _, _, subject = happening.event
         if self.is_awake:
             super()._keep(happening)
         elif kind == "receive" and happening.cause is not None:
-            self.happenings.append(happening)
+            self.traced_events.append(happening)
             self._keep_receipt(happening.cause, subject)
         elif kind in ("crash", "restart"):  # by now, the device is no longer as it was then
-            self.happenings.append(happening)
+            self.traced_events.append(happening)
         else:
             super()._keep(happening)
 
@@ -321,7 +321,7 @@ class SparseTracer(Tracer):
         serial, original = _serials_of(envelope)
         self.receipts[serial] = cause
         if original != serial:
-            self._originals[serial] = self.original_of(original)
+            self._originals[serial] = self.find_original(original)
 
 
 def device_of(task: object) -> int | None:

@@ -6,13 +6,13 @@ from bisect import bisect_right
 from operator import attrgetter
 from typing import NamedTuple
 
-from emulators.explanation.executions import OUTSIDE, Cause, Execution
-from emulators.explanation.history import Happening, History
+from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 
 _number = attrgetter("number")
 
 
-class Position(NamedTuple):
+class TracePosition(NamedTuple):
     """A point in a history. Positions compare in order of time."""
 
     clock: int
@@ -22,32 +22,32 @@ class Position(NamedTuple):
     number: int
 
 
-def position_of_event(happening: Happening) -> Position:
+def locate_event(happening: TracedEvent) -> TracePosition:
     """Return when an event has happened."""
-    return Position(happening.clock, False, happening.number)
+    return TracePosition(happening.clock, False, happening.number)
 
 
-def position_of_cause(history: History, cause: Cause) -> Position:
+def locate_cause(history: TraceHistory, cause: Cause) -> TracePosition:
     """Return when a device has begun to work for a cause."""
     executions = history.by_cause.get(cause)
     if executions:
-        return position_of_execution(history, executions[0])
+        return locate_execution(history, executions[0])
     return _earliest_position(history, cause)
 
 
-def position_of_execution(history: History, execution: Execution) -> Position:
+def locate_execution(history: TraceHistory, execution: Execution) -> TracePosition:
     """Return when an execution has done its work.
 
     A statement that waits begins long before the message arrives for which it then works.
     """
-    beginning = Position(execution.number, True, 0)
+    beginning = TracePosition(execution.number, True, 0)
     if execution.cause.kind == OUTSIDE:
         return beginning
     return max(beginning, _earliest_position(history, execution.cause))
 
 
-def _earliest_position(history: History, cause: Cause) -> Position:
+def _earliest_position(history: TraceHistory, cause: Cause) -> TracePosition:
     """Causes and events are numbered together, so the last event before a cause gives its clock."""
-    index = bisect_right(history.happenings, cause.number, key=_number)
-    clock = history.happenings[index - 1].clock if index else 0
-    return Position(clock, False, cause.number)
+    index = bisect_right(history.traced_events, cause.number, key=_number)
+    clock = history.traced_events[index - 1].clock if index else 0
+    return TracePosition(clock, False, cause.number)

@@ -10,14 +10,14 @@ from collections.abc import Sequence
 from itertools import count
 from typing import Any
 
-from emulators.explanation.statements import (
+from emulators.explanation.tracing.statements import (
     MUTATING_FUNCTIONS,
     MUTATORS,
-    Function,
-    Kind,
+    SourceFunction,
     Statement,
+    StatementKind,
 )
-from emulators.explanation.syntax_nodes import (
+from emulators.explanation.tracing.syntax_nodes import (
     LOAD,
     STORE,
     constant_node,
@@ -63,12 +63,12 @@ class ExpressionRewriter:
         self, file: str, source: Sequence[str], tree: ast.Module, counts_ticks: bool
     ) -> None:
         self._counts_ticks = counts_ticks
-        self._function = Function("the file", file, source, tree, [])
+        self._function = SourceFunction("the file", file, source, tree, [])
         self.functions = [self._function]
-        self._statement = Statement(Kind.PLAIN, self._function, (), range(0))
+        self._statement = Statement(StatementKind.PLAIN, self._function, (), range(0))
         self._depth, self._class = 0, ""
         self._numbers = count()
-        self._loops: dict[Function, range | None] = {}
+        self._loops: dict[SourceFunction, range | None] = {}
 
     # -- hooks
 
@@ -147,7 +147,11 @@ class ExpressionRewriter:
         return new_node(ast.IfExp, original, test=test, body=hooked, orelse=original)
 
     def _begin(
-        self, kind: Kind, nodes: Sequence[ast.AST], lines: range, controls: tuple[Statement, ...]
+        self,
+        kind: StatementKind,
+        nodes: Sequence[ast.AST],
+        lines: range,
+        controls: tuple[Statement, ...],
     ) -> int:
         """Add a statement, whose expressions are rewritten next; return its number."""
         self._statement = Statement(kind, self._function, nodes, lines, controls)
@@ -156,12 +160,12 @@ class ExpressionRewriter:
         return len(self._function.statements) - 1
 
     def _values_of(self, names: Sequence[str], at: ast.AST) -> ast.expr:
-        self._statement.binds = tuple(names)
+        self._statement.bound_names = tuple(names)
         return new_node(ast.Tuple, at, elts=[name_node(name, at) for name in names], ctx=LOAD)
 
     # -- scopes
 
-    def _scope(self, name: str, node: ast.AST, within: Function | None = None) -> int:
+    def _scope(self, name: str, node: ast.AST, within: SourceFunction | None = None) -> int:
         """Begin a function or a class; return its number."""
         outer, given = self._function, getattr(node, "args", None)
         listed = (
@@ -170,7 +174,7 @@ class ExpressionRewriter:
             else ()
         )
         parameters = tuple(parameter.arg for parameter in listed if parameter)
-        self._function = Function(
+        self._function = SourceFunction(
             name, outer.file, outer.source, node, outer.statements, parameters, within, self._class
         )
         self.functions.append(self._function)
@@ -183,7 +187,7 @@ class ExpressionRewriter:
         number = self._scope("lambda", node, self._function)
         self._depth += 1
         start = self._hook(
-            "at", node, self._begin(Kind.RETURN, [node.body], line_range(node.body), ())
+            "at", node, self._begin(StatementKind.RETURN, [node.body], line_range(node.body), ())
         )
         result = new_node(ast.BoolOp, node, op=ast.Or(), values=[start, self._noted(node.body)])
         # The body moves into an inner lambda. That needs the same parameters in the same order,
@@ -333,7 +337,7 @@ class ExpressionRewriter:
             items, tests = self._expression(generator.iter), []
             names += names_bound_by(generator.target)
             for test in generator.ifs:
-                number = self._begin(Kind.FILTER, [test], line_range(test), ())
+                number = self._begin(StatementKind.FILTER, [test], line_range(test), ())
                 start = self._hook("filter", test, number, self._values_of(names, test))
                 self._statement.repeats = True
                 tests.append(self._if_awake(self._condition(test, start, "filtered"), test))

@@ -15,26 +15,24 @@ from emulators.Device import Device
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.model import Observer, RawEvent, is_step_event
 from emulators.events.snapshots import part_of, snapshot
-from emulators.explanation.executions import (
+from emulators.explanation.tracing.calls import TracedCall, add_child
+from emulators.explanation.tracing.executions import (
     BATCH,
     MESSAGE,
     OUTSIDE,
     RESUME,
     START,
     TIMER,
-    Call,
     Cause,
     Execution,
-    Thread,
-    add_inner,
-    scope_of,
 )
-from emulators.explanation.expression_hooks import TRACER
-from emulators.explanation.history import Happening, History
-from emulators.explanation.instrumentation import instrumented, instrumented_like
-from emulators.explanation.printed_lines import is_printed_by_program
-from emulators.explanation.scope_functions import SCOPE_FUNCTIONS
-from emulators.explanation.watched_values import Change
+from emulators.explanation.tracing.expression_hooks import TRACER
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.instrumentation import instrumented, instrumented_like
+from emulators.explanation.tracing.printed_lines import is_printed_by_program
+from emulators.explanation.tracing.scope_functions import SCOPE_FUNCTIONS
+from emulators.explanation.tracing.threads import TracedThread, find_message_scope
+from emulators.explanation.tracing.watched_values import ValueChange
 from emulators.inspection.attributes import attributes_of, variables_of
 from emulators.inspection.source import read_source
 from emulators.kernel.coroutines import Killed
@@ -46,9 +44,9 @@ from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, RewrittenProgram
 
-MOST_EXECUTIONS = 150_000
+MAX_EXECUTIONS = 150_000
 """Statements that are traced in one run."""
-STEPS = ("send", "receive", "undeliverable")
+MESSAGE_STEP_KINDS = ("send", "receive", "undeliverable")
 _MOST_MESSAGES = 40
 _RING = Timer._ring.__code__
 
@@ -60,7 +58,7 @@ def is_in_receive_all(task: object) -> bool:
     return any(frame.f_code is Medium.receive_all.__code__ for frame in task.coroutine.frames())
 
 
-class Tracer(History, Observer):
+class Tracer(TraceHistory, Observer):
     """Traces one run, which is loaded with its `program`, and given to `watch` before it begins.
 
     When `is_enough` says so, after an event or a task, that is the `moment`, and the run ends as
@@ -73,23 +71,23 @@ class Tracer(History, Observer):
     def __init__(self, about: Iterable[Subject]) -> None:
         super().__init__(about)
         self.program = RewrittenProgram(self._compile, {TRACER: self, **SCOPE_FUNCTIONS})
-        self.original: ProgramCode = {}
+        self.original_code: ProgramCode = {}
         """The code of an earlier run that this one repeats, whatever its files say by now."""
         self.is_awake = True
-        self.limit = MOST_EXECUTIONS
+        self.limit = MAX_EXECUTIONS
         self.max_depth = sys.maxsize
-        self.at_limit: Callable[[], None] = self._cut
+        self.on_limit: Callable[[], None] = self._cut
         """Called after `limit` executions, or beyond `max_depth` calls. By default the run ends."""
-        self.on_turn: Callable[[Cause | None, Execution | None], None] | None = None
+        self.on_message_change: Callable[[Cause | None, Execution | None], None] | None = None
         """Called with the message that is now in hand, or None, and the execution that goes on."""
-        self.is_enough: Callable[[Happening | None], bool] = lambda happening: False
+        self.is_enough: Callable[[TracedEvent | None], bool] = lambda happening: False
         self.may_stop: Callable[[], bool] = lambda: True
         self._is_reached = self.has_stopped = False
         self._is_settled = True
         self._looks = {
             subject.device: partial(self._look, subject.device) for subject in self.values
         }
-        self._threads: dict[object, Thread] = {}
+        self._threads: dict[object, TracedThread] = {}
         self._starters: dict[object, Execution | None] = {}  # of timers and threads
         self._crashed: dict[int, Any] = {}
         self._kept: list[object] = []  # so that no other object gets their identity
@@ -97,12 +95,12 @@ class Tracer(History, Observer):
         self._number = 0
 
     def _compile(self, path: Path, tree: ast.Module | None) -> CodeType:
-        if path not in self.original:
+        if path not in self.original_code:
             file = instrumented(read_source(path), str(path), tree, self.counts_ticks)
-        elif (same := instrumented_like(self.original[path], path, tree)) is not None:
+        elif (same := instrumented_like(self.original_code[path], path, tree)) is not None:
             file = same
         else:
-            return self.original[path]
+            return self.original_code[path]
         self.functions[str(path)] = file.functions
         return file.code
 
@@ -182,7 +180,7 @@ class Tracer(History, Observer):
     def discard_past(self) -> None:
         """Free the history so far, while the run goes on."""
         self.unlink_executions()
-        for table in (self.executions, self.happenings, self._kept):
+        for table in (self.executions, self.traced_events, self._kept):
             table.clear()
         for index in (self.calls, self.attributes, self.collections, self.sends, self._sent):
             index.clear()
@@ -198,16 +196,18 @@ class Tracer(History, Observer):
 
     # -- hooks of the program
 
-    def enter(self, file: str, number: int, outer: Call | None, *arguments: Any) -> Call:
+    def enter(
+        self, file: str, number: int, outer: TracedCall | None, *arguments: Any
+    ) -> TracedCall:
         """Begin a call of a function of a file."""
         function, thread = self.functions[file][number], self._thread()
-        call, top = Call(self, function, thread, outer), thread.top
+        call, top = TracedCall(self, function, thread, outer), thread.top
         if top is not None and top.now is not None:
             call.caller = top.now
             call.depth = top.depth + 1
-            add_inner(top.now, call)
+            add_child(top.now, call)
             if call.depth > self.max_depth:
-                self.at_limit()
+                self.on_limit()
         if look := self._looks.get(thread.cause.device):
             call.look = look
             if top is None or top.now is None or top.now.statement.may_write:
@@ -240,14 +240,14 @@ class Tracer(History, Observer):
 
     # -- threads and their causes
 
-    def _thread(self) -> Thread:
+    def _thread(self) -> TracedThread:
         """Return the thread that is running: a task, a device outside its tasks, or a check."""
         scheduler = thread_state.active[0]
         owner = None if scheduler is None or self.is_closed else scheduler.current_owner()
         key = owner and (scheduler.current_task() or (owner, owner.device))
         thread = self._threads.get(key)
         if thread is None:
-            thread = self._threads[key] = Thread(self._first_cause(scheduler, owner))
+            thread = self._threads[key] = TracedThread(self._first_cause(scheduler, owner))
         elif not thread.cause.number:
             self.resume(thread)
         return thread
@@ -255,15 +255,15 @@ class Tracer(History, Observer):
     def _running_task(self) -> Task | None:
         return None if self.run is None else self.run.scheduler.current_task()
 
-    def resume(self, thread: Thread) -> Cause:
+    def resume(self, thread: TracedThread) -> Cause:
         """Give a thread that goes on after a wait its new cause."""
         time = self.run.scheduler.now if self.run else 0
         thread.cause = self._cause(RESUME, thread.cause.device, time)
         return thread.cause
 
-    def join(self, thread: Thread) -> Cause:
+    def join(self, thread: TracedThread) -> Cause:
         """Let all messages that a thread has just received be its cause."""
-        thread.in_hand = thread.scope = None
+        thread.current_message = thread.scope = None
         if len(thread.batch) > 1:
             thread.cause = self._cause(BATCH, thread.cause.device, thread.cause.time)
             thread.cause.batch = thread.batch
@@ -315,7 +315,7 @@ class Tracer(History, Observer):
                 del self._threads[task]
         elif task.alive and task.owner is not None:
             # Without a thread, whatever it does first when traced would look like its start.
-            thread = self._threads[task] = Thread(Cause(RESUME, task.owner.index, 0, 0, 0, 0))
+            thread = self._threads[task] = TracedThread(Cause(RESUME, task.owner.index, 0, 0, 0, 0))
             thread.is_lost = True
 
     # -- events
@@ -325,7 +325,7 @@ class Tracer(History, Observer):
         kind, _, device, subject = event
         if self.is_closed:
             self._late.append(
-                Happening(event, self._number, self.steps, len(self.executions), None, None)
+                TracedEvent(event, self._number, self.steps, len(self.executions), None, None)
             )
             return
         self.steps += is_step_event(event)
@@ -337,7 +337,7 @@ class Tracer(History, Observer):
         now = thread.now if is_own else None
         if kind == "receive" and is_own:
             self._receive(event, thread, now)
-        elif kind in STEPS and is_own:
+        elif kind in MESSAGE_STEP_KINDS and is_own:
             self._move_changes_to_this_send(thread.cause)
             thread.cause.step = self.steps
         elif is_own and is_step_event(event):
@@ -346,7 +346,7 @@ class Tracer(History, Observer):
             now.step = now.cause.step if now.cause is thread.cause else now.step
             now.events += (event,) * (len(now.events) < 12)
         cause = thread.cause if is_own else None
-        happening = Happening(
+        happening = TracedEvent(
             event,
             self._number,
             self.steps,
@@ -367,22 +367,22 @@ class Tracer(History, Observer):
         if execution is not None:
             self.printed.add(text, execution)
 
-    def _keep(self, happening: Happening) -> None:
+    def _keep(self, happening: TracedEvent) -> None:
         """Add an event to the history, and to the indexes of its kind."""
         kind, time, device, subject = happening.event
-        self.happenings.append(happening)
+        self.traced_events.append(happening)
         if kind in ("send", "undeliverable"):
             self.sends[subject[1]] = happening
             self._sent.setdefault(happening.cause, []).append(subject[1])
         elif kind == "duplicate":
-            self._originals[subject[1]] = self.original_of(subject.original)
+            self._originals[subject[1]] = self.find_original(subject.original)
         elif kind == "crash" and self.run is not None:
             self._crashed[device] = self.run.ports[device].device
         elif kind == "restart":
             self._join_lives(device, happening.number)
             self._look_at_new_device(device, self._cause(START, device, time))
 
-    def _receive(self, event: RawEvent, thread: Thread, now: Execution | None) -> None:
+    def _receive(self, event: RawEvent, thread: TracedThread, now: Execution | None) -> None:
         """Let a message be the cause; several that one statement takes are so together."""
         _, time, device, envelope = event
         cause = self.receipts[envelope[1]] = self._cause(MESSAGE, device, time)
@@ -390,14 +390,14 @@ class Tracer(History, Observer):
         thread.batch.append(cause)
         if now is None:  # untraced code takes it, so it is in hand only when traced code uses it
             thread.cause = cause
-            thread.in_hand = thread.scope = None
+            thread.current_message = thread.scope = None
             return
         is_further = now.number == len(self.executions) - 1 and len(thread.batch) > 1
         if is_further and thread.batch[-2] in now.messages:
-            now.cause, now.in_hand = self.join(thread), None
+            now.cause, now.current_message = self.join(thread), None
         else:
-            thread.take_up(cause, scope_of(cause, now))
-            now.cause = now.in_hand = cause
+            thread.take_up(cause, find_message_scope(cause, now))
+            now.cause = now.current_message = cause
         now.step = self.steps
         now.messages = (*now.messages[-_MOST_MESSAGES:], cause)
 
@@ -415,16 +415,16 @@ class Tracer(History, Observer):
                     self.collections[id(value)] = changes
                     self._kept.append(value)
             elif write is not None and was != snapshot(value):
-                write.before, write.old, write.restart = before, was, restart
+                write.previous, write.old, write.restart = before, was, restart
 
-    def _check(self, happening: Happening | None) -> None:
+    def _check(self, happening: TracedEvent | None) -> None:
         """Note the moment, which lasts as long as a message is handled; then stop the run."""
         if not self._is_reached and self.is_enough(happening):
             self._is_reached = True
             if happening is not None and happening.event[0] != "receive":
-                self.moment = len(self.executions)
+                self.goal_clock = len(self.executions)
         if self._is_reached and happening is None and self._is_settled and self.run is not None:
-            self.moment = min(self.moment, len(self.executions))
+            self.goal_clock = min(self.goal_clock, len(self.executions))
             if self.may_stop():
                 self.has_stopped = True
                 self.run.scheduler.stop("interrupted")
@@ -437,13 +437,13 @@ class Tracer(History, Observer):
             if not port.ended:
                 thread = self._threads.get(port.main_task)
                 self.waiting[index] = thread.now if thread else None
-        self.moment = min(self.moment, len(self.executions))
+        self.goal_clock = min(self.goal_clock, len(self.executions))
         self.is_closed = True
 
     # -- watched values
 
     def _look(
-        self, index: int | None, execution: Execution | None, thread: Thread | None = None
+        self, index: int | None, execution: Execution | None, thread: TracedThread | None = None
     ) -> None:
         """Note the changes in the values of a device; `execution` has made them."""
         device = self._device(index)
@@ -455,7 +455,9 @@ class Tracer(History, Observer):
             if (new := watched.read(device)) != watched.value or watched.hides(execution):
                 cause = execution.cause if execution else (thread or self._thread()).cause
                 step = execution.step if execution else cause.step
-                change = Change(len(self.executions), watched.value, new, cause, step, execution)
+                change = ValueChange(
+                    len(self.executions), watched.value, new, cause, step, execution
+                )
                 if execution is None and (thread or self._thread()).is_lost:
                     change = change._replace(is_untraced=True)
                 watched.changes.append(change)
@@ -485,7 +487,9 @@ class Tracer(History, Observer):
                 writer = self._first_writer(device, watched.path[0])
                 cause = restart or (writer.cause if writer else None)
                 clock, old, watched.value = len(self.executions), watched.value, new
-                change = Change(clock, old, new, cause, self.steps, writer, restart is not None)
+                change = ValueChange(
+                    clock, old, new, cause, self.steps, writer, restart is not None
+                )
                 watched.changes.append(change)
 
     def _first_writer(self, device: Any, name: Hashable) -> Execution | None:

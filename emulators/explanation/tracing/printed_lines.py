@@ -11,7 +11,7 @@ from types import FrameType
 from emulators.base.phrases import remove_addresses, replace_unprintable
 from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.events.scalar_text import cut_text
-from emulators.explanation.executions import Cause, Execution
+from emulators.explanation.tracing.executions import Cause, Execution
 
 MAX_PRINTED_WIDTH = 160
 MAX_RAW_LENGTH = 1_000

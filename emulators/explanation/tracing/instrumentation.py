@@ -23,15 +23,15 @@ from types import CodeType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
-from emulators.explanation.expression_hooks import TRACER, ExpressionRewriter
-from emulators.explanation.statements import (
-    Function,
-    Kind,
+from emulators.explanation.tracing.expression_hooks import TRACER, ExpressionRewriter
+from emulators.explanation.tracing.statements import (
+    SourceFunction,
     Statement,
+    StatementKind,
     jumps_in,
     names_in,
 )
-from emulators.explanation.syntax_nodes import (
+from emulators.explanation.tracing.syntax_nodes import (
     STORE,
     constant_node,
     copy_node,
@@ -53,7 +53,7 @@ class InstrumentedFile(NamedTuple):
     """A file with hooks: its code, and its functions by their numbers."""
 
     code: CodeType
-    functions: list[Function]
+    functions: list[SourceFunction]
 
 
 @lru_cache(maxsize=8)
@@ -230,7 +230,7 @@ class _Rewriter(ExpressionRewriter):
         value = getattr(node, "value", None)
         returns = isinstance(node, ast.Return) or isinstance(value, (ast.Yield, ast.YieldFrom))
         nodes: list[Any] = [node.target, value] if isinstance(node, ast.AnnAssign) else [node]
-        kind = Kind.RETURN if returns else Kind.PLAIN
+        kind = StatementKind.RETURN if returns else StatementKind.PLAIN
         number = self._begin(kind, nodes, line_range(node), controls)
         start = self._do("at", node, number)
         fields = {
@@ -272,7 +272,7 @@ class _Rewriter(ExpressionRewriter):
     def _conditional(
         self, node: ast.If | ast.While, controls: tuple[Statement, ...], later: list[ast.stmt]
     ) -> ast.stmt:
-        number = self._begin(Kind.TEST, [node.test], line_range(node, node.test), controls)
+        number = self._begin(StatementKind.TEST, [node.test], line_range(node, node.test), controls)
         head, is_loop = self._statement, isinstance(node, ast.While)
         hooked = self._condition(node.test, self._hook("at", node, number), "decided")
         test = self._head(number, hooked, node.test)
@@ -296,11 +296,11 @@ class _Rewriter(ExpressionRewriter):
         self, node: ast.For | ast.AsyncFor, controls: tuple[Statement, ...], later: list[ast.stmt]
     ) -> list[ast.stmt]:
         lines = line_range(node, node.iter)
-        number = self._begin(Kind.LOOP, [node.iter], lines, controls)
+        number = self._begin(StatementKind.LOOP, [node.iter], lines, controls)
         head = self._statement
         items = self._begun_by("loop", number, node.iter)
         head.branches = {False: node.body, True: node.body}
-        item = self._begin(Kind.ITEM, [], lines, (head,))
+        item = self._begin(StatementKind.ITEM, [], lines, (head,))
         turn = self._do("turn", node, item, self._values_of(names_bound_by(node.target), node))
         start = self._if_traced(node, item, [turn])
         body = [start, *self._loop_body(node, self._statement, later)]
@@ -311,9 +311,9 @@ class _Rewriter(ExpressionRewriter):
         self, node: ast.With | ast.AsyncWith, controls: tuple[Statement, ...], later: list[ast.stmt]
     ) -> list[ast.stmt]:
         number = self._begin(
-            Kind.PLAIN, node.items, line_range(node, node.items[-1].context_expr), controls
+            StatementKind.PLAIN, node.items, line_range(node, node.items[-1].context_expr), controls
         )
-        self._statement.binds = names_in(node.items, ast.Store)
+        self._statement.bound_names = names_in(node.items, ast.Store)
         # Later items get no hooks, because the tracer may wake up while the first one waits.
         first, *others = node.items
         hooked = copy_node(first, context_expr=self._begun_by("at", number, first.context_expr))
@@ -323,7 +323,9 @@ class _Rewriter(ExpressionRewriter):
     def _match(
         self, node: ast.Match, controls: tuple[Statement, ...], later: list[ast.stmt]
     ) -> list[ast.stmt]:
-        number = self._begin(Kind.LOOP, [node.subject], line_range(node, node.subject), controls)
+        number = self._begin(
+            StatementKind.LOOP, [node.subject], line_range(node, node.subject), controls
+        )
         head = self._statement
         subject = self._begun_by("loop", number, node.subject)
         cases = []
@@ -332,12 +334,12 @@ class _Rewriter(ExpressionRewriter):
         for case in node.cases:
             pattern, guard, above = case.pattern, case.guard, (head,)
             if guard is not None:
-                test = self._begin(Kind.TEST, [guard], line_range(guard), above)
+                test = self._begin(StatementKind.TEST, [guard], line_range(guard), above)
                 start = self._hook("at", guard, test)
                 self._statement.branches = {False: case.body}
                 above = (self._statement,)
                 guard = self._head(test, self._condition(guard, start, "decided"), guard)
-            item = self._begin(Kind.ITEM, [pattern], line_range(pattern), above)
+            item = self._begin(StatementKind.ITEM, [pattern], line_range(pattern), above)
             captured = (getattr(part, "name", None) for part in ast.walk(pattern))
             turn = self._do(
                 "turn", pattern, item, self._values_of([*filter(None, captured)], pattern)
@@ -354,7 +356,7 @@ class _Rewriter(ExpressionRewriter):
         tried = tuple(inner for inner in statements[first:] if inner.function is self._function)
         for handler in node.handlers:
             line = range(handler.lineno, handler.lineno + 1)
-            number = self._begin(Kind.PLAIN, [], line, tried or controls)
+            number = self._begin(StatementKind.PLAIN, [], line, tried or controls)
             start = self._if_traced(handler, number, [self._do("at", handler, number)])
             handling = self._block(handler.body, (self._statement,), later)
             handlers.append(copy_node(handler, body=[start, *handling]))

@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from emulators.explanation.sparse_tracer import Plan, StatementKey, Stretch
-from emulators.explanation.survey import LastSeen, Position, Survey
+from emulators.explanation.tracing.sparse_tracer import Plan, StatementKey, Stretch
+from emulators.explanation.tracing.survey import LastSeen, Position, Survey
 from emulators.properties.subjects import Subject
 
 # All of these are numbers of ticks.

@@ -1,225 +1,25 @@
-"""What a traced program does: calls, executions of statements, and writes, with their hooks.
-
-A message is recognized by the identity of its object. A device has a message *in hand* while it
-works on that one alone: from the moment it receives or uses the message until the end of that turn
-of its loop. Whatever follows the loop belongs to all messages that it has received together.
-"""
+"""The hooks that instrumented code calls."""
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Callable, Iterator
-from typing import Any, NamedTuple, Protocol
+from collections.abc import Callable
+from typing import Any, Protocol
 
-import msgspec
-
-from emulators.events.envelopes import RawEnvelope
-from emulators.events.model import RawEvent
-from emulators.events.snapshots import ABSENT, CONTAINERS, OPAQUE, is_whole, part_of, snapshot
-from emulators.explanation.statements import Function, Kind, Statement
-from emulators.inspection.attributes import IMMUTABLE_TYPES, variables_of
+from emulators.events.snapshots import CONTAINERS, OPAQUE, snapshot
+from emulators.explanation.tracing.executions import (
+    MAX_RECORDED,
+    Cause,
+    Execution,
+    OlderWrites,
+    Write,
+    snapshot_target,
+)
+from emulators.explanation.tracing.statements import SourceFunction, Statement, StatementKind
+from emulators.explanation.tracing.threads import ALL_LINES, Scope, TracedThread, find_message_scope
+from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.Medium import Timer
 
-START, MESSAGE, BATCH, TIMER, RESUME, OUTSIDE = (
-    "start",
-    "message",
-    "batch",
-    "timer",
-    "resume",
-    "outside",
-)
-_ALL_LINES = range(sys.maxsize)
 _MUTABLE = (*CONTAINERS, Timer)
-MOST_NOTED = 40
-"""Values and reads that are kept of one execution: a comprehension has ever more."""
-
-
-class Cause(msgspec.Struct, eq=False):
-    """Why a device runs: its start, a message, several, a timer, or the end of a wait.
-
-    `OUTSIDE` is a call by a check. `number` orders causes and events. Its steps of the run are
-    those from `first_step` to `step` so far. `origin` has set the timer, or started the thread.
-
-    `message` is the object that the program has received, in the execution `taken_by`. It `is_used`
-    once the program has read a field or passed it to a function, and `is_merged` if a comprehension
-    has read it among others.
-    """
-
-    kind: str
-    device: int | None
-    number: int
-    step: int
-    first_step: int
-    time: int
-    event: RawEvent | None = None
-    origin: Execution | None = None
-    batch: list[Cause] = []
-    message: object = None
-    taken_by: Execution | None = None
-    is_used: bool = False
-    is_merged: bool = False
-
-    @property
-    def envelope(self) -> RawEnvelope | None:
-        """The message whose receipt is this cause, if it is one."""
-        if self.event is None:
-            return None
-        envelope: RawEnvelope
-        _, _, _, envelope = self.event
-        return envelope
-
-
-class Execution(msgspec.Struct, eq=False):
-    """One execution of a statement; `number` orders them all.
-
-    `values` are pairs of a part of the statement and its snapshot, `bound` those of the variables
-    that it binds. `reads` are pairs of an attribute's name and its last write, and `messages` the
-    causes whose messages it has read. `outcome` is that of a condition, or the turns of a loop.
-    `inner` has the calls that it makes, and the conditions of its comprehensions. `in_hand` is the
-    one message that it works on, if any.
-    """
-
-    number: int
-    statement: Statement
-    call: Call
-    cause: Cause
-    step: int
-    values: list[tuple[int | str, Any]]
-    reads: list[tuple[str, Write | None]]
-    in_hand: Cause | None = None
-    outcome: int | None = None
-    bound: tuple[Any, ...] = ()
-    messages: tuple[Cause, ...] = ()
-    writes: tuple[Write, ...] = ()
-    events: tuple[RawEvent, ...] = ()
-    inner: list[Call | Execution] | None = None
-    outer: Execution | None = None
-
-    def with_callers(self) -> Iterator[Execution]:
-        """Yield the whole statement of this execution, and then those that have called it."""
-        execution: Execution | None = self
-        while execution is not None:
-            while execution.outer is not None:
-                execution = execution.outer
-            yield execution
-            execution = execution.call.caller
-
-
-class OlderWrites(msgspec.Struct, eq=False):
-    """An index of the writes to one attribute or collection, for those that lie far back."""
-
-    by_statement: dict[Statement, Write] = {}
-    by_key: dict[Any, Write] = {}
-
-
-class Write(msgspec.Struct, eq=False):
-    """A write to an attribute or an item of an object; with the key None, to all of a collection.
-
-    `target` is the part of the statement that names the object.
-    `before` is the previous write to that attribute, or to that collection. `restart` is the number
-    of the one in which a constructor has made this write, and so the `old` value was lost.
-    `older` is shared by all writes that `before` links, and has the last one of each kind.
-    """
-
-    execution: Execution
-    owner: Any
-    key: Any
-    is_attribute: bool
-    before: Write | None
-    target: int
-    old: Any
-    new: Any = OPAQUE
-    restart: int = 0
-    older: OlderWrites | None = None
-
-    def current_value(self) -> Any:
-        """Return the snapshot of what is now in the place that it has written."""
-        return _value_at(self.owner, self.key, self.is_attribute)
-
-    @property
-    def has_changed(self) -> bool:
-        """Whether it may have changed the value: snapshots show only a part of a large one."""
-        return bool(self.old != self.new or not is_whole(self.new))
-
-
-class Scope(NamedTuple):
-    """The lines of a call in which a message stays in hand.
-
-    Within a scope that `is_firm`, a look at a message that was handled earlier, such as one in a
-    hold-back queue, is part of the work on the message in hand.
-    """
-
-    call: Call
-    lines: range
-    is_firm: bool
-
-
-def scope_of(cause: Cause, execution: Execution) -> Scope:
-    """Return how long a message stays in hand that an execution has received or used."""
-    whole = next(execution.with_callers())
-    call, statement = whole.call, whole.statement
-    if statement.repeats:
-        return Scope(call, statement.lines, is_firm=False)
-    takers = cause.taken_by.with_callers() if cause.taken_by else ()
-    taker = next((taker for taker in takers if taker.call is call), None)
-    if taker is None:
-        lasts = True
-    elif taker is whole:
-        lasts = len(whole.messages) <= 1
-    else:
-        # A loop that has taken all the messages in this turn, such as the device's main loop, is
-        # not about any single one. A `for` loop directly over them is.
-        is_in_loop = statement.loop is not None
-        is_main_loop = statement.loop is not None and taker.statement.lines[0] in statement.loop[1:]
-        lasts = is_in_loop and not is_main_loop
-    if not lasts:
-        return Scope(call, statement.lines, is_firm=False)
-    return Scope(call, statement.loop or _ALL_LINES, is_firm=statement.kind is not Kind.LOOP)
-
-
-class Thread:
-    """A task of a device: the call that is running, and its cause, numbered 0 while it waits."""
-
-    def __init__(self, cause: Cause) -> None:
-        self.top: Call | None = None
-        self.cause = cause
-        self.batch: list[Cause] = []
-        """The messages that it has received since it last waited."""
-        self.in_hand: Cause | None = None
-        self.scope: Scope | None = None
-        """Where the message that was in hand last remains the cause."""
-        self.gaps = 0
-        """Grows whenever it runs while the tracer sleeps."""
-        self.is_lost = False
-        """Whether it may still be in a statement that began while the tracer slept."""
-
-    def take_up(self, cause: Cause, scope: Scope) -> None:
-        """Let a message be in hand, and be the cause of what happens within a scope."""
-        self.cause = self.in_hand = cause
-        self.scope = scope
-
-    def wait(self) -> None:
-        """Forget the messages so far: whatever the thread does next has another cause."""
-        self.cause = Cause(RESUME, self.cause.device, 0, 0, 0, 0)
-        self.batch = []
-        self.in_hand = self.scope = None
-
-    def lose_track(self) -> None:
-        """Assume nothing about the thread any more, because it has run while the tracer slept."""
-        call = self.top
-        while call is not None:
-            call.lose_track()
-            call = call.caller.call if call.caller else None
-        self.top = None
-        self.gaps += 1
-        self.is_lost = True
-        if self.cause.kind != OUTSIDE:
-            self.wait()
-
-    @property
-    def now(self) -> Execution | None:
-        """The execution at hand, unless only given code is running."""
-        return self.top.now if self.top else None
 
 
 class Tracing(Protocol):
@@ -233,21 +33,21 @@ class Tracing(Protocol):
 
     is_awake: bool
     last_gap: int
-    at_limit: Callable[[], None]
-    on_turn: Callable[[Cause | None, Execution | None], None] | None
+    on_limit: Callable[[], None]
+    on_message_change: Callable[[Cause | None, Execution | None], None] | None
 
     def is_last_write(self, write: Write, reader: Execution, key: object) -> bool:
         """Return whether a write from before the `last_gap` is what an execution reads now."""
 
-    def resume(self, thread: Thread) -> Cause:
+    def resume(self, thread: TracedThread) -> Cause:
         """Give a thread that goes on after a wait its new cause."""
 
-    def join(self, thread: Thread) -> Cause:
+    def join(self, thread: TracedThread) -> Cause:
         """Let all messages that a thread has just received be its cause."""
 
 
-class Call:
-    """One call of a function. Instrumented code calls the methods of its `Call` as hooks.
+class TracedCall:
+    """One call of a function. Instrumented code calls the methods of its `TracedCall` as hooks.
 
     `caller` has made it, and `outer` is the call in which the function was defined. `look` is told
     of each execution that may have changed something.
@@ -255,14 +55,18 @@ class Call:
 
     __slots__ = (
         *("_tracer", "_loops", "_statements", "_unsettled", "arguments", "caller", "depth"),
-        *("executions", "function", "_gaps", "key", "look", "now", "outer", "owner", "thread"),
+        *("executions", "function", "_gaps", "key", "look", "now", "parent", "owner", "thread"),
     )
 
     def __init__(
-        self, tracer: Tracing, function: Function, thread: Thread, outer: Call | None
+        self,
+        tracer: Tracing,
+        function: SourceFunction,
+        thread: TracedThread,
+        outer: TracedCall | None,
     ) -> None:
         self._tracer, self._statements = tracer, function.statements
-        self.function, self.thread, self.outer = function, thread, outer
+        self.function, self.thread, self.parent = function, thread, outer
         self.caller: Execution | None = None
         self.depth = 0
         self.arguments: tuple[Any, ...] = ()
@@ -291,8 +95,8 @@ class Call:
             cause = tracer.join(thread)
         count = len(executions)
         if count >= tracer.limit:
-            tracer.at_limit()
-        now = Execution(count, statement, self, cause, cause.step, [], [], thread.in_hand)
+            tracer.on_limit()
+        now = Execution(count, statement, self, cause, cause.step, [], [], thread.current_message)
         self.now = now
         executions.append(now)
         self.executions.append(now)
@@ -344,7 +148,7 @@ class Call:
 
     def bound(self, values: tuple[Any, ...]) -> None:
         """Note the values of the variables that the execution has bound."""
-        self.now.bound = tuple(map(self._taken, values))
+        self.now.bound_values = tuple(map(self._taken, values))
 
     def named(self, name: str, value: Any) -> Any:
         """Note the value that ``:=`` binds."""
@@ -364,7 +168,7 @@ class Call:
         self.at(number)
         self.bound(values)
         statement = self.now.statement.controls[0]
-        head = statement if statement.kind is Kind.LOOP else statement.controls[0]
+        head = statement if statement.kind is StatementKind.LOOP else statement.controls[0]
         if self._loops and head in self._loops:  # or the tracer slept when the loop began
             loop = self._loops[head]
             loop.outcome = (loop.outcome or 0) + 1
@@ -378,25 +182,25 @@ class Call:
 
     def _put_down(self, running: Execution | None) -> None:
         """End the work on the message in hand. An execution may still be `running`."""
-        if self.thread.in_hand is not None:
-            self.thread.in_hand = None
-            if self._tracer.on_turn is not None:
-                self._tracer.on_turn(None, running)
+        if self.thread.current_message is not None:
+            self.thread.current_message = None
+            if self._tracer.on_message_change is not None:
+                self._tracer.on_message_change(None, running)
 
     def filter(self, number: int, values: tuple[Any, ...]) -> None:
         """Begin a condition of a comprehension."""
         outer, unsettled, look = self.now, self._unsettled, self.look
         self._unsettled, self.look = (), None
         self.at(number)
-        self._unsettled, self.look, self.now.outer = unsettled, look, outer
+        self._unsettled, self.look, self.now.parent = unsettled, look, outer
         self.executions.pop()
         self.bound(values)
-        add_inner(outer, self.now)
+        add_child(outer, self.now)
 
     def filtered(self, outcome: bool) -> bool:
         """Note the outcome of a comprehension's condition, and go on with its statement."""
         self.now.outcome = outcome
-        self.now = self.now.outer or self.now
+        self.now = self.now.parent or self.now
         return outcome
 
     # -- reads
@@ -404,7 +208,7 @@ class Call:
     def value(self, part: int, value: Any) -> Any:
         """Note the value of a part of the statement."""
         values = self.now.values
-        if len(values) < MOST_NOTED:
+        if len(values) < MAX_RECORDED:
             values.append((part, value if type(value) in IMMUTABLE_TYPES else self._taken(value)))
         return value
 
@@ -416,14 +220,14 @@ class Call:
         if identity in tracer.received:
             self.handles(tracer.received[identity], is_use=False)
             return OPAQUE
-        if identity in tracer.collections and len(self.now.reads) < MOST_NOTED:
+        if identity in tracer.collections and len(self.now.reads) < MAX_RECORDED:
             self._read("", tracer.collections[identity], None)
         return snapshot(value, 6, 1)
 
     def handles(self, cause: Cause, is_use: bool = True) -> None:
         """Note that the program touches a message. Unless that `is_use`, it only moves it."""
         now = self.now
-        if now is not None and cause not in now.messages and len(now.messages) < MOST_NOTED:
+        if now is not None and cause not in now.messages and len(now.messages) < MAX_RECORDED:
             now.messages += (cause,)
         if self._begins_work_on(cause):
             self._take_up(cause)
@@ -432,35 +236,35 @@ class Call:
     def _begins_work_on(self, cause: Cause) -> bool:
         """Return whether touching a message puts it in hand, or keeps it there for longer."""
         thread, scope = self.thread, self.thread.scope
-        if thread.in_hand is cause:
+        if thread.current_message is cause:
             return scope is not None and not scope.is_firm and scope.call is self
-        is_busy = thread.in_hand is not None and scope is not None and scope.is_firm
+        is_busy = thread.current_message is not None and scope is not None and scope.is_firm
         return not (is_busy and cause.is_used) and cause in thread.batch
 
     def _take_up(self, cause: Cause) -> None:
         now, thread = self.now, self.thread
-        is_new = thread.in_hand is not cause
+        is_new = thread.current_message is not cause
         running = now or self.caller  # a function gets its arguments before its first statement
         if running is None:
-            thread.take_up(cause, Scope(self, _ALL_LINES, is_firm=True))
+            thread.take_up(cause, Scope(self, ALL_LINES, is_firm=True))
         else:
-            thread.take_up(cause, scope_of(cause, running))
+            thread.take_up(cause, find_message_scope(cause, running))
             cause.is_merged |= running.statement.repeats and len(thread.batch) > 1
         if not is_new:
             return
-        is_comprehension = now is not None and now.statement.repeats and now.outer is None
+        is_comprehension = now is not None and now.statement.repeats and now.parent is None
         if now is not None and len(now.messages) == 1 and not is_comprehension:
-            now.cause = now.in_hand = cause
+            now.cause = now.current_message = cause
             now.step = cause.step
-        if self._tracer.on_turn is not None:
-            self._tracer.on_turn(cause, running)
+        if self._tracer.on_message_change is not None:
+            self._tracer.on_message_change(cause, running)
 
     def get(self, owner: Any, name: str) -> Any:
         """Note that an attribute is read."""
         tracer, identity, reads = self._tracer, id(owner), self.now.reads
         if identity in tracer.received:
             self.handles(tracer.received[identity])
-        elif len(reads) < MOST_NOTED:
+        elif len(reads) < MAX_RECORDED:
             write = tracer.attributes.get((identity, name))
             if write is None:  # the hot path
                 reads.append((name, None))
@@ -481,7 +285,7 @@ class Call:
         self.key = key
         tracer, identity = self._tracer, id(owner)
         if (write := tracer.collections.get(identity)) is not None:
-            if len(self.now.reads) >= MOST_NOTED:
+            if len(self.now.reads) >= MAX_RECORDED:
                 return owner
             if _is_key(owner, key):
                 self._read("", _last_write_of_item(write, key), key)
@@ -496,7 +300,7 @@ class Call:
     def put(self, owner: Any, name: str, target: int) -> Any:
         """Note that an attribute is about to be written."""
         attributes, place = self._tracer.attributes, (id(owner), name)
-        old = _value_at(owner, name, True)
+        old = snapshot_target(owner, name, True)
         attributes[place] = self._note(
             Write(self.now, owner, name, True, attributes.get(place), target, old)
         )
@@ -514,7 +318,7 @@ class Call:
                 False,
                 collections.get(id(owner)),
                 target,
-                _value_at(owner, key, False),
+                snapshot_target(owner, key, False),
             )
             collections[id(owner)] = self._note(write)
         return owner
@@ -528,11 +332,11 @@ class Call:
         return self.put_item(self.item(owner, key), key, target)
 
     def _note(self, write: Write) -> Write:
-        if (before := write.before) is not None:
+        if (before := write.previous) is not None:
             older = write.older = before.older or OlderWrites()
             older.by_statement[before.execution.statement] = before
             older.by_key[before.key] = before
-        if len(self.now.writes) < MOST_NOTED:
+        if len(self.now.writes) < MAX_RECORDED:
             self.now.writes += (write,)
             self._unsettled += (write,)
         return write
@@ -541,21 +345,21 @@ class Call:
 def _last_write_of_item(last: Write, key: Any) -> Write | None:
     """Return the last write to a dictionary that may have changed the item with some key."""
     write: Write | None = last
-    for _ in range(MOST_NOTED):
+    for _ in range(MAX_RECORDED):
         if write is None or write.key is None or write.key == key:
             return write
-        write = write.before
+        write = write.previous
     distant = last.older.by_key.get(key) if last.older else None
     if distant is not None and distant.new == distant.current_value():
         return distant
     return write
 
 
-def add_inner(execution: Execution, inner: Call | Execution) -> None:
+def add_child(execution: Execution, inner: TracedCall | Execution) -> None:
     """Add a call or a condition to the execution of which it is a part."""
-    if execution.inner is None:
-        execution.inner = []
-    execution.inner.append(inner)
+    if execution.children is None:
+        execution.children = []
+    execution.children.append(inner)
 
 
 def _is_key(owner: Any, key: Any) -> bool:
@@ -564,9 +368,3 @@ def _is_key(owner: Any, key: Any) -> bool:
         return False
     parts = key if type(key) is tuple else (key,)
     return all(type(part) in IMMUTABLE_TYPES for part in parts)
-
-
-def _value_at(owner: Any, key: Any, is_attribute: bool) -> Any:
-    if is_attribute:
-        return snapshot(variables_of(owner).get(key, ABSENT))
-    return snapshot(owner if key is None else part_of(owner, key))

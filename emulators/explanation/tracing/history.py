@@ -7,19 +7,21 @@ from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 from emulators.base.device_names import Names
+from emulators.events.envelopes import RawEnvelope
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import RawEvent
-from emulators.explanation.executions import Call, Cause, Execution, Write
-from emulators.explanation.gaps import Gaps
-from emulators.explanation.printed_lines import PrintedLines
-from emulators.explanation.statements import Function, Statement
-from emulators.explanation.watched_values import WatchedValue
+from emulators.explanation.tracing.calls import TracedCall
+from emulators.explanation.tracing.executions import Cause, Execution, Write
+from emulators.explanation.tracing.gaps import Gaps
+from emulators.explanation.tracing.printed_lines import PrintedLines
+from emulators.explanation.tracing.statements import SourceFunction, Statement
+from emulators.explanation.tracing.watched_values import WatchedValue
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.simulation.simulation import Simulation
 
 
-class Happening(NamedTuple):
+class TracedEvent(NamedTuple):
     """An event with its place in the history: `clock` counts the executions before it.
 
     `execution` has caused it, while its device was handling the `cause`.
@@ -51,8 +53,15 @@ class Happening(NamedTuple):
         _, _, index, _ = self.event
         return index
 
+    @property
+    def envelope(self) -> RawEnvelope:
+        """The message that the event is about. Only the events of messages have one."""
+        envelope: RawEnvelope
+        _, _, _, envelope = self.event
+        return envelope
 
-class History:
+
+class TraceHistory:
     """What a tracer has seen of a run, with the `values` among some subjects.
 
     `sends` and `receipts` are by the numbers of messages, and `received` by the identity of their
@@ -64,23 +73,23 @@ class History:
         self.run: Simulation | None = None
         self.describer = EventDescriber()
         """Puts the events into words. It gets the names of the devices once the run is over."""
-        self.functions: dict[str, list[Function]] = {}
+        self.functions: dict[str, list[SourceFunction]] = {}
         self.executions: list[Execution] = []
-        self.happenings: list[Happening] = []
+        self.traced_events: list[TracedEvent] = []
         self.printed = PrintedLines()
-        self.calls: dict[str, list[Call]] = {}
+        self.calls: dict[str, list[TracedCall]] = {}
         self.attributes: dict[tuple[int, str], Write] = {}
         self.collections: dict[int, Write] = {}
         self.received: dict[int, Cause] = {}
         self.receipts: dict[int, Cause] = {}
-        self.sends: dict[int, Happening] = {}
+        self.sends: dict[int, TracedEvent] = {}
         self.waiting: dict[int, Execution | None] = {}
         self.values = {
             subject: WatchedValue(subject) for subject in about if subject.kind == subjects.VALUE
         }
         self.by_statement: dict[tuple[Statement, int | None], list[Execution]] = {}
         self.by_cause: dict[Cause, list[Execution]] = {}
-        self.steps, self.moment, self.is_cut = 0, sys.maxsize, False
+        self.steps, self.goal_clock, self.is_cut = 0, sys.maxsize, False
         self.gaps = Gaps()
         """The parts of a long run that were left out."""
         self.last_gap = 0
@@ -88,7 +97,7 @@ class History:
         self._last_wait = 0
         self._sent: dict[Cause | None, list[int]] = {}
         self._originals: dict[Any, int] = {}
-        self._late: list[Happening] = []  # after the run, while results are printed
+        self._late: list[TracedEvent] = []  # after the run, while results are printed
 
     def make_index(self) -> None:
         """Sort the executions `by_statement` and device, and `by_cause`, once the run is over."""
@@ -113,8 +122,8 @@ class History:
         for execution in self.executions:
             execution.call.executions = []
             for write in execution.writes:
-                write.before = write.older = None
-            execution.inner, execution.writes = None, ()
+                write.previous = write.older = None
+            execution.children, execution.writes = None, ()
             execution.cause.origin = execution.cause.taken_by = None
             execution.reads.clear()
 
@@ -147,32 +156,32 @@ class History:
         """Return whether a write from before the `last_gap` is what an execution reads now."""
         return self.gaps.is_last_write(write, reader, key)
 
-    def events(self, kind: str = "") -> Iterator[RawEvent]:
+    def iter_events(self, kind: str = "") -> Iterator[RawEvent]:
         """Return the events, or those of one kind."""
-        known = (*self.happenings, *self._late)
+        known = (*self.traced_events, *self._late)
         return (happening.event for happening in known if kind in ("", happening.event[0]))
 
-    def original_of(self, serial: Any) -> Any:
+    def find_original(self, serial: Any) -> Any:
         """Return the number of the message of which one is a copy, or else its own."""
         return self._originals.get(serial, serial)
 
-    def receipt_of(self, serial: Any) -> Cause | None:
+    def find_receipt(self, serial: Any) -> Cause | None:
         """Return the receipt of a message, or of a copy of it."""
         copies = (copy for copy, original in self._originals.items() if original == serial)
         return next(filter(None, map(self.receipts.get, (serial, *copies))), None)
 
-    def sent_for(self, cause: Cause) -> list[int]:
+    def get_sent_serials(self, cause: Cause) -> list[int]:
         """Return the numbers of the messages that a device has sent for a cause."""
         return self._sent.get(cause, [])
 
-    def happening_of(self, subject: Subject) -> Happening | None:
+    def find_event(self, subject: Subject) -> TracedEvent | None:
         """Return the event that a subject names."""
-        known = (*self.happenings, *self._late)
+        known = (*self.traced_events, *self._late)
         kind = subject.path[0]
         same = [
             other
             for other in known
             if other.event[0] == kind and subjects.event(other.event) == subject
         ]
-        early = [other for other in same if other.clock <= self.moment]
+        early = [other for other in same if other.clock <= self.goal_clock]
         return next(reversed(early or same), None)

@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from emulators.base.source_locations import SourceLocation, display_path
 from emulators.events.model import RawEvent
-from emulators.explanation.history import Happening
-from emulators.explanation.sparse_tracer import (
+from emulators.explanation.tracing.history import TracedEvent
+from emulators.explanation.tracing.sparse_tracer import (
     NamedEvents,
     Plan,
     SparseTracer,
@@ -23,7 +23,7 @@ from emulators.explanation.sparse_tracer import (
     device_of,
     original_serial,
 )
-from emulators.explanation.statements import Statement
+from emulators.explanation.tracing.statements import Statement
 from emulators.kernel.scheduler import Task
 from emulators.properties.subjects import Subject
 from emulators.simulation.simulation import Simulation
@@ -218,7 +218,7 @@ class Survey(SparseTracer):
     def _roles_of(self, event: RawEvent) -> list[Hashable]:
         return []  # the survey needs no history
 
-    def _check(self, happening: Happening | None) -> None:
+    def _check(self, happening: TracedEvent | None) -> None:
         super()._check(happening)
         if self._is_reached and self.goal is None:
             self._note_goal()

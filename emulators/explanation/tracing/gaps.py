@@ -10,8 +10,8 @@ from bisect import bisect_right
 from collections.abc import Iterator, Mapping, Sequence
 
 from emulators.events.snapshots import is_whole
-from emulators.explanation.executions import Execution, Write
-from emulators.explanation.statements import Statement
+from emulators.explanation.tracing.executions import Execution, Write
+from emulators.explanation.tracing.statements import Statement
 
 
 class Gaps:
@@ -76,7 +76,7 @@ def _supersedes(statement: Statement, earlier: Statement) -> bool:
         return True
     if statement.function is not earlier.function:
         return False
-    return any(name in statement.binds for name in earlier.binds)
+    return any(name in statement.bound_names for name in earlier.bound_names)
 
 
 def _is_change(effect: str) -> bool:
