@@ -7,12 +7,20 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Iterator
+from contextlib import suppress
+from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import ModuleType
 
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
 
-_FOLDER_BY_PACKAGE = {"lectures": LECTURES_FOLDER, "tests.lectures": SUITES_FOLDER}
+_SUITES_PACKAGE = "tests.lectures"
+_FOLDER_BY_PACKAGE = {"lectures": LECTURES_FOLDER, _SUITES_PACKAGE: SUITES_FOLDER}
+_SUITE_PREFIX = "test_lecture"
+
+_helper_versions: list[tuple[str, int, int]] = []
+"""The path, modification time and size of each module that the last suite could import."""
 
 
 class LectureFinder:
@@ -68,6 +76,56 @@ def import_declaration(file: str) -> ModuleType:
         _forget_package(name)
         raise
     return module
+
+
+def prepare_suite_imports(suite: str) -> None:
+    """Make `tests.lectures` provide the current helper modules of the suite in the file `suite`.
+
+    Python alone would search `sys.path`, where the provided helpers hide a course's edited copies
+    of them. It would also keep a helper that was loaded for another course, or before an edit.
+    """
+    global _helper_versions
+    folders = [os.path.join(root, SUITES_FOLDER) for root in course_roots()]
+    suite_folder = os.path.dirname(os.path.abspath(suite))
+    if os.path.realpath(suite_folder) not in map(os.path.realpath, folders):
+        folders.insert(0, suite_folder)
+    package = _import_suites_package()
+    package.__path__ = folders
+
+    versions = [version for folder in folders for version in _list_helper_versions(folder)]
+    if versions != _helper_versions:
+        _helper_versions = versions
+        _forget_helpers(package)
+
+
+def _import_suites_package() -> ModuleType:
+    try:
+        return import_module(_SUITES_PACKAGE)
+    except ImportError:  # `tests` is an unrelated module, which the helpers can do without.
+        return sys.modules.setdefault(_SUITES_PACKAGE, ModuleType(_SUITES_PACKAGE))
+
+
+def _list_helper_versions(folder: str) -> Iterator[tuple[str, int, int]]:
+    """Yield the path, modification time and size of each module below a folder of suites."""
+    for parent, _, names in os.walk(folder):
+        for name in names:
+            if name.endswith(".py") and not name.startswith(_SUITE_PREFIX):
+                path = os.path.join(parent, name)
+                with suppress(OSError):  # An editor may leave a dangling link as a lock.
+                    status = os.stat(path)
+                    yield path, status.st_mtime_ns, status.st_size
+
+
+def _forget_helpers(package: ModuleType) -> None:
+    """Unload all modules of the package `tests.lectures`, except for the suites themselves."""
+    for module_name in list(sys.modules):
+        parent, _, name = module_name.rpartition(".")
+        if parent == _SUITES_PACKAGE and not name.startswith(_SUITE_PREFIX):
+            _forget_package(module_name)
+    # `from tests.lectures import name` looks at the attributes of the package first.
+    for name, value in list(vars(package).items()):
+        if isinstance(value, ModuleType) and not name.startswith(_SUITE_PREFIX):
+            delattr(package, name)
 
 
 def forget_modules_in(course: str) -> None:

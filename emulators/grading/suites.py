@@ -25,6 +25,7 @@ from emulators.course.course_errors import (
     describe_course_error,
     format_course_error,
 )
+from emulators.course.importing import prepare_suite_imports
 from emulators.grading.defined_cases import begin_definition, uncollected
 from emulators.grading.pytest_marks import mark_that_leaves_out
 from emulators.grading.submission import Submission
@@ -340,6 +341,7 @@ def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
 
 
 def _executed(path: Path, source: str | bytes | None) -> ModuleType:
+    prepare_suite_imports(str(path))
     name = f"tests.lectures.{path.stem}"
     spec = importlib.util.spec_from_file_location(name, path)
     assert spec is not None

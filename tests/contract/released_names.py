@@ -27,7 +27,7 @@ MODELS = (
     "emulators/course/example/*.in",
 )
 """The files that users start from. They may call any public method of a class that these import."""
-OTHER_PROGRAMS = ("*.py", "lectures/**/*.py", "tests/lectures/*.py")
+OTHER_PROGRAMS = ("*.py", "lectures/**/*.py", "tests/lectures/**/*.py")
 LIBRARY = "emulators.monitor"
 """The manual calls this module public as a whole, although it is not in the API reference."""
 

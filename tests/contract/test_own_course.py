@@ -2,6 +2,7 @@
 
 import csv
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -9,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from emulators.course.catalog import using_course
+from emulators.grading.suites import suite
 from tests.framework.command_line import ROOT, command, process, refusal, words_of
 from tests.framework.export.told_runs import story_in
 
@@ -244,6 +247,44 @@ def test_a_student_who_renames_what_the_lecture_reads_is_told_so(tmp_path):
     told = in_course("grade", "--lecture", 42, "--exercises", tmp_path).out
     assert "Largest has no attribute largest, which the grader reads" in told
     assert "2 not tested" in told
+
+
+def add_helper_package(course, sizes):
+    """Move the sizes of the first case into a package that has the name of a provided one."""
+    package = course / "tests" / "lectures" / "lecture01"
+    if not package.exists():
+        package.mkdir()
+        (package / "__init__.py").write_text("")
+        import_line = "from tests.lectures.lecture01.runs import SIZES"
+        change(course / SUITE, "import case", f"import case\n{import_line}")
+        change(course / SUITE, "(2, 3, 5, 8)", "SIZES")
+    (package / "runs.py").write_text(f"SIZES = {sizes}")
+
+
+def test_a_suite_gets_the_helpers_of_its_own_course_as_they_are_now(course):
+    suite(1)  # loads the provided package
+    with using_course(course):
+        for sizes in ((2,), (2, 3)):
+            add_helper_package(course, sizes)
+            assert suite(42)[0].judge.__globals__["SIZES"] == sizes
+    assert suite(1)
+
+
+@pytest.mark.slow
+def test_a_helper_package_works_for_a_class_and_under_pytest(course, tmp_path):
+    add_helper_package(course, (2, 3))
+    solution = (course / "tests/solutions/exercise42.py").read_text("utf-8")
+    _, rows = grades(course, hand_in(tmp_path / "class", ada=solution))
+    assert float(rows["ada"]["points"]) == 3
+    options = ("--lecture=42", "--exercises=tests/solutions")
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", "-q", SUITE, *options],
+        cwd=course,
+        env={**os.environ, "PYTHONPATH": str(ROOT)},
+        capture_output=True,
+        text=True,
+    )
+    assert "2 passed" in done.stdout, done.stdout + done.stderr
 
 
 def test_suites_can_share_a_file_beside_them(course):

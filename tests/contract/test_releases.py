@@ -42,12 +42,15 @@ def named(start: str) -> list[tuple[str, str]]:
 
 
 def changed_suites() -> list[tuple[str, str]]:
-    """Return each suite once that differs from today's, or whose solution does."""
+    """Return each suite once that differs from today's, or whose solution or helpers do."""
     found = {}
     for commit, name in named("tests/lectures/test_lecture"):
-        pair = name, name.replace("lectures/test_lecture", "solutions/exercise")
-        then = tuple(FILES[commit][file] for file in pair)
-        if then != tuple((ROOT / file).read_bytes() for file in pair):
+        lecture = int(Path(name).stem.removeprefix("test_lecture"))
+        helpers = f"tests/lectures/lecture{lecture:02}/"
+        files = [name, f"tests/solutions/exercise{lecture}.py"]
+        files += [file for file in FILES[commit] if file.startswith(helpers)]
+        then = tuple(FILES[commit][file] for file in files)
+        if then != tuple((ROOT / file).read_bytes() for file in files if (ROOT / file).exists()):
             found[then] = commit, name
     return sorted(found.values())
 

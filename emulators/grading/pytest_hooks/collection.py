@@ -12,6 +12,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.bootstrap.course_folders import defines_lectures
 from emulators.course.catalog import current_course, using_course
+from emulators.course.importing import prepare_suite_imports
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.suites import Case, cases_of, known_suites, lecture_of, lectures, suite
 
@@ -120,6 +121,7 @@ def pytest_make_collect_report(
             report.result += _suites_elsewhere(collector)
         return report
     with in_course_of(collector.path):
+        prepare_suite_imports(str(collector.path))
         report = yield
         try:
             if report.failed:

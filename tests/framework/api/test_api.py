@@ -113,7 +113,7 @@ def test_manual_and_scaffold_import_only_the_entry_modules():
 @pytest.mark.slow
 def test_lectures_and_suites_use_only_what_a_namespace_offers():
     offered = {name: one.__all__ for entry in ENTRIES for name, one in namespaces_of(entry).items()}
-    for file, code in texts("lectures/**/*.py", "tests/lectures/*.py").items():
+    for file, code in texts("lectures/**/*.py", "tests/lectures/**/*.py").items():
         assert not re.search(r"\._emulator\b|\brun\.scheduler\b", code), file
         for used in re.findall(r"\bpeek\.(\w+)", code):  # the others have nothing else
             assert used in offered["peek"], file
@@ -177,5 +177,5 @@ def test_reading_by_position_is_found(code):
 
 @pytest.mark.content
 def test_no_lecture_suite_or_example_reads_an_event_by_position():
-    sources = [*texts("lectures/**/*.py", "tests/lectures/*.py").items(), *shown_code()]
+    sources = [*texts("lectures/**/*.py", "tests/lectures/**/*.py").items(), *shown_code()]
     assert [(str(file), line) for file, code in sources for line in read_by_position(code)] == []

@@ -50,7 +50,7 @@ def test_a_mutant_fails_however_it_is_spelled(mutant, tmp_path):
 
 
 def test_no_suite_or_property_looks_at_source_text():
-    files = [*(ROOT / "lectures").rglob("*.py"), *(ROOT / "tests" / "lectures").glob("*.py")]
+    files = [*(ROOT / "lectures").rglob("*.py"), *(ROOT / "tests" / "lectures").rglob("*.py")]
     looking = re.compile(
         r"submission\.text|\.source\(|or_built_into|has_flag|\beval\(|import (ast|inspect)"
     )

@@ -13,6 +13,22 @@ GRADE = ("grade", "--lecture", 42, "--seeds", 1)
 slow = pytest.mark.slow
 
 
+WITH_HELPERS = """
+from tests.lectures.lecture42.runs import SEEDS
+from tests.lectures.lecture42.secret import SEEDS as HIDDEN_SEEDS
+
+@case("Largest")
+def test_visible(submission):
+    "It runs."
+    submission.runs(seeds=SEEDS).satisfy()
+
+@case("Largest", hidden=True)
+def test_invisible(submission):
+    "It runs again."
+    submission.runs(seeds=HIDDEN_SEEDS).satisfy()
+"""
+
+
 @pytest.fixture
 def course(tmp_path):
     return own_course(tmp_path / "course", hidden=True)
@@ -37,6 +53,19 @@ def test_a_handout_has_nothing_that_only_they_use(course, tmp_path):
     assert "secret" not in suite.lower()
     assert "import statistics" not in suite
     assert "def few_messages" in suite
+
+
+@pytest.mark.slow
+def test_a_helper_package_goes_out_without_the_modules_that_only_they_import(course):
+    package = "tests/lectures/lecture42"
+    for module in ("__init__", "runs", "secret"):
+        append(course / package / f"{module}.py", "SEEDS = 1\n")
+    append(course / SUITE, WITH_HELPERS)
+    with using_course(course):
+        files, warnings = student_files([42])
+    helpers = {name for name in files if name.startswith("tests/lectures/lecture")}
+    assert helpers == {f"{package}/__init__.py", f"{package}/runs.py"}
+    assert not any(package in warning for warning in warnings)
 
 
 @slow
