@@ -2,8 +2,8 @@
 outcomes.
 
 A suite is the file `tests/lectures/test_lectureN.py`. Each function decorated with `case` receives
-a `Submission`, requests runs from it, and states what those runs must satisfy. Properties, `about`
-and `Liar` come from `emulators.api.lectures`.
+a `Submission`, requests runs from it, and states what those runs must satisfy. Properties, `about`,
+`Limits` and `Liar` come from `emulators.api.lectures`.
 """
 
 from typing import TYPE_CHECKING

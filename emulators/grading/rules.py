@@ -35,15 +35,17 @@ class Rules:
         guarantees: Sequence[Check],
         rules: Sequence[Check],
         config: RunConfig,
+        fallback: Sequence[Check] = (),
     ) -> None:
         """Call `satisfy` with all checks, and again without the rules if one of them is broken.
 
-        `config` is one of the runs, which knows what the names of properties mean.
+        `config` is one of the runs, which knows what the names of properties mean. The checks in
+        `fallback` take the place of the rules once one of them is broken.
         """
         if not rules:
             satisfy(guarantees)
             return
-        rule_names = {name for rule in rules for name in _names_of(rule, config)}
+        rule_names = {name for rule in rules for name in list_violation_names(rule, config)}
         remaining = _without(rule_names, guarantees, config)
         if self.broken is None:
             try:
@@ -57,7 +59,12 @@ class Rules:
                     raise
             else:
                 return
-        satisfy(remaining or [NO_CHECKS])
+            # A broken guarantee says more about the harm than the fallback does, so it goes first.
+            satisfy(remaining or [NO_CHECKS])
+        elif not fallback:
+            satisfy(remaining or [NO_CHECKS])
+        if fallback and self.broken is not None:
+            satisfy([*fallback, *remaining])
 
     @contextmanager
     def in_block(self) -> Iterator[None]:
@@ -70,7 +77,7 @@ class Rules:
             self.broken = self.broken or failure
 
 
-def _names_of(check: Judgement, config: RunConfig) -> list[str]:
+def list_violation_names(check: Judgement, config: RunConfig) -> list[str]:
     """Return the names that the violations of a check carry."""
     if isinstance(check, str):
         return [factory.kind.name for factory, _ in config.chosen_properties([check])]
@@ -86,5 +93,7 @@ def _without(rule_names: set[str], checks: Sequence[Check], config: RunConfig) -
             remaining.append(check)
             continue
         names = resolve_check_names(replace(config, checks=(check,)))
-        remaining += [name for name in names if not rule_names.issuperset(_names_of(name, config))]
+        remaining += [
+            name for name in names if not rule_names.issuperset(list_violation_names(name, config))
+        ]
     return remaining

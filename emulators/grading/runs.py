@@ -30,7 +30,7 @@ from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import described, evidence, tracing
 from emulators.grading.failure_order import kind_of_run, order_in_run, with_wrong_address_first
-from emulators.grading.graded_run import FAILS, GradedRun, Judgement
+from emulators.grading.graded_run import FAILS, Answer, GradedRun, Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import (
     CouldNotRun,
@@ -42,8 +42,10 @@ from emulators.grading.outcome import (
     NotYetImplemented,
 )
 from emulators.grading.resource_limits import REASONABLE_EFFORT, too_slow
+from emulators.grading.rules import list_violation_names
 from emulators.grading.run_execution import Repair, graded_run
 from emulators.grading.run_hints import hint_for
+from emulators.grading.run_limits import Budget, build_limit_options
 from emulators.grading.short_runs import Shrink, prospect, shortened
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
@@ -59,6 +61,7 @@ from emulators.simulation.suite_time import program_time
 NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
 SENTENCES_OF_ANY_RUN = (NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
 """What is expected whatever the case is about; its hint does not explain these."""
+_FIRST_FAILURE = "the first run that fails"
 _DEADLOCK = "all devices wait forever"
 _FLOOD = 10_000
 """So many messages of a run that was stopped for their number: more such runs show no more."""
@@ -73,6 +76,9 @@ class Runs:
     Nothing runs until you call `satisfy` or iterate. Iterating yields each finished `GradedRun`, so
     that you can compare several runs. The iteration raises `Failed` for a run in which a device
     fails.
+
+    `first + second` joins two series into one, so that a check needs something to judge in only one
+    of them. Neither may have a story or an adversary.
     """
 
     configs: list[RunConfig]
@@ -104,8 +110,32 @@ class Runs:
     def __len__(self) -> int:
         return len(self.configs)
 
+    def __add__(self, other: Runs) -> Runs:
+        if self.adversary is not None or other.adversary is not None:
+            raise ValueError("runs with a story or an adversary cannot be joined")
+        return replace(self, configs=self.configs + other.configs)
+
+    def with_limits(self, limits: Budget) -> Runs:
+        """Return the same runs with other limits. Those that `limits` omits stay as they are."""
+        configs = [
+            replace(config, **build_limit_options(limits, config.devices))
+            for config in self.configs
+        ]
+        return replace(self, configs=configs)
+
+    def with_checks(self, *judgements: Judgement) -> Runs:
+        """Return the same runs with checks that apply to each of them, after all other checks.
+
+        Such a check may also just collect the runs, or clean up after them.
+        """
+        return replace(self, always=(*self.always, *judgements))
+
     def satisfy(
-        self, *judgements: Judgement, each: bool = False, rules: Sequence[Judgement] = ()
+        self,
+        *judgements: Judgement,
+        each: bool = False,
+        rules: Sequence[Judgement] = (),
+        fallback: Sequence[Judgement] = (),
     ) -> None:
         """Perform the runs, and raise `Failed` if one of them fails a check. Each check is a
         `Judgement`.
@@ -130,9 +160,76 @@ class Runs:
         algorithm might break. If one of them fails, the runs are repeated without them, and the
         case goes on. If nothing else fails, it keeps three quarters of its points. The other
         checks of the case must therefore be enough to fail a program that skips the algorithm.
+        `fallback` lists weaker checks that replace the rules once the case has seen a broken one,
+        such as the invariant that a rule protects. They count as guarantees.
         """
         satisfy = partial(self._satisfy, each=each)
-        self.coverage.rules.check(satisfy, judgements, rules, self.configs[0])
+        self.coverage.rules.check(satisfy, judgements, rules, self.configs[0], fallback)
+
+    def passes(
+        self, *judgements: Judgement, each: bool = False, until_failure: bool = False
+    ) -> bool:
+        """Check the runs as `satisfy` does, but return False instead of raising `Failed`.
+
+        No run is shrunk or recorded. With `until_failure`, the first run that fails is the last.
+        """
+        probe = replace(self, shown=False, until_failure=until_failure or self.until_failure)
+        try:
+            probe.satisfy(*judgements, each=each)
+        except Failed:
+            return False
+        return True
+
+    def first_run(self) -> GradedRun:
+        """Perform only the first run, and return it. Raises `Failed` if a device fails in it."""
+        return next(iter(self))
+
+    def pilot(self) -> GradedRun | None:
+        """Perform the first run to see how the program behaves, before you choose further runs.
+
+        Returns None if a device fails in it. Leave it to the further runs to report that.
+        """
+        try:
+            return replace(self, shown=False).first_run()
+        except Failed:
+            return None
+
+    def floods(self, check: Callable[[GradedRun], Answer] | None = None) -> bool:
+        """Return whether the `pilot` run shows a program for which full-length runs are too costly.
+
+        By default, that is so if the run does not end by itself. If correct programs need not end,
+        pass a `check` that only a flood fails. A run in which a device fails is not a flood.
+        """
+        run = self.pilot()
+        if run is None:
+            return False
+        if check is None:
+            return run.ended != "done"
+        return bool(check(run))
+
+    def observe(self, *judgements: Judgement) -> GradedRun:
+        """Perform the first run outside the case, and return it whatever goes wrong in it.
+
+        Look at `run.failures` for failed devices, and at `run.violations` for failed checks. The
+        report does not count the run. Raises `UsageError` if the file cannot be loaded.
+        """
+        config = self.configs[0]
+        adversary = None if self.adversary is None else self.adversary(config)
+        checks = (*judgements, *self.always)
+        return graded_run(config, checks, repair=self.repair, adversary=adversary)
+
+    def satisfy_only(self, judgement: Judgement, context: str = _FIRST_FAILURE) -> None:
+        """`observe` the first run, and raise `Failed` only if it fails this one check.
+
+        Use it to expose a shortcut in a run that even a correct program need not survive, so that
+        exceptions in the devices must not count. `context` tells the student what is special about
+        the run.
+        """
+        run = self.observe(judgement)
+        names = list_violation_names(judgement, run.config)
+        for violation in run.violations:
+            if violation.property in names:
+                raise self.blame(run, context, violation)
 
     def _satisfy(self, judgements: Sequence[Judgement], each: bool) -> None:
         for config in self.configs[:1]:  # an unknown name is the suite's mistake
@@ -253,7 +350,7 @@ class Runs:
     def blame(
         self,
         run: GradedRun,
-        context: str = "the first run that fails",
+        context: str = _FIRST_FAILURE,
         violation: Violation | None = None,
         shortens: bool = True,
         share: tuple[int, int] | None = None,

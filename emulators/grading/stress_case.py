@@ -41,17 +41,21 @@ class Stress:
     plain: Runs
 
     def satisfy(
-        self, *judgements: Judgement, each: bool = False, rules: Sequence[Judgement] = ()
+        self,
+        *judgements: Judgement,
+        each: bool = False,
+        rules: Sequence[Judgement] = (),
+        fallback: Sequence[Judgement] = (),
     ) -> None:
         """Do the runs, and raise `Failed` for one that violates a judgement, or else a promise.
 
         With a judgement that is no name, each run has one clock, heals, and goes on to its end.
-        `each`, `rules` and the exceptions are those of `Runs.satisfy`.
+        `each`, `rules`, `fallback` and the exceptions are those of `Runs.satisfy`.
         """
         config = self.models[0].config
         guarantees = judgements or config.promises
         self.plain.coverage.rules.check(
-            partial(self._satisfy, each=each), guarantees, rules, config
+            partial(self._satisfy, each=each), guarantees, rules, config, fallback
         )
 
     def _satisfy(self, judgements: Sequence[Judgement], each: bool) -> None:

@@ -10,9 +10,9 @@ import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import partial, wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises_folder
@@ -29,6 +29,7 @@ from emulators.grading.graded_run import GradedRun, Judgement
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.recording_names import recording_name
 from emulators.grading.run_execution import graded_run
+from emulators.grading.run_limits import Budget, build_limit_options, build_limited_models
 from emulators.grading.run_matrix import Hostile, combinations, network_for, with_drawn_mixes
 from emulators.grading.runs import Runs, missing_class, template_of
 from emulators.grading.stories.stage import Stage
@@ -44,7 +45,6 @@ from emulators.runs.run import RunConfig, validate_config
 from emulators.runs.validation import validate_options
 from emulators.scenarios.schedule_options import Bounds
 from emulators.simulation.faults.adversary import Adversary
-from emulators.stress.model import models_of
 
 if TYPE_CHECKING:  # few suites need the model checker, which takes a while to import
     from emulators.explore.fault_model import Faults
@@ -53,6 +53,18 @@ if TYPE_CHECKING:  # few suites need the model checker, which takes a while to i
 
 BOTH = ("sync", "async")
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
+
+_Method = TypeVar("_Method", bound=Callable[..., Any])
+
+
+def _uses_defaults(method: _Method) -> _Method:
+    """Decorate a method so that `Submission.defaults` fills in the keywords that a call omits."""
+
+    @wraps(method)
+    def call_with_defaults(submission: Submission, *arguments: Any, **options: Any) -> Any:
+        return method(submission, *arguments, **{**submission.defaults, **options})
+
+    return cast("_Method", call_with_defaults)
 
 
 @dataclass(frozen=True)
@@ -103,6 +115,8 @@ class Submission:
     """Whether a failed run is traced with its verdict; else that is left to `Evidence.trace`."""
     run_options: Mapping[str, Any] = field(default_factory=dict, compare=False)
     """Fields of `RunConfig` that replace those of every run, when a case is tested again."""
+    defaults: Mapping[str, Any] = field(default_factory=dict, compare=False)
+    """The keyword arguments of `runs` that apply if a call omits them."""
 
     @property
     def is_original(self) -> bool:
@@ -176,6 +190,24 @@ class Submission:
             return self
         return other
 
+    @contextmanager
+    def trying_improved(self, given: str) -> Iterator[Submission]:
+        """Return a context manager that yields `or_improved(given)`, for an optional task.
+
+        A student may have changed the class `given` for another task. So if that class stands in,
+        and fails in the block or cannot be tested, the outcome is only *not implemented yet*.
+        """
+        candidate = self.or_improved(given)
+        try:
+            yield candidate
+        except (Failed, CouldNotRun) as failure:
+            if candidate is self:
+                raise
+            raise NotYetImplemented(
+                f"{self.file.name} has no class {self.algorithm}; "
+                f"with {given} in its place, {failure.happened}"
+            ) from None
+
     def constant(self, name: str, usual: int) -> int:
         """Return an integer constant of the program, or `usual` if the program has no such
         constant.
@@ -189,6 +221,14 @@ class Submission:
         """
         return self._constant(name) is not None
 
+    def known_settings(self, **settings: Any) -> dict[str, Any]:
+        """Return those of the settings for which the program has a constant.
+
+        Use it for constants that students may remove, as in
+        `runs(settings=submission.known_settings(PAUSE=0))`.
+        """
+        return {name: value for name, value in settings.items() if self.has_constant(name)}
+
     def _constant(self, name: str) -> object:
         config = RunConfig(self.lecture, "", exercises=self.folder, **self.run_options)
         return constant_of(config, name)
@@ -201,6 +241,42 @@ class Submission:
     def aside(self) -> Submission:
         """Return a copy of the submission for exploratory runs, which reports do not count."""
         return replace(self, coverage=Coverage())
+
+    def with_defaults(self, **options: Any) -> Submission:
+        """Return a copy of the submission with defaults for any keyword arguments of `runs`, as in
+        `submission.with_defaults(types=("async",), limits=LONG)`.
+
+        An argument of a call replaces its default as a whole. `stress` uses only the default for
+        `limits`, and `schedules` uses none.
+        """
+        return replace(self, defaults={**self.defaults, **options})
+
+    def with_seeds(self, seeds: int | None) -> Submission:
+        """Return a copy of the submission whose runs have this many seeds, even under `--seeds`.
+
+        With None, each call of `runs` gets exactly the `seeds` that it asks for.
+        """
+        return replace(self, seeds=seeds, in_turns=False)
+
+    def quietly(self) -> Submission:
+        """Return a copy of the submission whose failing runs are not shrunk, recorded or explained.
+
+        This saves time if the case catches the failure instead of reporting it.
+        """
+        return replace(self, evidence=False)
+
+    def passes(self, test: Callable[[Submission], object], *, until_failure: bool = False) -> bool:
+        """Call `test` with the submission, and return False instead of raising `Failed`.
+
+        `test` is an earlier case, or any other function that checks a submission. Use it so that
+        one mistake does not cost points twice. `until_failure` works as it does for `Runs.passes`.
+        """
+        probe = replace(self.quietly(), until_failure=until_failure or self.until_failure)
+        try:
+            test(probe)
+        except Failed:
+            return False
+        return True
 
     def only_a_rule(self) -> AbstractContextManager[None]:
         """Return a context manager for a part of a case that checks nothing but a rule of the text.
@@ -224,7 +300,7 @@ class Submission:
         """Return whether the class names a device that is among `usual` but not among `few`."""
 
         def breaks(size: int) -> bool:
-            plain = replace(self, seeds=1, first=1)
+            plain = replace(self, seeds=1, first=1, defaults={})
             (config,) = plain.runs(types=("async",), devices=(size,), **_BRIEF).configs
             try:
                 run = graded_run(config)
@@ -252,6 +328,7 @@ class Submission:
         coverage = Coverage(self.on_run and partial(self.on_run, case))
         return replace(self, case=case, algorithm=case.algorithm, coverage=coverage)
 
+    @_uses_defaults
     def runs(
         self,
         algorithm: str = "",
@@ -259,6 +336,7 @@ class Submission:
         types: Sequence[str] = BOTH,
         devices: Iterable[int] = (2, 3, 5),
         seeds: int = 10,
+        limits: Budget | None = None,
         network: Hostile | None = None,
         decisions: Callable[[int, int], Iterable[float]] | None = None,
         judged_apart: str = "",
@@ -271,6 +349,9 @@ class Submission:
         """Return `Runs` for every combination of network type, number of devices, and seed from 1
         to `seeds`.
 
+        - `limits`: where each run is stopped, as in `Limits(time=100, messages=20_000)`, or a
+          function of the number of devices that returns such limits. `max_rounds`, `max_time` and
+          `max_messages` replace one limit each.
         - `network`: a scenario as a dictionary, or a function of the number of devices and the seed
           that returns one. For a named scenario, use `Network.load(name).plain()`.
         - `decisions`: a function of the number of devices and the seed that returns the first
@@ -296,6 +377,7 @@ class Submission:
         sizes = sorted(devices)
         asked: dict[str, Any] = {"types": types, "devices": sizes, "seeds": seeds}
         asked |= {
+            "limits": limits,
             "network": network,
             "decisions": decisions,
             "adversary": adversary,
@@ -306,7 +388,10 @@ class Submission:
             if adversary is not None:
                 raise ValueError("a run has a story or an adversary, not both")
             adversary = partial(StoryRunner, story, Stage)
-            options = options if "max_rounds" in options else {"max_time": LONGEST_STORY, **options}
+            # Unless the case says how long a run may take, the story has all the time it can use.
+            limit_names = options.keys() | build_limit_options(limits, max(sizes, default=0)).keys()
+            if limit_names.isdisjoint({"max_rounds", "max_time"}):
+                options = {"max_time": LONGEST_STORY, **options}
         seed_range = range(self.first, self.first + (self.seeds or seeds))
         configs = [
             RunConfig(
@@ -320,7 +405,7 @@ class Submission:
                 decisions=tuple(decisions(size, seed)) if decisions else (),
                 stands_for=self._stands_for(algorithm),
                 template=template,
-                **{**options, **self.run_options},
+                **{**build_limit_options(limits, size), **options, **self.run_options},
             )
             for size, seed, kind in combinations(sizes, seed_range, types, self.in_turns)
         ]
@@ -353,6 +438,7 @@ class Submission:
         settings: Mapping[str, Any] | None = None,
         network: Mapping[str, Any] | None = None,
         smaller: Sequence[Mapping[str, Any]] = (),
+        judged_apart: str = "",
         **bounds: Any,
     ) -> Stress:
         """Return runs against the adversary of the `stress` command. The runs are the same each
@@ -360,20 +446,29 @@ class Submission:
 
         The adversary injects the faults listed in the algorithm's `survives`, within the bounds in
         its `assumes`. To override the declaration, pass `faults`, `victims`, `devices`, `types` or
-        any field of `Assumptions`. `settings`, `network` and `smaller` work as they do for `runs`,
-        except that `network` cannot be a function.
+        any field of `Assumptions`. `settings`, `network`, `smaller`, `judged_apart` and `limits`
+        work as they do for `runs`, with two exceptions: `network` cannot be a function, and the
+        limit on time applies only to asynchronous runs, and that on rounds only to the others.
 
         Call `satisfy` on the result, as you would on `Runs`. A failing run is shrunk. If any check
         is not the name of a property, each run has one shared clock and no early timeouts, recovers
         from its faults, and continues to its end.
         """
         settings = dict(settings or {})
-        plain = self.runs(
-            algorithm, devices=(2,), seeds=1, settings=settings, mix=(), smaller=smaller
+        if "limits" in self.defaults:
+            bounds.setdefault("limits", self.defaults["limits"])
+        plain = replace(self, defaults={}).runs(
+            algorithm,
+            devices=(2,),
+            seeds=1,
+            settings=settings,
+            mix=(),
+            smaller=smaller,
+            judged_apart=judged_apart,
         )
         config = replace(plain.configs[0], network=network_for(network, 0, 0))
         try:
-            models = models_of(config, **bounds)
+            models = build_limited_models(config, **bounds)
         except UnknownAlgorithm:  # a star import could have brought it
             raise missing_class(self.file, config.algorithm) from None
         except UsageError as error:
@@ -475,7 +570,7 @@ class Submission:
             raise ValueError('schedules takes story_type="sync" only, and only with a story')
         if story is not None and byzantine:
             raise ValueError("with a story, name the Byzantine devices in its network")
-        runs = replace(self, seeds=None, in_turns=False).runs(
+        runs = replace(self, seeds=None, in_turns=False, defaults={}).runs(
             algorithm,
             types=(story_type or type,),
             devices=(devices,),

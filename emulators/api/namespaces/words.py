@@ -6,10 +6,18 @@ from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
     from emulators.base.errors import describe
-    from emulators.base.phrases import devices, listed
+    from emulators.base.phrases import devices, listed, plural
     from emulators.base.usage_error import closest_match
     from emulators.events.value_text import format_message, format_value
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ["devices", "listed", "describe", "closest_match", "format_value", "format_message"]
+__all__ = [
+    "devices",
+    "listed",
+    "plural",
+    "describe",
+    "closest_match",
+    "format_value",
+    "format_message",
+]

@@ -22,7 +22,7 @@ from emulators.grading.grader import Judging, judged
 from emulators.grading.mutants import MUTANTS, SOLUTIONS, mutants, write_seed
 from emulators.grading.runs import Runs
 from emulators.grading.stress_case import Stress
-from emulators.grading.suites import lectures, suite
+from emulators.grading.suites import SUITES, lectures, suite
 from emulators.runs.run import EXERCISES
 from ex9data.unpack import ensure_books
 from tests.framework.grading.suites import Outcome, judging, told
@@ -63,6 +63,8 @@ class Dealt(Submission):
 
     def runs(self, *names, **options):
         """Return one run for each of the next `seeds`."""
+        if self.seeds is None:  # The case insists on its own seeds.
+            return Submission.runs(self, *names, **options)
         self.dealt.append(self.seeds)
         first = sum(self.dealt) - self.seeds + 1
         return Submission.runs(replace(self, first=first), *names, **options)
@@ -257,15 +259,17 @@ def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_pa
 
 
 def text_of_suite(lecture):
-    return (MUTANTS.parent / "lectures" / f"test_lecture{lecture}.py").read_text(encoding="utf-8")
+    """The source of a suite, together with that of its helpers."""
+    files = [SUITES / f"test_lecture{lecture}.py", *SUITES.glob(f"lecture{lecture:02}/*.py")]
+    return "".join(file.read_text(encoding="utf-8") for file in files)
 
 
 def failures_of_smaller_runs(lecture, folder, monkeypatch):
     """What is wrong in the smaller runs of a suite, which are done in place of its own runs."""
     found = []
 
-    def satisfy(runs, *judgements, each=False, rules=()):
-        checks = (*rules, *judgements, *runs.always)
+    def satisfy(runs, *judgements, each=False, rules=(), fallback=()):
+        checks = (*rules, *fallback, *judgements, *runs.always)
         for make in runs.smaller:
             done = [*replace(runs, smaller=[make]).smaller_runs(checks)]
             found.extend(violation.reason for run, _ in done for violation in run.violations)
