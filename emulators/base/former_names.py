@@ -1642,6 +1642,15 @@ RENAMED = {
         "in_this_thread": "thread_state",
         "repeats_first_release": "is_replaying_first_release",
     },
+    "lectures.lecture01_gossip.original": {
+        "kept": "find_kept_secrets",
+    },
+    "lectures.lecture01_gossip.properties": {
+        "required_secrets": "require_secrets",
+        "secrets_in": "parse_secrets",
+        "secrets_of": "get_secrets",
+        "told": "get_visible_secrets",
+    },
     "monitor.distributed_monitor": {
         "State": "SerializableState",
     },

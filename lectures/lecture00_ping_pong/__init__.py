@@ -1,4 +1,4 @@
-"""Declaration of lecture 0, a first look."""
+"""The declaration of lecture 0, the demo in which devices exchange pings and pongs."""
 
 from __future__ import annotations
 
@@ -12,38 +12,37 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared
 
 
-def _properties() -> Sequence[Declared]:
+def _load_properties() -> Sequence[Declared]:
+    """Return the lecture's properties. They are imported late, since many commands need none."""
     from emulators.api.lectures import configured, textbook
 
     return (configured(textbook.AllReceived, "PingMessage"),)
 
 
-def _marks(device: object) -> dict[str, Any]:
-    """Return the pongs that the sender of the pings has got, or the pings of another device."""
-    pings, pongs = (
-        peek.whole(peek.attribute(device, "rec_ping")),
-        peek.whole(peek.attribute(device, "rec_pong")),
-    )
-    if (
-        type(device).__name__ == "PingPong"
-        and peek.attribute(device, "is_ping", bool)
-        and pongs is not None
-    ):
-        return {"pips": {"pongs": (pongs, peek.number_of_devices(device) - 1)}}
-    return {} if pings is None else {"values": {"pings": pings}}
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show how many pongs the sender of the pings has received, or how many pings another has."""
+    if type(device).__name__ == "PingPong" and peek.attribute(device, "is_ping", bool):
+        pongs = peek.whole(peek.attribute(device, "rec_pong"))
+        if pongs is not None:
+            expected_pongs = peek.number_of_devices(device) - 1
+            return {"pips": {"pongs": (pongs, expected_pongs)}}
+    pings = peek.whole(peek.attribute(device, "rec_ping"))
+    if pings is None:
+        return {}
+    return {"values": {"pings": pings}}
 
 
-_PINGS = Algorithm(("termination", "all_received"))
+_PING_ALGORITHM = Algorithm(("termination", "all_received"))
 
 LECTURE = Lecture(
     "A first look: ping and pong",
-    algorithms={"PingPong": _PINGS, "PingRing": _PINGS},
+    algorithms={"PingPong": _PING_ALGORITHM, "PingRing": _PING_ALGORITHM},
     promises=("termination",),
     survives=("delay",),
-    properties=_properties,
+    properties=_load_properties,
     reads=("PingMessage",),
     picture=Picture(
-        marks=_marks,
+        marks=_annotate_device,
         sentences={"pongs": "{device} has {value} pongs"},
         key_moments=PingMoments,
         labels={"PingMessage": lambda message: "ping" if message.is_ping else "pong"},

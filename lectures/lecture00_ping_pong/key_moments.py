@@ -1,4 +1,4 @@
-"""Key moments of lecture 0: a device learns from a message that its pings have arrived."""
+"""The key moments of lecture 0: when a device learns that its pings have arrived."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import NamedTuple
 from emulators.api.lectures import Envelope, Event, KeyMoments, Turn
 
 
-class _Route(NamedTuple):
+class _PingRoute(NamedTuple):
     """Where a ping has started, and how many hops it has made when it arrives."""
 
     origin: int
@@ -20,51 +20,59 @@ class PingMoments(KeyMoments):
     """Finds the pong that answers the last open ping, and the ping that completes a ring."""
 
     def __init__(self) -> None:
-        self._pinged: defaultdict[int, set[int]] = defaultdict(set)
-        self._unanswered: defaultdict[int, set[int]] = defaultdict(set)
-        self._reached: set[tuple[int, int]] = set()  # sender and receiver of pings that arrived
-        self._arrived: dict[int, _Route] = {}  # the last ping of each device
-        self._in_transit: dict[int, _Route] = {}  # by the serial number of a ping
+        # For each device: to whom it has sent a ping, and which of those still owe it a pong.
+        self._ping_targets: defaultdict[int, set[int]] = defaultdict(set)
+        self._awaited_targets: defaultdict[int, set[int]] = defaultdict(set)
+        self._delivered_links: set[tuple[int, int]] = set()  # sender and receiver of each ping
+        self._last_route_by_device: dict[int, _PingRoute] = {}
+        self._route_by_serial: dict[int, _PingRoute] = {}  # for the pings in transit
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Follow the pings and pongs of a turn."""
+        """Follow the pings and pongs of a turn, and yield each key moment with its caption."""
         for event in turn.events:
             if event.kind not in ("send", "receive") or not event.envelope.is_a("PingMessage"):
                 continue
             envelope = event.envelope
             is_ping = envelope.field("is_ping")
-            if event.kind == "send" and is_ping:
-                self._send_ping(turn.actor, envelope)
-            elif event.kind == "receive":
-                receive = self._receive_ping if is_ping else self._receive_pong
-                if sentence := receive(turn.actor, envelope):
-                    yield event, sentence
+            if event.kind == "send":
+                if is_ping:
+                    self._note_sent_ping(turn.actor, envelope)
+                continue
+            if is_ping:
+                caption = self._receive_ping(turn.actor, envelope)
+            else:
+                caption = self._receive_pong(turn.actor, envelope)
+            if caption:
+                yield event, caption
 
-    def _send_ping(self, device: int, ping: Envelope) -> None:
-        self._pinged[device].add(ping.destination)
-        self._unanswered[device].add(ping.destination)
-        origin, hops = self._arrived.get(device, _Route(device, 0))
-        self._in_transit[ping.serial] = _Route(origin, hops + 1)
+    def _note_sent_ping(self, device: int, ping: Envelope) -> None:
+        self._ping_targets[device].add(ping.destination)
+        self._awaited_targets[device].add(ping.destination)
+        # A device that has received a ping forwards it. Any other device starts a new one.
+        route = self._last_route_by_device.get(device, _PingRoute(origin=device, hops=0))
+        self._route_by_serial[ping.serial] = _PingRoute(route.origin, route.hops + 1)
 
     def _receive_ping(self, device: int, ping: Envelope) -> str:
-        self._reached.add((ping.sender, device))
-        route = self._in_transit.pop(ping.serial, None)
+        """Note that a ping has arrived. Return a caption if it has gone around the ring."""
+        self._delivered_links.add((ping.sender, device))
+        route = self._route_by_serial.pop(ping.serial, None)
         if route is None:
             return ""
         if route.origin != device:
-            self._arrived[device] = route
+            self._last_route_by_device[device] = route
         elif route.hops > 1:
             return f"the ping is back at device {device}, after {route.hops} hops"
         return ""
 
     def _receive_pong(self, device: int, pong: Envelope) -> str:
-        sender = pong.sender
-        unanswered = self._unanswered[device]
-        if sender not in unanswered or (device, sender) not in self._reached:
+        """Note that a pong has arrived. Return a caption if it answers the last open ping."""
+        awaited_targets = self._awaited_targets[device]
+        has_ping_arrived = (device, pong.sender) in self._delivered_links
+        if pong.sender not in awaited_targets or not has_ping_arrived:
             return ""
-        unanswered.remove(sender)
-        if unanswered:
+        awaited_targets.remove(pong.sender)
+        if awaited_targets:
             return ""
-        if len(self._pinged[device]) == 1:
+        if len(self._ping_targets[device]) == 1:
             return f"device {device} has its pong, so it knows that its ping has arrived"
         return f"device {device} has the last pong, so it knows that all pings have arrived"

@@ -1,4 +1,4 @@
-"""Declaration of lecture 1, gossip."""
+"""The declaration of lecture 1, gossip: every device has a secret, and must learn all others."""
 
 from __future__ import annotations
 
@@ -12,48 +12,51 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Property
 
 
-def _properties() -> Sequence[Declared]:
+def _load_properties() -> Sequence[Declared]:
+    """Return the lecture's properties. They are imported late, since many commands need none."""
     from emulators.api.lectures import PropertyFactory, configured, textbook
     from lectures.lecture01_gossip.properties import EveryoneKnowsAll, NothingInvented
     from lectures.lecture02_routing.properties import NeighborsOnly, ring_of
 
-    def budget(constants: Mapping[str, Any], most: int | None = None) -> Property:
-        return textbook.MessageBudget(_least_messages if most is None else most)
+    def create_budget(constants: Mapping[str, Any], most: int | None = None) -> Property:
+        """Create the property for a limit of `most` messages, or else for the optimum."""
+        return textbook.MessageBudget(_count_necessary_messages if most is None else most)
 
     return (
         EveryoneKnowsAll,
         NothingInvented,
         configured(NeighborsOnly, ring_of),
-        PropertyFactory(textbook.MessageBudget, budget, numbered=True),
+        PropertyFactory(textbook.MessageBudget, create_budget, numbered=True),
     )
 
 
-def _least_messages(devices: int) -> int:
+def _count_necessary_messages(devices: int) -> int:
+    """Return the optimum: n - 1 messages collect all secrets, and n - 1 more distribute them."""
     return 2 * devices - 2
 
 
-_GOSSIP = ("all_secrets_known", "no_secret_invented", "termination")
-_FEWEST = {"messages": "2n - 2"}
+_PROMISES = ("all_secrets_known", "no_secret_invented", "termination")
+_OPTIMAL_GROWTH = {"messages": "2n - 2"}
 
 LECTURE = Lecture(
     "Gossip",
     algorithms={
-        "ImprovedGossip": Algorithm((*_GOSSIP, "message_budget"), laws=_FEWEST),
-        "RingGossip": Algorithm((*_GOSSIP, "neighbors_only")),
+        "ImprovedGossip": Algorithm((*_PROMISES, "message_budget"), laws=_OPTIMAL_GROWTH),
+        "RingGossip": Algorithm((*_PROMISES, "neighbors_only")),
         "ImprovedRingGossip": Algorithm(
-            (*_GOSSIP, "neighbors_only", "message_budget"), laws=_FEWEST
+            (*_PROMISES, "neighbors_only", "message_budget"), laws=_OPTIMAL_GROWTH
         ),
     },
-    promises=_GOSSIP,
+    promises=_PROMISES,
     survives=("delay",),
-    # Any delay is allowed. Long ones in a run that goes on to its end show who gives up too soon.
+    # The tasks allow any delay. Long delays expose a device that stops waiting too soon.
     assumes=Assumptions(
         longest_delay=20.0,
         devices=(2, 8),
         corners={"two_digit_indices": Corner(devices=11, share=0.05)},
     ),
     devices=(2, 13),
-    properties=_properties,
+    properties=_load_properties,
     reads=("secrets",),
     picture=PICTURE,
 )

@@ -1,53 +1,58 @@
-"""Key moments of lecture 1: the first device that knows every secret, and the last."""
+"""The key moments of lecture 1: when the first and the last device know every secret."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Any
 
-from emulators.api.lectures import Event, KeyMoments, Turn, peek
+from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
 
 
-def secrets_of(holder: object) -> set[Any] | None:
+def peek_secrets(holder: object) -> set[Any] | None:
     """Return the secrets of a device or a message, or None if it has no such attribute."""
-    from lectures.lecture01_gossip.properties import secrets_in
+    from lectures.lecture01_gossip.properties import parse_secrets
 
     secrets = peek.attribute(holder, "secrets")
-    return None if secrets is None else secrets_in(secrets)
+    return None if secrets is None else parse_secrets(secrets)
 
 
 class GossipMoments(KeyMoments):
     """Counts the messages that it takes until one device knows everything, and until all do."""
 
     def __init__(self) -> None:
-        self._sent = 0
-        self._informed: set[int] = set()
+        self._message_count = 0
+        self._informed_devices: set[int] = set()
 
     def read(self, device: Any) -> bool:
-        """Return whether a device knows the secret of every device."""
-        secrets = secrets_of(device) or set()
+        """Return whether a device knows every secret. A `Turn` has that in `before` and `after`."""
+        secrets = peek_secrets(device) or set()
         return secrets.issuperset(range(peek.number_of_devices(device)))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report the last receipt of a turn in which a device has learned its last secret."""
-        receipts = turn.received()
-        has_completed = turn.after and not turn.before
-        if not turn.after:
-            self._informed.discard(turn.actor)  # a restart may make it forget
-        elif has_completed:
-            self._informed.add(turn.actor)
+        """If a device learns its last secret in a turn, yield a caption for its last receipt."""
+        knew_all = turn.before
+        knows_all = turn.after
+        decisive_receipt = None
+        if not knows_all:
+            self._informed_devices.discard(turn.actor)  # A restart may make it forget.
+        elif not knew_all:
+            self._informed_devices.add(turn.actor)
+            if receipts := turn.received():
+                decisive_receipt = receipts[-1]
 
         for event in turn.events:
             if event.kind == "send":
-                self._sent += 1
-            is_decisive = has_completed and bool(receipts) and event is receipts[-1]
-            if is_decisive and (sentence := self._progress(turn.actor, len(turn.devices))):
-                yield event, sentence
+                self._message_count += 1
+            if event is decisive_receipt:
+                caption = self._describe_progress(turn.actor, len(turn.devices))
+                if caption:
+                    yield event, caption
 
-    def _progress(self, device: int, count: int) -> str:
-        messages = "1 message" if self._sent == 1 else f"{self._sent:,} messages"
-        if len(self._informed) == count:
-            return f"device {device} is the last to learn all {count} secrets, after {messages}"
-        if len(self._informed) == 1:
-            return f"device {device} is the first to know all {count} secrets, after {messages}"
+    def _describe_progress(self, device: int, size: int) -> str:
+        """Return a caption if `device` is the first or the last of `size` devices to know all."""
+        messages = words.plural(self._message_count, "message")
+        if len(self._informed_devices) == size:
+            return f"device {device} is the last to learn all {size} secrets, after {messages}"
+        if len(self._informed_devices) == 1:
+            return f"device {device} is the first to know all {size} secrets, after {messages}"
         return ""

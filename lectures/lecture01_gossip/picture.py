@@ -1,42 +1,45 @@
-"""The picture of gossip: who knows which secret, and which ones a message carries."""
+"""How a run of gossip is drawn: which secrets each device knows and each message carries."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
-from lectures.lecture01_gossip.key_moments import GossipMoments, secrets_of
+from lectures.lecture01_gossip.key_moments import GossipMoments, peek_secrets
 
-_ON_RING = ("RingGossip", "ImprovedRingGossip")
+_RING_ALGORITHMS = ("RingGossip", "ImprovedRingGossip")
 
 
-def _marks(device: object) -> dict[str, Any]:
-    """Return the secrets of a device; only their number if they are no indices."""
-    secrets = secrets_of(device)
-    size = peek.number_of_devices(device)
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show a dot for each secret that a device knows, or only a count if they are not indices."""
+    secrets = peek_secrets(device)
     if secrets is None:
         return {}
+    size = peek.number_of_devices(device)
     if all(peek.whole(secret) in range(size) for secret in secrets):
         return {"dots": {"knows": secrets}}
     return {"pips": {"secrets": (len(secrets), size)}}
 
 
-def _message_marks(message: object) -> dict[str, Any]:
-    secrets = secrets_of(message)
-    return (
-        {"dots": {"secrets": secrets}} if secrets and None not in map(peek.whole, secrets) else {}
-    )
+def _annotate_message(message: object) -> dict[str, Any]:
+    """Show a dot for each secret in a message, provided that all of them are integers."""
+    secrets = peek_secrets(message)
+    if secrets and all(peek.whole(secret) is not None for secret in secrets):
+        return {"dots": {"secrets": secrets}}
+    return {}
 
 
-def _neighbors(device: object) -> tuple[int, int] | None:
-    """Return the two neighbors of a device on the ring; None on the complete graph."""
-    return peek.ring_neighbors(device) if type(device).__name__ in _ON_RING else None
+def _find_neighbors(device: object) -> tuple[int, int] | None:
+    """Return the two neighbors of a device on the ring, or None on the complete graph."""
+    if type(device).__name__ in _RING_ALGORITHMS:
+        return peek.ring_neighbors(device)
+    return None
 
 
 PICTURE = Picture(
-    partners=_neighbors,
-    marks=_marks,
-    message_marks=_message_marks,
+    partners=_find_neighbors,
+    marks=_annotate_device,
+    message_marks=_annotate_message,
     sentences={
         "knows": "{device} learns the secret of {devices}",
         "secrets": "{device} knows {value} secrets",

@@ -1,4 +1,7 @@
-"""Properties of gossip: every device learns all secrets, and none that nobody has told it."""
+"""The properties of gossip: every device learns all secrets, and passes on only those it knows.
+
+The functions at the end read the secrets in devices and messages, in the forms that students use.
+"""
 
 from __future__ import annotations
 
@@ -17,25 +20,30 @@ from emulators.api.lectures import (
     required,
     words,
 )
-from lectures.lecture02_routing.properties import counted, under_way
+from lectures.lecture02_routing.properties import under_way
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
+_ADDRESS_FIELDS = frozenset({"_source", "_destination"})
+_SCALAR_TYPES = frozenset({int, str, bool, float, bytes, type(None)})
+_PLACEHOLDERS = (None, "", -1)
+"""Values that programs store for a secret that they do not know yet."""
 
-def secrets_of(device: Any) -> Collection[Hashable] | None:
-    """Return the secrets that a device knows: its attribute `_secrets`, or None without one."""
-    found = attribute(device, "secrets")
-    return None if found is None else secrets_in(found)
+
+def get_secrets(device: Any) -> Collection[Hashable] | None:
+    """Return the secrets in a device's attribute `_secrets`, or None if it has none."""
+    value = attribute(device, "secrets")
+    return None if value is None else parse_secrets(value)
 
 
-def required_secrets(device: Any) -> set[Hashable]:
-    """Return the attribute `_secrets` of a device, as a set. Raises `Missing`."""
+def require_secrets(device: Any) -> set[Hashable]:
+    """Return the secrets in a device's attribute `_secrets`. Raises `Missing` if it has none."""
     try:
-        found = required(device, "secrets")
-    except Missing:
+        value = required(device, "secrets")
+    except Missing:  # Report the name as the template spells it.
         raise Missing(type(device).__name__, "_secrets") from None
-    return set() if found is None else secrets_in(found)
+    return set() if value is None else parse_secrets(value)
 
 
 class EveryoneKnowsAll(Property):
@@ -45,15 +53,15 @@ class EveryoneKnowsAll(Property):
     stops the run while messages are still in transit, missing secrets are not a violation.
     """
 
-    # The argument `known` returns the secrets of a device.
     name = "all_secrets_known"
     sentence = "In the end, every device knows every secret."
 
-    def __init__(self, known: Callable[[Any], Collection[Any] | None] = required_secrets) -> None:
+    def __init__(self, known: Callable[[Any], Collection[Any] | None] = require_secrets) -> None:
+        """`known` is a function that returns the secrets of a device."""
         super().__init__()
-        self._known = known
+        self._read_secrets = known
         self.crashed: set[int] = set()
-        self._is_early = False
+        self._was_stopped_early = False
 
     def on_crash(self, event: Event) -> None:
         """Leave a crashed device out."""
@@ -65,50 +73,60 @@ class EveryoneKnowsAll(Property):
 
     def known_by(self, device: Any) -> set[Hashable]:
         """Return the secrets that a device knows."""
-        return set(self._known(device) or ())
+        return set(self._read_secrets(device) or ())
 
     def end(self, run: RunView) -> None:
         """Report a device that does not know all secrets, unless they may be on their way."""
-        living = set(run.ids) - self.crashed
-        known = {index_of(device): self.known_by(device) for device in run.devices}
-        are_indices = sum(index in secrets for index, secrets in known.items()) * 2 >= len(known)
-        for index in sorted(living & known.keys()):
-            missing = sorted(living - known[index]) if are_indices else []
-            if missing or len(known[index]) < len(living):
-                self._is_early = bool(under_way(run))
-                if not self._is_early:
-                    self._report(index, missing, len(known[index]))
+        live_devices = set(run.ids) - self.crashed
+        secrets_by_device = {index_of(device): self.known_by(device) for device in run.devices}
+        # Unless the secrets are the indices of the devices, they can only be counted.
+        has_indices = _are_secrets_indices(secrets_by_device)
+        for index in sorted(live_devices & secrets_by_device.keys()):
+            secrets = secrets_by_device[index]
+            missing_secrets = sorted(live_devices - secrets) if has_indices else []
+            if missing_secrets or len(secrets) < len(live_devices):
+                if under_way(run):
+                    self._was_stopped_early = True
+                else:
+                    self._report(index, missing_secrets, len(secrets))
                 return
 
-    def _report(self, index: int, missing: list[int], count: int) -> None:
-        lack = f"does not know secret{'s' * (len(missing) > 1)} {words.listed(missing)}"
-        few = f"knows {count} of {self.number_of_devices} secrets"
-        self.violated(
-            f"device {index} {lack if missing else few}",
-            hint="where did its own secret go? New secrets must be added to the ones it has"
-            if index in missing
-            else "",
-            about=[about.value(index, "secrets", *missing[:1]), about.device(index)],
-        )
+    def _report(self, index: int, missing_secrets: list[int], known_count: int) -> None:
+        """Report the secrets that a device lacks, or only their number if they are not known."""
+        if missing_secrets:
+            noun = "secret" if len(missing_secrets) == 1 else "secrets"
+            reason = f"device {index} does not know {noun} {words.listed(missing_secrets)}"
+            value = about.value(index, "secrets", missing_secrets[0])
+        else:
+            reason = f"device {index} knows {known_count} of {self.number_of_devices} secrets"
+            value = about.value(index, "secrets")
+        hint = ""
+        if index in missing_secrets:
+            hint = "where did its own secret go? New secrets must be added to the ones it has"
+        self.violated(reason, hint=hint, about=[value, about.device(index)])
 
     def not_judged(self) -> str:
-        """Return why there was nothing to learn, or no time for it; else an empty text."""
-        if self._is_early:
+        """Return why the run had nothing to check, or an empty string if it had."""
+        if self._was_stopped_early:
             return "the run was stopped while messages were in transit"
-        return (
-            ""
-            if self.number_of_devices - len(self.crashed) > 1
-            else "fewer than two devices are left"
-        )
+        if self.number_of_devices - len(self.crashed) < 2:
+            return "fewer than two devices are left"
+        return ""
 
     def looked_at(self) -> str:
         """Return how many devices know everything."""
-        living = self.number_of_devices - len(self.crashed)
-        return f"{living:,} devices know {living:,} secrets"
+        live_count = self.number_of_devices - len(self.crashed)
+        return f"{live_count:,} devices know {live_count:,} secrets"
 
     def exempt(self) -> dict[int, str]:
         """Return the crashed devices."""
         return dict.fromkeys(self.crashed, "it has crashed")
+
+
+def _are_secrets_indices(secrets_by_device: Mapping[int, set[Hashable]]) -> bool:
+    """Return whether at least half of the devices have their own index among their secrets."""
+    matches = [index for index, secrets in secrets_by_device.items() if index in secrets]
+    return 2 * len(matches) >= len(secrets_by_device)
 
 
 class NothingInvented(Property):
@@ -120,39 +138,43 @@ class NothingInvented(Property):
 
     name = "no_secret_invented"
     sentence = "No device passes on a secret that it does not know."
-    vacuous = ("own", "no device sent a secret")
+    vacuous = ("own_secrets", "no device sent a secret")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.heard: dict[int, set[Hashable]] = {}
-        self.own: dict[int, Hashable] = {}
-        self.unknown: set[int] = set()  # the devices that have received an opaque message
+        self.received_secrets: dict[int, set[Hashable]] = {}
+        self.own_secrets: dict[int, Hashable] = {}
+        self.opaque_receivers: set[int] = set()  # the devices that have received an opaque message
         self._messages = 0
 
     def on_receive(self, event: Event) -> None:
         """Note which secrets a device receives."""
-        secrets = secrets_carried(event)
+        secrets = read_message_secrets(event)
         if secrets is None:
-            self.unknown.add(event.device)
+            self.opaque_receivers.add(event.device)
         else:
-            self.heard.setdefault(event.device, set()).update(secrets)
+            self.received_secrets.setdefault(event.device, set()).update(secrets)
 
     def on_send(self, event: Event) -> None:
         """Report a secret that the device has not received and that is not its own."""
         device = event.device
-        secrets = secrets_carried(event)
-        if not secrets or device in self.unknown:
+        secrets = read_message_secrets(event)
+        if not secrets or device in self.opaque_receivers:
             return
         self._messages += 1
-        unheard = secrets - self.heard.get(device, set())
-        if device not in self.own and unheard:
-            self.own[device] = device if device in unheard else min(unheard, key=repr)
-        invented = unheard - {self.own.get(device)}
-        if invented:
-            listed = words.listed(sorted(map(words.format_value, invented)))
+        new_secrets = secrets - self.received_secrets.get(device, set())
+        if not new_secrets:
+            return
+        if device not in self.own_secrets:
+            # The first new secret that a device sends is its own: preferably its index.
+            own_secret = device if device in new_secrets else min(new_secrets, key=repr)
+            self.own_secrets[device] = own_secret
+        invented_secrets = new_secrets - {self.own_secrets[device]}
+        if invented_secrets:
+            texts = sorted(words.format_value(secret) for secret in invented_secrets)
             self.violated(
-                f"device {device} passes on {listed}, which it has never received",
+                f"device {device} passes on {words.listed(texts)}, which it has never received",
                 event,
                 hint="a message may carry only what its sender knows at that moment (rule 3)",
                 about=about.message(event, "secrets"),
@@ -160,58 +182,69 @@ class NothingInvented(Property):
 
     def looked_at(self) -> str:
         """Return how many messages had secrets."""
-        return counted(self._messages, "message")
+        return words.plural(self._messages, "message")
 
     def exempt(self) -> dict[int, str]:
         """Return the devices of which the check cannot tell what they know."""
-        return dict.fromkeys(self.unknown, "it has received a message of the program's own design")
+        reason = "it has received a message of the program's own design"
+        return dict.fromkeys(self.opaque_receivers, reason)
 
 
-_ADDRESSES = frozenset({"_source", "_destination"})
-_PLAIN = frozenset({int, str, bool, float, bytes, type(None)})
-
-
-def secrets_carried(event: Event) -> set[Hashable] | None:
-    """Return the secrets in a message, or None if the message is opaque.
+def read_message_secrets(event: Event) -> set[Hashable] | None:
+    """Return the secrets in the message of an event, or None if the message is opaque.
 
     Only the template's format is read: a `GossipMessage` whose `secrets` is a flat collection. What
     the fields of any other message mean is known only to the program, unless it has no fields.
     """
     envelope = event.envelope
-    contents = envelope.fields.keys() - _ADDRESSES
-    if not contents:
+    payload_fields = envelope.fields.keys() - _ADDRESS_FIELDS
+    if not payload_fields:
         return set()
-    secrets = envelope.field("secrets") if envelope.is_a("GossipMessage") else None
+    if not envelope.is_a("GossipMessage"):
+        return None
+    secrets = envelope.field("secrets")
     if not isinstance(secrets, (set, frozenset, list, tuple)):
         return None
     if not secrets:
-        return set() if len(contents) == 1 else None
-    return secrets_in(secrets) if _PLAIN.issuperset(map(type, secrets)) else None
+        has_other_fields = len(payload_fields) > 1  # These may hold the secrets instead.
+        return None if has_other_fields else set()
+    return parse_secrets(secrets) if _is_flat(secrets) else None
 
 
-def told(event: Event) -> set[Hashable]:
-    """Return the secrets that a message is known to contain."""
-    return secrets_carried(event) or set()
+def get_visible_secrets(event: Event) -> set[Hashable]:
+    """Return the secrets that the message of an event is known to contain: none if it is opaque."""
+    secrets = read_message_secrets(event)
+    return set() if secrets is None else secrets
 
 
-def secrets_in(found: Any) -> set[Hashable]:
-    """Return the secrets in a value: a collection, a text with numbers, or a single secret.
+def parse_secrets(found: Any) -> set[Hashable]:
+    """Return the secrets in the value `found`: a collection, a string or a single secret.
 
-    A list or a dictionary may have a place for each device, with nothing in it until the secret is
-    known, or with True when it is.
+    A list or a dictionary may have a slot for each device. The slot holds a placeholder until the
+    secret is known, and then either the secret or True.
     """
-    if isinstance(found, (set, frozenset)) and _PLAIN.issuperset(map(type, found)):
-        return set(found) - {None, "", -1}
+    if isinstance(found, (set, frozenset)) and _is_flat(found):
+        return set(found).difference(_PLACEHOLDERS)
     if isinstance(found, str):
-        return set(map(int, re.findall(r"\d+", found))) or set(re.findall(r"\w+", found))
+        if numbers := re.findall(r"\d+", found):
+            return {int(number) for number in numbers}
+        return set(re.findall(r"\w+", found))
     if not isinstance(found, Collection):
         return {frozen(found)}
     if isinstance(found, Mapping):
-        return {frozen(key) for key, value in found.items() if not _is_nothing(value)}
+        return {frozen(key) for key, value in found.items() if not _is_placeholder(value)}
     if isinstance(found, Sequence) and any(value is True for value in found):
-        return {number for number, value in enumerate(found) if value is True}
-    return {frozen(value) for value in found if not _is_nothing(value)}
+        return {index for index, value in enumerate(found) if value is True}
+    return {frozen(value) for value in found if not _is_placeholder(value)}
 
 
-def _is_nothing(value: Any) -> bool:
-    return value is None or value is False or (isinstance(value, (int, str)) and value in ("", -1))
+def _is_flat(values: Collection[Any]) -> bool:
+    return _SCALAR_TYPES.issuperset(map(type, values))
+
+
+def _is_placeholder(value: Any) -> bool:
+    """Return whether a slot's value means that its secret is not known yet."""
+    if value is None or value is False:
+        return True
+    # The type is checked first, because comparing other objects may run the program's code.
+    return isinstance(value, (int, str)) and value in _PLACEHOLDERS

@@ -24,7 +24,7 @@ from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import EventRow, KeyMoment, Step
 from emulators.visualization.narration.guarded_calls import StudentCalls
 from emulators.visualization.narration.headline import describe_bare_events
-from emulators.visualization.narration.receive_batch import LONGEST
+from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.sentences import names_of, shown, with_devices
 
 _Result = TypeVar("_Result")
@@ -92,7 +92,7 @@ class KeyMomentTracker:
         kind, _, device, _ = event
         if self._finder is None or type(device) is not int:
             return
-        if step - self.first_open_step > LONGEST:  # a device may never wait
+        if step - self.first_open_step > MAX_BATCH_STEPS:  # a device may never wait
             self.end_all_turns()
         turn = self._open_turns.get(device)
         if turn is None:

@@ -1,0 +1,213 @@
+"""The checks of the suite of lecture 1: what devices learn, to whom they send, and how much.
+
+A check takes a finished run, and returns a violation or None. Reports show its name, and quote its
+docstring as what was expected.
+"""
+
+from emulators.api.lectures import Property, about, attribute, words
+from lectures.lecture01_gossip import original
+from lectures.lecture01_gossip.properties import require_secrets
+from tests.lectures.lecture01.spreading import (
+    infer_own_secrets,
+    list_events_with_secret,
+    locate_needless_message,
+    locate_stopped_secret,
+    suggest_why_secret_stopped,
+    trace_secret_owners,
+)
+
+RING_HINT = "the neighbors are index - 1 and index + 1, modulo the number of devices (rule 5)"
+
+
+# -- what the devices learn
+
+
+def every_secret_arrives(run):
+    """Messages bring the secret of every device to every other device."""
+    own_secrets = infer_own_secrets(run)
+    for receiver, owners in enumerate(trace_secret_owners(run, own_secrets)):
+        missing_owners = [index for index in range(len(own_secrets)) if index not in owners]
+        if missing_owners:
+            owner = missing_owners[0]
+            return run.wrong(
+                f"device {receiver} never received the secret of {words.devices(missing_owners)}",
+                hint=suggest_why_secret_stopped(run, receiver, owner, own_secrets[owner]),
+                at_end=True,
+                about=locate_stopped_secret(run, receiver, owner, own_secrets[owner]),
+            )
+    return None
+
+
+def everybody_learns_everything(run):
+    """Every device receives the secret of every other device and keeps it."""
+    if violation := every_secret_arrives(run):
+        return violation
+    own_secrets = infer_own_secrets(run)
+    for index in range(len(run.devices)):
+        if violation := check_secrets_are_kept(run, index, own_secrets):
+            return violation
+    return None
+
+
+def check_secrets_are_kept(run, index, own_secrets):
+    """Return a violation if a device lacks a secret at the end. `own_secrets` has one per device.
+
+    The original course does not say where secrets are kept, so its files get more leeway.
+    """
+    if run.is_original and all(own_secrets):
+        all_secrets = set().union(*own_secrets)
+        kept_secrets = original.find_kept_secrets(run, index, all_secrets) | own_secrets[index]
+    elif run.is_original and original.may_hold_all_secrets(run, index):
+        return None
+    else:
+        kept_secrets = require_secrets(run.devices[index])
+
+    lost_owners = [owner for owner, secret in enumerate(own_secrets) if secret - kept_secrets]
+    if lost_owners:
+        return describe_lost_secrets(run, index, lost_owners, own_secrets[lost_owners[0]])
+    if len(kept_secrets) < len(own_secrets):
+        share = f"{len(kept_secrets)} of {len(own_secrets)}"
+        reason = f"device {index} has only {share} secrets in _secrets"
+        return run.wrong(reason, about=about.value(index, "secrets"))
+    return None
+
+
+def describe_lost_secrets(run, index, owners, secret):
+    """Return the violation for a device that lacks the secrets of the devices `owners` at the end.
+
+    `secret` is that of the first owner, which the explanation follows.
+    """
+    lost_secrets = f"the secret of {words.devices(owners)}"
+    missing_value = about.value(index, "secrets", owners[0])
+    all_arrivals = list_events_with_secret(run, "receive", secret)
+    arrivals = [event for event in all_arrivals if event.device == index]
+    if not arrivals:
+        reason = f"device {index} does not have {lost_secrets} in _secrets"
+        return run.wrong(reason, about=missing_value)
+    return run.wrong(
+        f"device {index} received {lost_secrets} but did not keep it in _secrets",
+        hint="add the secrets of every message that you receive to those in self._secrets",
+        about=[missing_value, about.ignored(arrivals[-1])],
+    )
+
+
+class NothingKnownInAdvance(Property):
+    """A device knows no more secrets than messages can have brought to it."""
+
+    def __init__(self):
+        super().__init__()
+        # A device's informants are itself, and all devices from which a chain of messages leads to
+        # it. A message has the informants that its sender had when it was sent.
+        self.informants_by_device = {}
+        self.informants_by_message = {}
+
+    def on_send(self, event):
+        self.check_device(event)
+        informants = self.informants_by_device[event.device]
+        self.informants_by_message[event.envelope.original] = set(informants)
+
+    def on_receive(self, event):
+        self.check_device(event)
+        informants = self.informants_by_message[event.envelope.original]
+        self.informants_by_device[event.device] |= informants
+
+    def check_device(self, event):
+        """Report the device of an event if it has more secrets than informants."""
+        index = event.device
+        informants = self.informants_by_device.setdefault(index, {index})
+        secrets = attribute(self.device[index], "secrets")
+        if not isinstance(secrets, (set, frozenset)):  # A list or a table may have placeholders.
+            return
+        secret_count = len(secrets.intersection(range(self.number_of_devices)))
+        if secret_count > len(informants):
+            self.violated(
+                f"device {index} has {secret_count} secrets in _secrets "
+                f"when it can know only {len(informants)}",
+                event,
+                hint="a device starts with only its own secret (rule 1), and learns the others "
+                "from messages",
+                about=about.value(index, "secrets"),
+            )
+
+
+# -- to whom they send
+
+
+def list_sends_between_devices(run):
+    """Return the send events of a run, except those in which a device sends to itself."""
+    return [event for event in run.trace.of("send") if event.envelope.destination != event.device]
+
+
+def only_neighbors_talk(run):
+    """A device sends only to its left and right neighbors."""
+    size = run.config.devices
+    if event := next(run.trace.of("undeliverable"), None):
+        destination = words.format_value(event.envelope.destination)
+        reason = (
+            f"device {event.device} sends to device {destination}, "
+            f"which does not exist: the devices are 0 to {size - 1}"
+        )
+        return run.wrong(reason, event, hint=RING_HINT, about=about.message(event, "destination"))
+
+    sends = list_sends_between_devices(run)
+    if not sends:
+        return run.nothing_to_judge("no device sends to another one")
+    for send in sends:
+        destination = send.envelope.destination
+        distance = (destination - send.device) % size
+        if distance not in (1, size - 1):
+            reason = (
+                f"device {send.device} sends to device {destination}, "
+                "which is not its neighbor on the ring"
+            )
+            return run.wrong(reason, send, hint=RING_HINT, about=about.message(send, "destination"))
+    return None
+
+
+# -- how many messages they send
+
+
+def count_necessary_messages(devices):
+    """Return the optimum: n - 1 messages collect all secrets, and n - 1 more distribute them."""
+    return 2 * devices - 2
+
+
+def as_few_as_possible(run):
+    """No more messages are sent than necessary."""
+    devices = run.config.devices
+    message_count = run.statistics.sent
+    optimum = count_necessary_messages(devices)
+    if message_count <= optimum:
+        return None
+    if run.is_original and original.has_fewest_calls(run):
+        return None
+    reason = f"{message_count} messages were sent among {devices} devices; {optimum} are enough"
+    hint = "all devices but one must send before any knows everything; what must happen next?"
+    return run.wrong(reason, hint=hint, about=locate_needless_message(run))
+
+
+def fewest_between_devices(run):
+    """No more messages than necessary go from one device to another."""
+    if len(list_sends_between_devices(run)) <= count_necessary_messages(run.config.devices):
+        return None
+    return as_few_as_possible(run)
+
+
+def no_extra_message_to_itself(run):
+    """No more messages are sent than necessary, even counting those to the sender itself."""
+    if fewest_between_devices(run):  # That check fails, and reports the excess as a guarantee.
+        return None
+    return as_few_as_possible(run)
+
+
+def fewer_than_everybody_to_everybody(run):
+    """Fewer messages are sent than when everybody tells everybody."""
+    devices = run.config.devices
+    message_count = len(list_sends_between_devices(run))
+    if message_count < devices * (devices - 1):
+        return None
+    reason = (
+        f"{message_count} messages were sent, at least as many as when everybody tells everybody"
+    )
+    hint = "one device could collect all secrets first"
+    return run.wrong(reason, hint=hint, about=locate_needless_message(run))

@@ -1,0 +1,140 @@
+"""Chooses the runs for the suite of lecture 1, and limits them so that a flood stays cheap.
+
+All runs are asynchronous, because the tasks are stated for that type of network.
+"""
+
+from emulators.api.lectures import Limits, textbook, ticks
+from tests.lectures.lecture01.checks import (
+    NothingKnownInAdvance,
+    as_few_as_possible,
+    everybody_learns_everything,
+    fewer_than_everybody_to_everybody,
+    only_neighbors_talk,
+)
+
+ASYNC = ("async",)
+BRIEF = Limits(time=20, messages=3_000)
+
+FULL_TIME = 200
+"""Virtual seconds for a run."""
+SHORT_TIME = 20
+"""Virtual seconds for a program that spreads all secrets at once, and then does not end."""
+FULL_MESSAGES_PER_PAIR = 4_000
+"""This is generous, because a correct program may tell all others everything in every turn."""
+FLOOD_MESSAGES_PER_PAIR = 300
+"""For a program that does not end even with two devices."""
+MAX_MESSAGES = 100_000
+
+CHATTY_MESSAGES = 300
+"""Task 1 allows this many messages among 10 devices, but then 50 devices would take too long."""
+
+
+# -- the budget for floods
+
+
+def limit_floods(submission):
+    """Return the submission with asynchronous runs, and limits that suit how its program ends."""
+    seconds, messages_per_pair = measure_budget(submission)
+
+    def choose_limits(devices):
+        pairs = max(3, devices) ** 2
+        return Limits(time=seconds, messages=min(messages_per_pair * pairs, MAX_MESSAGES))
+
+    return submission.with_defaults(types=ASYNC, limits=choose_limits)
+
+
+def measure_budget(submission):
+    """Return the seconds of a run and its messages per pair of devices, based on pilot runs."""
+    run = build_brief_run(submission, devices=7).pilot()
+    if run is None or run.ended == "done":
+        return FULL_TIME, FULL_MESSAGES_PER_PAIR
+    seconds = SHORT_TIME if is_spread_at_once(run) else FULL_TIME
+
+    limits = Limits(time=FULL_TIME, messages=8_000)
+    pair_run = submission.runs(types=ASYNC, devices=(2,), seeds=1, limits=limits).pilot()
+    if pair_run is None:
+        return FULL_TIME, FULL_MESSAGES_PER_PAIR
+    if pair_run.ended == "done":
+        return seconds, FULL_MESSAGES_PER_PAIR
+    return seconds, FLOOD_MESSAGES_PER_PAIR
+
+
+def is_spread_at_once(run):
+    """Return whether all messages are sent in the first two seconds, and spread every secret."""
+    if any(event.time >= ticks(2) for event in run.trace.of("send")):
+        return False
+    violation = everybody_learns_everything(run)
+    return violation is None
+
+
+def choose_large_size(small_run):
+    """Return the size of the largest network to test, given a run with 10 devices."""
+    return 50 if small_run.statistics.sent < CHATTY_MESSAGES else 20
+
+
+# -- runs
+
+
+def build_brief_run(submission, devices):
+    """Return `Runs` with a single short run."""
+    return submission.runs(types=ASYNC, devices=(devices,), seeds=1, limits=BRIEF)
+
+
+def build_hostile_runs(submission, devices, seeds=10, **options):
+    """Return runs against the adversary, which delays messages as it likes.
+
+    The original course asks for less, so a file from that course gets ordinary runs with `options`.
+    """
+    if submission.is_original:
+        return submission.runs(devices=devices, seeds=seeds, **options)
+    return submission.stress(runs=2 * seeds, devices=devices)
+
+
+# -- parts of several cases
+
+
+def require_learning(submission):
+    """Fail a program that computes the secrets instead of learning them from messages.
+
+    One run is enough to show that, and inspecting the devices at every event is slow.
+    """
+    build_brief_run(submission, devices=5).satisfy(NothingKnownInAdvance)
+
+
+def list_termination_checks(submission, earlier_tasks):
+    """Return the check for termination in a list, or no check if it has cost a point already.
+
+    That happens if one class does not end, and is also graded as an algorithm in `earlier_tasks`.
+    """
+    class_name = submission.name_of(submission.algorithm)
+    if any(submission.name_of(algorithm) == class_name for algorithm in earlier_tasks):
+        runs = limit_floods(submission).runs(devices=(2, 3, 5, 10))
+        if not runs.passes(textbook.Termination):
+            return []
+    return [textbook.Termination]
+
+
+def rate_class(submission):
+    """Rate how well a class does each task, because the original course has no fixed class names.
+
+    The grader uses the class with the best rating above 0 for a task whose class is missing.
+    """
+    run = build_brief_run(submission, devices=7).first_run()
+    if everybody_learns_everything(run):  # A check returns a violation if it fails.
+        return {}
+    is_on_ring = not only_neighbors_talk(run)
+    is_optimal = not as_few_as_possible(run)
+    saves_messages = not fewer_than_everybody_to_everybody(run)
+
+    rating = 2 if run.ended == "done" else 1
+    improved_rating = 0
+    if saves_messages:
+        improved_rating += rating
+    if is_optimal:
+        improved_rating += 2 * rating
+    return {
+        "Gossip": rating,
+        "ImprovedGossip": improved_rating,
+        "RingGossip": rating if is_on_ring else 0,
+        "ImprovedRingGossip": rating if is_on_ring and is_optimal else 0,
+    }
