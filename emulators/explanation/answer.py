@@ -1,4 +1,8 @@
-"""Answer to the question why: the steps that matter, and the program's lines with their values."""
+"""The explanation of a failure or of a value, as plain data, and its text for the terminal.
+
+A `Why` consists of the steps of the run that matter, and of the program's lines with their values.
+It holds no reference to the run, so it can be stored as JSON and passed between processes.
+"""
 
 from __future__ import annotations
 
@@ -9,46 +13,49 @@ from typing import Any
 
 import msgspec
 
-_WIDTH = 98
-_VALUE_INDENT = " " * 9
+_MAX_WIDTH = 98
+_STEP_INDENT = " " * 3
+_CODE_INDENT = " " * 9
 
 
 class WhyStep(msgspec.Struct, frozen=True):
-    """A step that matters: what happens in `text`, and what comes of it in `effect`.
-
-    `step` is its number in the stepper, the window and the player. `message` is the serial number
-    of the message that it handles, to ask again with; 0 if there is none. `lines` are indices into
-    the lines of its explanation, and `printed` is what the program printed in this step.
-    """
+    """A step of the run that is part of an explanation."""
 
     text: str
+    """What happens in the step, in whole sentences."""
     effect: str = ""
+    """How the step changes the values in question."""
     step: int = 0
+    """The number of the step in the stepper, the window and the player."""
     device: int | None = None
     message: int = 0
+    """The serial number of the message that the step handles, or 0 if there is none."""
     is_fault: bool = False
     lines: tuple[int, ...] = ()
+    """The lines that run in this step, as indices into `Why.lines`."""
     printed: tuple[str, ...] = ()
+    """What the program printed in this step."""
 
 
 class WhyLine(msgspec.Struct, frozen=True):
-    """A line of the program, and in `values` what happened there.
-
-    `device` has run it in the step with the number `step`. In the explanation of a failure, a line
-    `is_marked` only if it raised the exception, or if ``grade --locate`` has confirmed it. In the
-    answer to a question, it is the line that the answer names. The `summary` says what the line
-    has changed, sent or checked, for a reader who does not see its code.
-    """
+    """A line of the program that is part of an explanation."""
 
     file: str
     line: int
     function: str
     code: str
     values: str = ""
+    """The values that the line used and produced, as text."""
     is_marked: bool = False
+    """In the explanation of a failure, whether the line raised the exception or was confirmed by
+    ``grade --locate``. In the answer to a question, whether it is the line that the answer names.
+    """
     device: int | None = None
+    """The device that ran the line."""
     step: int = 0
+    """The number of the step in which the line ran."""
     summary: str = ""
+    """What the line changed, sent or checked, for a reader who may not see its code."""
 
 
 class Why(msgspec.Struct, frozen=True):
@@ -84,92 +91,114 @@ class Why(msgspec.Struct, frozen=True):
 
     def as_dict(self) -> dict[str, Any]:
         """Return the explanation as a dictionary for JSON."""
-        plain: dict[str, Any] = msgspec.json.decode(msgspec.json.encode(self))
+        # Going through JSON turns the tuples into lists.
+        data: dict[str, Any] = msgspec.json.decode(msgspec.json.encode(self))
         if not self.names:
-            del plain["names"]
-        return plain
+            del data["names"]
+        return data
 
     @classmethod
-    def from_dict(cls, plain: Mapping[str, Any]) -> Why:
-        """Return the answer that `as_dict` has given. Raises `msgspec.ValidationError`."""
-        return msgspec.convert(plain, cls)
+    def from_dict(cls, data: Mapping[str, Any]) -> Why:
+        """Rebuild an explanation from the result of `as_dict`. Raises `msgspec.ValidationError`."""
+        return msgspec.convert(data, cls)
 
     def without_code(self) -> Why:
-        """Return the explanation without code. Each step tells what its lines have done."""
+        """Return a copy that has no lines of code. Each step summarizes its lines instead."""
         steps = []
         for step, lines in self.timeline():
-            if step is not None:
-                effects = [step.effect, *(line.summary for line in lines)]
-                effect = "; ".join(dict.fromkeys(filter(None, effects)))
-                steps.append(msgspec.structs.replace(step, effect=effect, lines=()))
+            if step is None:
+                continue
+            effects = [step.effect, *(line.summary for line in lines)]
+            distinct_effects = dict.fromkeys(effect for effect in effects if effect)
+            effect = "; ".join(distinct_effects)
+            steps.append(msgspec.structs.replace(step, effect=effect, lines=()))
         return msgspec.structs.replace(self, steps=tuple(steps), lines=())
 
     def timeline(self) -> list[tuple[WhyStep | None, list[WhyLine]]]:
-        """Return each step with its lines. Lines that belong to no step come first, with None."""
-        known = range(len(self.lines))
-        entries: list[tuple[WhyStep | None, list[WhyLine]]] = [
-            (step, [self.lines[index] for index in step.lines if index in known])
-            for step in self.steps
-        ]
-        claimed = {index for step in self.steps for index in step.lines}
-        loose = [line for index, line in enumerate(self.lines) if index not in claimed]
-        if not loose:
+        """Return each step with its lines. Lines that belong to no step are paired with None."""
+        entries: list[tuple[WhyStep | None, list[WhyLine]]] = []
+        used_indices: set[int] = set()
+        for step in self.steps:
+            # The explanation may have been read from a file, so an index may be out of range.
+            lines = [self.lines[index] for index in step.lines if 0 <= index < len(self.lines)]
+            entries.append((step, lines))
+            used_indices.update(step.lines)
+
+        other_lines = [line for index, line in enumerate(self.lines) if index not in used_indices]
+        if not other_lines:
             return entries
-        # Earlier releases stored no lines with their steps, and showed all code after the steps.
-        return [(None, loose), *entries] if claimed else [*entries, (None, loose)]
+        if used_indices:
+            return [(None, other_lines), *entries]
+        # Explanations stored by earlier releases have no lines in their steps. The code comes last.
+        return [*entries, (None, other_lines)]
 
     def text(self) -> list[str]:
         """Return the explanation as a list of lines, as the terminal shows it."""
         rows = [self.sentence] if self.sentence else []
-        files = list(dict.fromkeys(_file_name(line) for line in self.lines))
-        if len(files) == 1:
-            rows.append(f"Step by step, in {files[0]}:" if self.steps else f"In {files[0]}:")
+        file_names = {_get_file_name(line) for line in self.lines}
+        if len(file_names) == 1:
+            [file_name] = file_names
+            rows.append(f"Step by step, in {file_name}:" if self.steps else f"In {file_name}:")
+
         number = 0
         for step, lines in self.timeline():
-            if step is not None:
-                number += 1
-                rows += _step_rows(number, step)
-            rows += _code_rows(lines, with_file=len(files) > 1)
-            if step is not None:
-                rows += [f"{_VALUE_INDENT}prints: {text}" for text in step.printed]
+            code_rows = _format_code(lines, with_file_names=len(file_names) > 1)
+            if step is None:
+                rows += code_rows
+                continue
+            number += 1
+            rows += _format_step(number, step)
+            rows += code_rows
+            rows += [f"{_CODE_INDENT}prints: {text}" for text in step.printed]
+
         rows += self.notes
         if self.problem:
             rows.append(self.problem)
         return rows
 
 
-def _file_name(line: WhyLine) -> str:
-    return line.file.rpartition("/")[2]
+def _get_file_name(line: WhyLine) -> str:
+    return line.file.split("/")[-1]
 
 
-def _step_rows(number: int, step: WhyStep) -> list[str]:
+def _format_step(number: int, step: WhyStep) -> list[str]:
+    """Return the rows of a numbered step. Its effect goes beside it if it fits, or else below."""
     text = f"{number}. {step.text}"
     if not step.effect:
-        return _wrapped(text)
-    if len(text) + len(step.effect) + 2 <= _WIDTH:
-        return [f"{text}  {step.effect}"]
-    return [*_wrapped(text), f"   {step.effect}"]
+        return _wrap(text)
+    single_row = f"{text}  {step.effect}"
+    if len(single_row) <= _MAX_WIDTH:
+        return [single_row]
+    return [*_wrap(text), _STEP_INDENT + step.effect]
 
 
-def _wrapped(text: str) -> list[str]:
+def _wrap(text: str) -> list[str]:
     return textwrap.wrap(
-        text, _WIDTH, subsequent_indent="   ", break_long_words=False, break_on_hyphens=False
+        text,
+        _MAX_WIDTH,
+        subsequent_indent=_STEP_INDENT,
+        break_long_words=False,
+        break_on_hyphens=False,
     )
 
 
-def _code_rows(lines: list[WhyLine], with_file: bool) -> Iterator[str]:
-    """Yield numbered lines. Values stand beside a line if they fit, and otherwise below it."""
-    for _, of_function in groupby(lines, lambda line: (line.file, line.function)):
-        group = list(of_function)
-        indent = min(len(line.code) - len(line.code.lstrip()) for line in group)
-        for line in group:
+def _format_code(lines: list[WhyLine], with_file_names: bool) -> Iterator[str]:
+    """Yield the rows of a listing. The lines of each function lose their common indentation."""
+    for _, group in groupby(lines, key=lambda line: (line.file, line.function)):
+        function_lines = list(group)
+        indentation = min(len(line.code) - len(line.code.lstrip()) for line in function_lines)
+        for line in function_lines:
             marker = ">" if line.is_marked else " "
-            label = f"{_file_name(line)}:{line.line}" if with_file else f"{line.line:>4}"
-            text = f" {marker} {label}  {line.code[indent:]}"
-            if not line.values:
-                yield text
-            elif len(text) + len(line.values) + 4 <= _WIDTH:
-                yield f"{text}  # {line.values}"
-            else:
-                yield text
-                yield f"{_VALUE_INDENT}  # {line.values}"
+            label = f"{_get_file_name(line)}:{line.line}" if with_file_names else f"{line.line:>4}"
+            row = f" {marker} {label}  {line.code[indentation:]}"
+            yield from _add_comment(row, line.values)
+
+
+def _add_comment(row: str, comment: str) -> list[str]:
+    """Put a comment beside a row of code if it fits, or else into a row of its own."""
+    if not comment:
+        return [row]
+    suffix = f"  # {comment}"
+    if len(row) + len(suffix) <= _MAX_WIDTH:
+        return [row + suffix]
+    return [row, _CODE_INDENT + suffix]

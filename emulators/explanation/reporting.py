@@ -1,4 +1,8 @@
-"""What the reports of all commands do alike with the chain of a failure."""
+"""Helpers for the reports that include an explanation, shared by all commands.
+
+The *chain* of a failure is the steps and lines of its explanation. Most functions here accept None,
+because a report may not have an explanation.
+"""
 
 from __future__ import annotations
 
@@ -12,47 +16,53 @@ from emulators.explanation.answer import Why, WhyLine, WhyStep
 
 
 def has_chain(why: Why | None) -> bool:
-    """Return whether tracing has found anything to show."""
+    """Return whether an explanation has any steps or lines to show."""
     return why is not None and bool(why.steps or why.lines)
 
 
-def attach_device_names(why: Why, names: Names, lines: Iterable[WhyLine] = ()) -> Why:
-    """Return an explanation that carries the names of its run's devices.
+def attach_device_names(why: Why, names: Names) -> Why:
+    """Return a copy of an explanation that includes the names of the run's devices.
 
-    It gets a note with the index of each device in its steps and `lines` whose name hides that.
+    If the name of a device in its steps or lines does not reveal the index, a note gives it.
     """
     if not names:
         return why
-    parts: list[WhyStep | WhyLine] = [*why.steps, *lines]
-    note = explain_indices((part.device for part in parts if part.device is not None), names)
-    return replace(
-        why,
-        names=tuple(names.get(index, "") for index in range(max(names) + 1)),
-        notes=(*why.notes, note) if note else why.notes,
-    )
+    parts: list[WhyStep | WhyLine] = [*why.steps, *why.lines]
+    devices = [part.device for part in parts if part.device is not None]
+    notes = why.notes
+    if note := explain_indices(devices, names):
+        notes += (note,)
+    names_by_index = tuple(names.get(index, "") for index in range(max(names) + 1))
+    return replace(why, names=names_by_index, notes=notes)
 
 
 def get_device_names(why: Why | None) -> Names:
-    """Return the names of the devices of an explained run. Without an explanation, none."""
+    """Return the names of the devices in an explanation, or no names if there is none."""
     return NO_NAMES if why is None else why.device_names
 
 
 def list_shown_lines(why: Why | None) -> tuple[tuple[str, int], ...]:
     """Return the file and number of each line that an explanation shows, sorted."""
-    lines = why.lines if why else ()
-    return tuple(sorted({(line.file, line.line) for line in lines}))
+    if why is None:
+        return ()
+    locations = {(line.file, line.line) for line in why.lines}
+    return tuple(sorted(locations))
 
 
-def add_fallback_line(why: Why | None, place: SourceLocation | None = None) -> Why:
-    """Return a chain, which may be empty; without lines it gets the `place` that a report names."""
-    why = why or Why()
-    if why.lines or place is None or not is_program_file(place.file):
+def add_fallback_line(why: Why | None, location: SourceLocation | None = None) -> Why:
+    """Give an explanation that has no lines the `location` of the failure as its only line.
+
+    None counts as an empty explanation. A location outside the student's program is ignored.
+    """
+    if why is None:
+        why = Why()
+    if why.lines or location is None or not is_program_file(location.file):
         return why
-    line = WhyLine(place.file, place.line, place.function, "")
+    line = WhyLine(location.file, location.line, location.function, code="")
     return replace(why, lines=(line,))
 
 
 def indent_chain(lines: Iterable[str]) -> list[str]:
-    """Return the text of a chain as a part of a report; empty lines set off a long one."""
-    text = [f"  {line}".rstrip() for line in lines]
-    return ["", *text, ""] if len(text) > 1 else text
+    """Indent the text of an explanation for a report. Several lines are set off by blank ones."""
+    rows = [f"  {line}".rstrip() for line in lines]
+    return ["", *rows, ""] if len(rows) > 1 else rows

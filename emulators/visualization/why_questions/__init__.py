@@ -1,5 +1,5 @@
 """Turns what the user types or clicks into a question for `emulators.explanation`.
 
 Start with `inquiry`, which asks about a stepper's current position. `question_parser` finds the
-subject of the question.
+subject of the question, and puts a subject back into words.
 """

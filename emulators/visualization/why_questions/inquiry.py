@@ -1,4 +1,8 @@
-"""Inquiry: asks why of the branch and the position at which a stepper stands."""
+"""Answers the user's "why" questions about the step at which a stepper stands.
+
+The terminal, the window and scripts go through `Inquiry`. The site, which has no stepper, calls
+`explain_subject` directly.
+"""
 
 from __future__ import annotations
 
@@ -33,31 +37,41 @@ from emulators.visualization.why_questions.question_parser import (
 
 
 class Inquiry:
-    """Asks why of a stepper, whose steps a `lookahead` describes. It never moves the stepper.
+    """Asks "why" questions about a step of a stepper's current branch, without moving the stepper.
 
-    Questions are about the step at a `position`, by default about the one at which it stands.
+    The step is the one at `position`, or by default wherever the stepper stands when it is asked.
+    `lookahead` provides the descriptions of the steps.
     """
 
     def __init__(
         self, config: RunConfig, stepper: Stepper, lookahead: Lookahead, position: int | None = None
     ) -> None:
+        self._config = config
+        self._stepper = stepper
+        self._lookahead = lookahead
         self._position = position
-        self._config, self._stepper, self._lookahead = config, stepper, lookahead
-        self._step_at = partial(lookahead.step, config, stepper)
 
     @property
     def _step(self) -> Step:
-        return self._step_at(self._stepper.position if self._position is None else self._position)
+        """The step that the questions are about."""
+        position = self._stepper.position if self._position is None else self._position
+        return self._describe_step(position)
+
+    def _describe_step(self, position: int) -> Step:
+        return self._lookahead.step(self._config, self._stepper, position)
 
     def parse_question(self, text: str) -> Subject | None:
-        """Return the subject of a typed question. Raises `UsageError` if there is no such thing.
+        """Return the subject of a typed question. Raises `UsageError` for an invalid one.
 
-        Without a text it is the message of the present step, or None for a failure that shows here.
+        An empty question is about the message of this step. If the step shows a failure, it is
+        about that failure instead, and the result is None.
         """
         if text.strip(" ?"):
-            if (device := parse_device_index(text)) is not None:
+            device = parse_device_index(text)
+            if device is not None:  # only a selected device is sure to have its state in the step
                 self._lookahead.select(self._config, device)
             return parse_question(text, self._step, self._lookahead.rows)
+
         step = self._step
         if step.is_focused:
             return None
@@ -66,50 +80,61 @@ class Inquiry:
         return self.ask_about_message(self._lookahead.rows[step.event].message)
 
     def ask_about_message(self, serial: int) -> Subject:
-        """Return what one asks of a message: why it was sent, or why it has changed nothing."""
-        count = self._step.rows
-        return choose_message_subject(serial, self._lookahead.rows[:count], self._step_at)
+        """Return the subject for a message: why it was sent, or why it has changed nothing."""
+        row_count = self._step.rows  # describing the step may add to the rows
+        rows = self._lookahead.rows[:row_count]
+        return choose_message_subject(serial, rows, self._describe_step)
 
     def answer(self, subject: Subject | None) -> Why:
-        """Return why a subject is as it is at this step; for None, why the run has failed."""
-        branch = self._stepper.branch
+        """Explain a subject as it is at this step. For None, explain why the run has failed."""
+        program = self._stepper.branch.program
         config = config_with_branch(self._config, self._stepper)
+        step = self._step
         if subject is not None:
-            return explain_subject(config, subject, self._step.number, branch.program)
-        violation = self._lookahead.findings.violation if self._step.failure else None
+            return explain_subject(config, subject, step.number, program)
+        violation = self._lookahead.findings.violation if step.failure else None
         if violation is None:
             return Why(problem="The run has not failed up to this step.")
-        return queries.explain(config, violation, program=branch.program)
+        return queries.explain(config, violation, program=program)
 
 
 def explain_subject(
     config: RunConfig, subject: Subject, step: int | None, program: ProgramCode | None = None
 ) -> Why:
-    """Return why a subject is as it is at a step of a run. A mark is watched as a value is.
+    """Explain a subject as it is at a step of a run, or at its end if `step` is None.
 
-    Where a device waits is an answer about this step, and leads to no other.
+    `program` is the code of the original run, with which the replay detects later edits.
     """
+    if subject.kind == subjects.CALL and subject.path[0] == APPEARANCE:
+        # A mark is traced like a value, whose text is computed from the device.
+        mark_name = subject.path[1]
+        mark_as_value = Subject(subjects.VALUE, subject.device, (f"“{mark_name}”",))
+        read = partial(_read_mark, config.declared_lecture.picture, mark_name)
+        return queries.ask(config, mark_as_value, step, program=program, read=read)
+
+    why = queries.ask(config, subject, step, program=program)
     if subject.kind == subjects.DEVICE:
-        return structs.replace(queries.ask(config, subject, step, program=program), step=None)
-    if subject.kind != subjects.CALL or subject.path[0] != APPEARANCE:
-        return queries.ask(config, subject, step, program=program)
-    name = subject.path[1]
-    shown = Subject(subjects.VALUE, subject.device, (f"“{name}”",))
-    read = partial(_text_of_mark, config.declared_lecture.picture, name)
-    return queries.ask(config, shown, step, program=program, read=read)
+        # Where a device waits is a fact about this step, so there is no other step to go to.
+        return structs.replace(why, step=None)
+    return why
 
 
-def _text_of_mark(picture: Picture, name: object, device: Any) -> str | None:
-    """Return what a device shows under a name, or None."""
+def _read_mark(picture: Picture, name: object, device: Any) -> str | None:
+    """Return the text of the mark that a device shows under a name, or None if it has none."""
     scheduler = active_scheduler()
-    with beside_run(scheduler) if scheduler else nullcontext(), only_reading(device):
-        declared = marks_of((picture.marks and picture.marks(device)) or {})
-        marks = merged(declared, marks_of(device.appearance()))
-    return next((value_in_words(mark) for mark in marks if mark.name == name), None)
+    isolation = beside_run(scheduler) if scheduler else nullcontext()
+    with isolation, only_reading(device):
+        lecture_appearance = picture.marks(device) if picture.marks else None
+        lecture_marks = marks_of(lecture_appearance or {})
+        marks = merged(lecture_marks, marks_of(device.appearance()))
+    for mark in marks:
+        if mark.name == name:
+            return value_in_words(mark)
+    return None
 
 
 def find_next_subject(why: Why) -> Subject | None:
-    """Return what one asks next to follow an answer: why its message was sent."""
+    """Return the question that follows an answer, if there is one: why its message was sent."""
     return subjects.message(why.message) if why.message else None
 
 

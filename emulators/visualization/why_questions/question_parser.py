@@ -1,6 +1,7 @@
 """Parses the user's question (a typed text, a line of state, a mark or a message) into a subject.
 
 This needs only the description of a step and the events up to it. A text is never evaluated.
+`format_question` goes the other way, from a subject to a sentence.
 """
 
 from __future__ import annotations
@@ -8,7 +9,6 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Callable, Hashable, Iterator, Sequence
-from itertools import takewhile
 
 from emulators.base.device_names import NO_NAMES, Names, device_name
 from emulators.base.usage_error import UsageError, closest_match
@@ -18,66 +18,89 @@ from emulators.properties.subjects import Subject
 from emulators.visualization.description import NOBODY, DeviceView, EventRow, StateLine, Step
 from emulators.visualization.marks import short
 
-Path = tuple[Hashable, ...]
-"""The names and keys that lead to a value. That of a local variable begins as ``run()`` does."""
+ValuePath = tuple[Hashable, ...]
+"""The names and keys that lead to a value, such as ``("table", 5)``. The path of a local variable
+starts with its function, as in ``("run()", "votes")``."""
+
 APPEARANCE = "appearance"
-_NUMBER = r"(\d{1,9})"
-_OF_MESSAGE = re.compile(rf"message {_NUMBER}(?:[ .](\w+))?")
-_NOT_HANDLED = re.compile(rf"not(?: (?:message )?{_NUMBER})?")
-_NOT_DONE = re.compile(rf"not (?:device )?{_NUMBER} ([^\W\d]\w*)")
-_OF_DEVICE = re.compile(rf"(?:device ?\[?)?{_NUMBER}\]?(?:[ .](.+))?")
+"""The method of a device that returns its marks. The subject of a mark is a call of it."""
+
+_NUMBER = r"\d{1,9}"
+_MESSAGE_QUESTION = re.compile(rf"message (?P<serial>{_NUMBER})(?:[ .](?P<field>\w+))?")
+"""As in ``message 7`` or ``message 7 term``."""
+_IGNORED_QUESTION = re.compile(rf"not(?: (?:message )?(?P<serial>{_NUMBER}))?")
+"""As in ``not`` or ``not 7``."""
+_MISSING_QUESTION = re.compile(rf"not (?:device )?(?P<device>{_NUMBER}) (?P<name>[^\W\d]\w*)")
+"""As in ``not 1 Grant``."""
+_DEVICE_QUESTION = re.compile(rf"(?:device ?\[?)?(?P<device>{_NUMBER})\]?(?:[ .](?P<value>.+))?")
+"""As in ``1``, ``1 table[5]`` or ``device[1].term``."""
+_KEYWORDS = ("message", "not", "device")
 _EXAMPLES = "why 1 table[5], why 1, why message 7, why not 7"
-_MOST_LISTED = 8
+_MAX_LISTED_NAMES = 8
 
 
-# -- what is typed
+# Typed questions
 
 
 def parse_question(text: str, step: Step, rows: Sequence[EventRow]) -> Subject:
-    """Return the subject of what follows the word why, such as ``1 routing_table[5]``.
+    """Return the subject of the text that follows the word "why", such as ``1 routing_table[5]``.
 
-    `rows` are the events of the run. Raises `UsageError` if the step has no such thing.
+    `rows` are the events of the run. Raises `UsageError` if the text cannot be parsed, or names
+    something that does not exist at this step.
     """
-    text, rows = " ".join(text.split()).removesuffix("?").rstrip(), rows[: step.rows]
-    if found := _OF_MESSAGE.fullmatch(text):
-        return subjects.message(_sent(int(found[1]), rows), found[2] or "")
-    if found := _NOT_HANDLED.fullmatch(text):
-        return subjects.ignored(_sent(int(found[1]), rows) if found[1] else _present(step, rows))
-    if found := _NOT_DONE.fullmatch(text):
-        return subjects.missing(_device(int(found[1]), step).index, found[2])
-    if found := _OF_DEVICE.fullmatch(text):
-        view = _device(int(found[1]), step)
-        return _of_device(found[2], view, rows) if found[2] else subjects.device(view.index)
-    if step.actor == NOBODY or text.partition(" ")[0] in ("message", "not", "device"):
-        raise _not_understood(text)
-    return _of_device(text, step.devices[step.actor], rows)
+    question = " ".join(text.split()).removesuffix("?").rstrip()
+    past_rows = rows[: step.rows]
+    if match := _MESSAGE_QUESTION.fullmatch(question):
+        serial = _parse_serial(match["serial"], past_rows)
+        return subjects.message(serial, field=match["field"] or "")
+    if match := _IGNORED_QUESTION.fullmatch(question):
+        if match["serial"]:
+            return subjects.ignored(_parse_serial(match["serial"], past_rows))
+        return subjects.ignored(_get_current_serial(step, past_rows))
+    if match := _MISSING_QUESTION.fullmatch(question):
+        view = _get_device_view(int(match["device"]), step)
+        return subjects.missing(view.index, match["name"])
+    if match := _DEVICE_QUESTION.fullmatch(question):
+        view = _get_device_view(int(match["device"]), step)
+        if match["value"]:
+            return _parse_value(match["value"], view, past_rows)
+        return subjects.device(view.index)
+
+    # A question that names no device is about the one that acts in this step.
+    first_word, _, _ = question.partition(" ")
+    if step.actor == NOBODY or first_word in _KEYWORDS:
+        raise _make_syntax_error(question)
+    return _parse_value(question, step.devices[step.actor], past_rows)
 
 
 def parse_device_index(text: str) -> int | None:
-    """Return the device whose state a typed question needs, if it names one."""
-    found = _OF_DEVICE.fullmatch(" ".join(text.split()))
-    return int(found[1]) if found else None
+    """Return the index of the device that a typed question starts with, if there is one."""
+    match = _DEVICE_QUESTION.fullmatch(" ".join(text.split()))
+    return int(match["device"]) if match else None
 
 
-def _not_understood(text: str) -> UsageError:
+def _make_syntax_error(text: str) -> UsageError:
     return UsageError(f"cannot ask about {short(text)!r}; try: {_EXAMPLES}")
 
 
-def _sent(serial: int, rows: Sequence[EventRow]) -> int:
+def _parse_serial(digits: str, rows: Sequence[EventRow]) -> int:
+    """Parse the number of a message. Raises `UsageError` unless it was sent in these events."""
+    serial = int(digits)
     last = max((row.message for row in rows), default=0)
-    if not 0 < serial <= last:
-        there = f"the messages so far are 1 to {last}" if last else "none has been sent so far"
-        raise UsageError(f"there is no message {serial}; {there}")
+    if not 1 <= serial <= last:
+        hint = f"the messages so far are 1 to {last}" if last else "none has been sent so far"
+        raise UsageError(f"there is no message {serial}; {hint}")
     return serial
 
 
-def _present(step: Step, rows: Sequence[EventRow]) -> int:
+def _get_current_serial(step: Step, rows: Sequence[EventRow]) -> int:
+    """Return the number of a step's message. Raises `UsageError` if the step has none."""
     if step.event < 0:
         raise UsageError("this step has no message; name one, as in: why not 7")
     return rows[step.event].message
 
 
-def _device(index: int, step: Step) -> DeviceView:
+def _get_device_view(index: int, step: Step) -> DeviceView:
     if index >= len(step.devices):
         raise UsageError(
             f"there is no device {index}; the devices are 0 to {len(step.devices) - 1}"
@@ -85,129 +108,178 @@ def _device(index: int, step: Step) -> DeviceView:
     return step.devices[index]
 
 
-def _of_device(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subject:
-    """Return an attribute of a device, or else a local variable, or else a mark."""
-    places = _places(view)
-    marks = [mark.name for mark in view.marks]
-    if text not in places and (mark := text.removeprefix("mark ")) in marks:
-        return make_mark_subject(view.index, mark)
-    name, *keys = _parsed(text)
-    place = places.get(str(name).lstrip("_"))
-    if place is not None:
-        return Subject(subjects.VALUE, view.index, (*place[:-1], name, *keys))
-    meant = closest_match(str(name), places) or closest_match(str(name), marks)
-    has_crashed = any((row.kind, row.device) == ("crash", view.index) for row in rows)
-    if has_crashed and not meant:  # it may have had that before
-        return Subject(subjects.VALUE, view.index, (name, *keys))
+def _parse_value(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subject:
+    """Return the subject for an attribute, a local variable or a mark of a device.
+
+    Raises `UsageError` if the device has nothing of that name.
+    """
+    paths = _index_variables(view)
+    mark_names = [mark.name for mark in view.marks]
+    mark_name = text.removeprefix("mark ")
+    if text not in paths and mark_name in mark_names:
+        return make_mark_subject(view.index, mark_name)
+
+    path = _parse_path(text)
+    name = str(path[0])
+    variable_path = paths.get(name.lstrip("_"))
+    if variable_path is not None:
+        scope = variable_path[:-1]  # the function of a local variable, and empty for an attribute
+        return Subject(subjects.VALUE, view.index, scope + path)
+
+    suggestion = closest_match(name, paths) or closest_match(name, mark_names)
+    has_crashed = any(row.kind == "crash" and row.device == view.index for row in rows)
+    if has_crashed and not suggestion:  # the attribute may have existed before the crash
+        return Subject(subjects.VALUE, view.index, path)
+    hint = f"did you mean {suggestion}?" if suggestion else f"it has {_format_names(view)}"
+    raise UsageError(f"device {view.index} has no {short(name)} at this step; {hint}")
+
+
+def _format_names(view: DeviceView) -> str:
+    """List the first few names that can be asked about, for an error message."""
     names = list_askable_names(view)
-    there = ", ".join(names[:_MOST_LISTED] + ["…"] * (len(names) > _MOST_LISTED))
-    advice = f"did you mean {meant}?" if meant else f"it has {there or 'no variables'}"
-    raise UsageError(f"device {view.index} has no {short(name)} at this step; {advice}")
+    if len(names) > _MAX_LISTED_NAMES:
+        names = [*names[:_MAX_LISTED_NAMES], "…"]
+    return ", ".join(names) or "no variables"
 
 
 def list_askable_names(view: DeviceView) -> list[str]:
-    """Return what can be asked of a device by name: attributes, local variables and marks."""
-    return [*dict.fromkeys([*_places(view), *(mark.name for mark in view.marks)])]
+    """Return the names of a device's attributes, local variables and marks, each once."""
+    names = list(_index_variables(view))
+    names += [mark.name for mark in view.marks]
+    return list(dict.fromkeys(names))
 
 
-def _places(view: DeviceView) -> dict[str, Path]:
-    """Return the paths of attributes and local variables by name; an attribute comes first."""
-    places: dict[str, Path] = {}
-    for lines in _ways(view.state):
-        if len(lines) == 1 + lines[0].is_function:
-            places.setdefault(lines[-1].name, tuple(line.name for line in lines))
-    return places
+def _index_variables(view: DeviceView) -> dict[str, ValuePath]:
+    """Map the name of each attribute and local variable to its path. Attributes take precedence."""
+    paths: dict[str, ValuePath] = {}
+    for branch in _walk_state(view.state):
+        # An attribute is a root of the tree, and a local variable is a child of its function.
+        variable_depth = 2 if branch[0].is_function else 1
+        if len(branch) == variable_depth:
+            paths.setdefault(branch[-1].name, tuple(line.name for line in branch))
+    return paths
 
 
-def _parsed(text: str) -> Path:
-    """Return the names and keys of an expression such as ``self.records[1].channels``."""
+def _parse_path(text: str) -> ValuePath:
+    """Split an expression such as ``self.records[1].channels`` into its names and keys.
+
+    A leading ``self`` is dropped. Raises `UsageError` for any other kind of expression.
+    """
+    path: list[Hashable] = []
     try:
-        node, path = parse_expression(text), list[Hashable]()
+        node = parse_expression(text)
         while isinstance(node, (ast.Attribute, ast.Subscript)):
-            path.append(node.attr if isinstance(node, ast.Attribute) else _key(node.slice))
+            key = node.attr if isinstance(node, ast.Attribute) else _parse_key(node.slice)
+            path.insert(0, key)
             node = node.value
     except (SyntaxError, ValueError):
-        raise _not_understood(text) from None
+        raise _make_syntax_error(text) from None
     if not isinstance(node, ast.Name):
-        raise _not_understood(text)
-    return (*[node.id] * (node.id != "self" or not path), *reversed(path))
+        raise _make_syntax_error(text)
+    if node.id == "self" and path:
+        return tuple(path)
+    return (node.id, *path)
 
 
-def _key(node: ast.expr) -> Hashable:
-    """Return a literal key, or the name of a member of an enum. Raises `ValueError`."""
-    if isinstance(node, (ast.Name, ast.Attribute)):
-        return node.id if isinstance(node, ast.Name) else node.attr
+def _parse_key(node: ast.expr) -> Hashable:
+    """Return the value of a literal key, or the name of an enum member. Raises `ValueError`."""
+    if isinstance(node, ast.Name):
+        return node.id
+    if isinstance(node, ast.Attribute):
+        return node.attr
     try:
         key: Hashable = ast.literal_eval(node)
-        hash(key)
+        hash(key)  # rejects lists, sets and dictionaries
     except (TypeError, RecursionError):
         raise ValueError from None
     return key
 
 
-# -- what is clicked
+# Clicks
 
 
 def make_line_subject(view: DeviceView, number: int) -> Subject:
-    """Return the subject of a line in the state of a device.
+    """Return the subject for a click on the line with this index in the state of a device.
 
     A member of a set, or an entry whose key is an object, stands for its collection. The heading
     of a running function stands for the device.
     """
-    *_, lines = _ways(view.state[: number + 1])
-    if lines[-1].is_function:
+    branches = list(_walk_state(view.state[: number + 1]))
+    branch = branches[-1]
+    if branch[-1].is_function:
         return subjects.device(view.index)
-    return Subject(subjects.VALUE, view.index, tuple(_keys(lines)))
+    return Subject(subjects.VALUE, view.index, _convert_to_path(branch))
 
 
-def _ways(state: Sequence[StateLine]) -> Iterator[tuple[StateLine, ...]]:
-    """Return for each line of a state the lines that lead to it, with itself."""
-    way: tuple[StateLine, ...] = ()
+def _walk_state(state: Sequence[StateLine]) -> Iterator[tuple[StateLine, ...]]:
+    """Yield the branch of each line in a state tree: the lines from the root down to it."""
+    branch: tuple[StateLine, ...] = ()
     for line in state:
-        way = (*way[: line.depth], line)
-        yield way
+        ancestors = branch[: line.depth]
+        branch = (*ancestors, line)
+        yield branch
 
 
-def _keys(lines: Sequence[StateLine]) -> Iterator[Hashable]:
-    for line in takewhile(lambda line: line.name, lines):
+def _convert_to_path(branch: Sequence[StateLine]) -> ValuePath:
+    """Return the names and keys along a branch of a state tree, as far as they can be parsed."""
+    path: list[Hashable] = []
+    for line in branch:
+        if not line.name:  # a member of a set
+            break
         if not line.name.startswith("["):
-            yield line.name
+            path.append(line.name)
             continue
         try:
-            yield _parsed(f"_{line.name}")[1]
+            # A key such as "[5]" needs a variable in front of it to be an expression.
+            _, key, *_ = _parse_path(f"_{line.name}")
         except UsageError:
-            return
+            break
+        path.append(key)
+    return tuple(path)
 
 
 def make_mark_subject(device: int, name: str) -> Subject:
-    """Return the subject of a mark of a device."""
+    """Return the subject for a mark, which is a value that the picture shows at a device."""
     return Subject(subjects.CALL, device, (APPEARANCE, name))
 
 
 def choose_message_subject(
-    serial: int, rows: Sequence[EventRow], step_at: Callable[[int], Step]
+    serial: int, rows: Sequence[EventRow], describe_step: Callable[[int], Step]
 ) -> Subject:
-    """Return what one asks of a message: why it was sent, or why it has changed nothing.
+    """Choose what to ask about a message: why it was sent, or why it has changed nothing.
 
-    `rows` are the events so far, and `step_at` describes a step by its number.
+    `rows` are the events so far, and `describe_step` returns the step with a given number.
     """
-    receipts = (row for row in reversed(rows) if (row.kind, row.message) == ("receive", serial))
+    receipts = (row for row in reversed(rows) if row.kind == "receive" and row.message == serial)
     receipt = next(receipts, None)
     if receipt is None or receipt.device is None:
         return subjects.message(serial)
-    return choose_receipt_subject(serial, step_at(receipt.step).devices[receipt.device])
+    receiver = describe_step(receipt.step).devices[receipt.device]
+    return choose_receipt_subject(serial, receiver)
 
 
-def choose_receipt_subject(serial: int, view: DeviceView) -> Subject:
-    """Return what one asks of a message whose receiver is as in a `view` after it."""
-    attributes = sum(1 for _ in takewhile(lambda line: not line.is_function, view.state))
-    has_effect = any(change.line < attributes for change in view.changed)
-    if has_effect or any(mark.changed for mark in view.marks):
+def choose_receipt_subject(serial: int, receiver: DeviceView) -> Subject:
+    """Choose what to ask about a message, given its receiver just after the receipt.
+
+    If an attribute or a mark has changed, the question is why the message was sent. Otherwise it is
+    why the message was ignored.
+    """
+    attribute_lines = _count_attribute_lines(receiver.state)
+    has_changed_attribute = any(change.line < attribute_lines for change in receiver.changed)
+    if has_changed_attribute or any(mark.changed for mark in receiver.marks):
         return subjects.message(serial)
     return subjects.ignored(serial)
 
 
-# -- in words
+def _count_attribute_lines(state: Sequence[StateLine]) -> int:
+    """Count the lines of a state that come before those of the running functions."""
+    for index, line in enumerate(state):
+        if line.is_function:
+            return index
+    return len(state)
+
+
+# From a subject back to words
 
 
 def format_question(subject: Subject, names: Names = NO_NAMES) -> str:
@@ -217,19 +289,24 @@ def format_question(subject: Subject, names: Names = NO_NAMES) -> str:
         return f"Why was message {path[0]} sent?"
     if kind == subjects.IGNORED:
         return f"What became of message {path[0]}?"
-    who = "the run" if device is None else device_name(device, names)
+    owner = "the run" if device is None else device_name(device, names)
     if kind == subjects.DEVICE:
-        return f"Where is {who} waiting?"
+        return f"Where is {owner} waiting?"
     if kind == subjects.MISSING:
-        return f"Why no {path[0]} from {who}?"
-    # The name of a mark may be any words, such as "knows", which would not read as a noun.
-    name = f"“{path[-1]}”" if kind == subjects.CALL else _written(path)
-    return f"Why does {name} have this value at {who}?"
+        return f"Why no {path[0]} from {owner}?"
+    # The name of a mark is quoted, because it may be a word such as "knows" that is not a noun.
+    name = f"“{path[-1]}”" if kind == subjects.CALL else _format_path(path)
+    return f"Why does {name} have this value at {owner}?"
 
 
-def _written(path: Path) -> str:
-    name, *keys = path[str(path[0]).endswith("()") and len(path) > 1 :]
-    parts = (
-        f".{key}" if isinstance(key, str) and key.isidentifier() else f"[{key!r}]" for key in keys
-    )
-    return short(f"{name}{''.join(parts)}")
+def _format_path(path: ValuePath) -> str:
+    """Format a path as an expression, such as ``table[5].hops``."""
+    starts_with_function = str(path[0]).endswith("()")
+    if starts_with_function and len(path) > 1:
+        path = path[1:]
+    name, *keys = path
+    text = str(name)
+    for key in keys:
+        is_attribute = isinstance(key, str) and key.isidentifier()
+        text += f".{key}" if is_attribute else f"[{key!r}]"
+    return short(text)
