@@ -7,7 +7,7 @@ from typing import Any
 from emulators.events.outlines import Collection
 from emulators.events.snapshots import ABSENT, is_whole
 from emulators.events.value_text import format_value
-from emulators.explanation.watched_values import WatchedValue
+from emulators.explanation.tracing.watched_values import WatchedValue
 
 _MAX_OLD_VALUE_LENGTH = 36
 

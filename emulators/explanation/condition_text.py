@@ -14,7 +14,7 @@ from emulators.explanation.expression_values import (
     ExpressionValues,
     format_expression,
 )
-from emulators.explanation.facts import OPPOSITES, SIGNS, deciding_parts
+from emulators.explanation.facts import OPPOSITES, SIGNS, find_deciding_operands
 from emulators.inspection.syntax_trees import called_name
 
 _ORDERINGS = (ast.Lt, ast.LtE, ast.Gt, ast.GtE)
@@ -81,7 +81,7 @@ def _find_failed_operand(values: ExpressionValues, test: ast.expr) -> ast.expr:
 def _format_reasons(values: ExpressionValues, test: ast.expr, outcome: bool) -> str:
     """List the true facts that gave a condition its outcome, as in "3 >= 2, token is None"."""
     reasons = []
-    for operand, is_true in deciding_parts(test, outcome, values.is_evaluated):
+    for operand, is_true in find_deciding_operands(test, outcome, values.is_evaluated):
         if isinstance(operand, ast.Compare):
             reasons.append(_format_comparison(values, operand, negate=not is_true))
         elif value_text := values.format(operand):

@@ -11,7 +11,7 @@ from typing import Any
 
 from emulators.events.snapshots import OPAQUE
 from emulators.events.value_text import format_value
-from emulators.explanation.executions import MOST_NOTED, Execution
+from emulators.explanation.tracing.executions import MAX_RECORDED, Execution
 from emulators.inspection.syntax_trees import called_name
 
 MAX_OPERAND_LENGTH = 30
@@ -32,7 +32,7 @@ class ExpressionValues:
         ]
         """Each expression with its value, in order of time. A comprehension repeats expressions."""
         self.last_values = dict(self.evaluations)
-        self.is_complete = len(execution.values) < MOST_NOTED
+        self.is_complete = len(execution.values) < MAX_RECORDED
         """False if the tracer's limit was reached, so that later iterations are missing."""
         self.varying = {node for node, value in self.evaluations if self.last_values[node] != value}
         """The expressions that did not have the same value in all iterations."""

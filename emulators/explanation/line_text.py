@@ -1,373 +1,306 @@
-"""What has happened in a line, in words: the values of a condition, a write, a send, a result."""
+"""The comment beside a line of an explanation, which says what happened when the line ran.
+
+A comment such as "with sender = 2: votes = 3, was 2" has two parts. The *result* comes last: the
+outcome of a condition, an assignment, a return value or a send. The *inputs* before it are the
+values that the line used, unless the result already gives them.
+"""
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator
 from typing import Any
 
 from emulators.base.device_names import NO_NAMES, Names, device_name
-from emulators.events.envelopes import DESTINATION, RawEnvelope
+from emulators.events.envelopes import DESTINATION
 from emulators.events.outlines import Collection, Record, Word
-from emulators.events.snapshots import ABSENT, OPAQUE, is_whole
+from emulators.events.snapshots import ABSENT, OPAQUE
 from emulators.events.value_text import format_message, format_value
-from emulators.explanation.facts import OPPOSITES, SIGNS, find_deciding_operands
-from emulators.explanation.tracing.executions import MAX_RECORDED, Execution, Write
+from emulators.explanation.change_text import format_change
+from emulators.explanation.condition_text import (
+    describe_condition,
+    describe_last_iteration,
+    explain_boolean,
+)
+from emulators.explanation.expression_values import (
+    MAX_OPERAND_LENGTH,
+    ExpressionValues,
+    format_expression,
+)
+from emulators.explanation.tracing.executions import Execution, Write
 from emulators.explanation.tracing.statements import StatementKind
-from emulators.inspection.syntax_trees import called_name
 
-_LONGEST = 84
-_MOST_NAMED = 4
-_UNKNOWN = object()
+_MAX_COMMENT_LENGTH = 84
+_MAX_INPUTS = 4
+_MAX_WRITES = 3
+_REFERENCES = (ast.Name, ast.Attribute, ast.Subscript)
+"""The expressions that read a stored value, rather than compute one."""
+_OBVIOUS_ATTRIBUTES = ("index", "_id", "number_of_devices")
 
 
 def describe_execution(execution: Execution, names: Names = NO_NAMES) -> str:
-    """Return what an execution has found or done, with the values that it has used."""
-    return _Line(execution, names).text()
+    """Return the comment for an execution: its result, and as many of its inputs as fit."""
+    describer = _LineDescriber(execution, names)
+    result = describer.describe_result()
+    inputs: list[str] = []
+    for candidate in describer.list_inputs():
+        length = len(", ".join([*inputs, candidate])) + len(result)
+        if len(inputs) < _MAX_INPUTS and length < _MAX_COMMENT_LENGTH:
+            inputs.append(candidate)
+
+    if not inputs:
+        return result
+    inputs_text = ", ".join(inputs)
+    return f"with {inputs_text}: {result}" if result else inputs_text
 
 
 def describe_result(execution: Execution, names: Names = NO_NAMES) -> str:
-    """Return only what an execution has found or done."""
-    return "; ".join(_Line(execution, names).facts())
+    """Return what an execution has decided, assigned, returned or sent, without its inputs."""
+    return _LineDescriber(execution, names).describe_result()
 
 
 def summarize_execution(execution: Execution, names: Names = NO_NAMES) -> str:
     """Return what an execution has changed, sent or checked, for a reader who sees no code."""
-    return _Line(execution, names).summary()
+    return _LineDescriber(execution, names).summarize()
 
 
-class _Line:
-    """The words for one execution. `_said` has the expressions whose values they show."""
+class _LineDescriber:
+    """Puts one execution into words. A method returns "" if it has nothing to say."""
 
     def __init__(self, execution: Execution, names: Names) -> None:
+        self._execution = execution
+        self._statement = execution.statement
         self._names = names
-        self._execution, self._statement = execution, execution.statement
-        parts = execution.statement.parts
-        own = (pair for pair in execution.values if pair[0] in parts)  # not a generator's
-        noted = [(parts[int(part)], value) for part, value in own]
-        self._values = dict(noted)
-        self._varying = {part for part, value in noted if self._values[part] != value}
-        if len(execution.values) >= MAX_RECORDED:  # later turns of a comprehension are missing
-            self._varying.update(self._values)
-        self._said: set[ast.AST] = set()
+        self._values = ExpressionValues(execution)
+        nodes = execution.statement.nodes
+        self._node = nodes[0] if nodes else None
+        self._right_side = _get_right_side(nodes[-1]) if nodes else None
 
-    def text(self) -> str:
-        fact = "; ".join(self.facts())
-        named: list[str] = []
-        for pair in dict.fromkeys(self._named()):
-            if len(named) < _MOST_NAMED and len(", ".join([*named, pair])) + len(fact) < _LONGEST:
-                named.append(pair)
-        used = ", ".join(named)
-        return f"with {used}: {fact}" if used and fact else fact or used
+    def describe_result(self) -> str:
+        """Describe what the execution has decided, assigned, returned, written and sent."""
+        kind = self._statement.kind
+        if kind is StatementKind.LOOP:
+            phrases = [self._describe_loop()]
+        elif kind in (StatementKind.TEST, StatementKind.FILTER) and isinstance(
+            self._node, ast.expr
+        ):
+            phrases = [self._describe_test(self._node)]
+        else:
+            phrases = [self._describe_assignment(), self._describe_return()]
+        phrases.append(describe_last_iteration(self._values))
+        phrases += self._list_side_effects()
+        return "; ".join(phrase for phrase in phrases if phrase)
 
-    def summary(self) -> str:
-        if effects := "; ".join([*self._written(), *self._sent()]):
-            return effects
+    def summarize(self) -> str:
+        """Describe the writes and sends, or else the variables that a condition has checked."""
+        if side_effects := self._list_side_effects():
+            return "; ".join(side_effects)
         if self._statement.kind is not StatementKind.TEST:
             return ""
-        variables = [
-            node
-            for node, value in self._values.items()
-            if _is_dotted_name(node) and _is_informative(node, value) and self._shown(node)
-        ]
-        owners = {node.value for node in variables if isinstance(node, ast.Attribute)}
-        pairs = [
-            f"{_short(node)} = {self._shown(node)}" for node in variables if node not in owners
-        ]
-        checked = ", ".join(list(dict.fromkeys(pairs))[:_MOST_NAMED])
-        return f"checks {checked}" if checked else ""
+        variables = self._list_checked_variables()[:_MAX_INPUTS]
+        return f"checks {', '.join(variables)}" if variables else ""
 
-    def facts(self) -> Iterator[str]:
-        """Return what the execution has found or done."""
-        execution, statement = self._execution, self._statement
-        node = statement.nodes[0] if statement.nodes else None
-        if statement.kind is StatementKind.LOOP:
-            turns = execution.outcome  # None if some turns were not traced
-            if turns is not None and isinstance(node, ast.expr) and True in statement.branches:
-                yield ("ran 0 times", "ran once", f"ran {turns} times")[min(turns, 2)]
-        elif statement.kind in (StatementKind.TEST, StatementKind.FILTER) and isinstance(
-            node, ast.expr
-        ):
-            if execution.outcome is not None and not isinstance(node, ast.Constant):
-                yield self._condition(node, bool(execution.outcome))
-        else:
-            yield from self._assigned()
-            yield from self._returned(node)
-        yield from self._last_turn()
-        yield from self._written()
-        yield from self._sent()
+    def list_inputs(self) -> list[str]:
+        """Return "name = value" for each value that the execution used.
 
-    # -- conditions
+        Call `describe_result` first, so that the values which it mentions are left out.
+        """
+        inputs = self._list_comprehension_variables()
+        redundant = self._find_redundant_expressions()
+        for node, value in self._values.last_values.items():
+            is_reference = isinstance(node, _REFERENCES)
+            if is_reference and node not in redundant and _is_informative(node, value):
+                inputs.append(_format_input(format_expression(node), value))
+        return list(dict.fromkeys(inputs))
 
-    def _condition(self, test: ast.expr, outcome: bool) -> str:
-        deciding = test
-        while isinstance(deciding, ast.BoolOp) and isinstance(deciding.op, ast.And) and not outcome:
-            done = [part for part in deciding.values if self._is_evaluated(part)]
-            deciding = done[-1] if done else deciding.values[0]
-        if (
-            isinstance(deciding, ast.Compare)
-            and self._values.get(deciding) is outcome
-            and not isinstance(deciding.ops[0], (ast.Is, ast.IsNot, ast.In, ast.NotIn))
-            and (compared := self._compared(deciding, True))
-        ):
-            return f"{compared} is {outcome}"
-        facts = ", ".join(filter(None, self._reasons(test, outcome)))
-        if not facts or not isinstance(test, (ast.BoolOp, ast.UnaryOp, ast.Compare)):
-            return str(outcome)
-        return f"holds, as {facts}" if outcome else f"does not hold, as {facts}"
+    # Results
 
-    def _last_turn(self) -> Iterator[str]:
-        """Return the last comparison in an ``all`` or ``any``: the one that has ended it."""
-        calls = (node for node in self._values if called_name(node) in ("all", "any"))
-        inside = {part for call in calls for part in ast.walk(call)}
-        parts, values = self._statement.parts, self._execution.values
-        tests = [
-            parts[part] for part, _ in values if isinstance(part, int) and parts.get(part) in inside
-        ]
-        last = next((test for test in reversed(tests) if isinstance(test, ast.Compare)), None)
-        if last is not None and len(values) < MAX_RECORDED:
-            self._varying -= {last.left, *last.comparators}
-            if compared := self._compared(last, self._values[last] is True):
-                yield f"in the last iteration {compared}"
-
-    def _is_evaluated(self, node: ast.expr) -> bool:
-        return any(part in self._values for part in ast.walk(node))
-
-    def _reasons(self, test: ast.expr, outcome: bool) -> Iterator[str]:
-        """Return the true facts by which a condition has its outcome."""
-        for part, is_true in find_deciding_operands(test, outcome, self._is_evaluated):
-            if isinstance(part, ast.Compare):
-                yield self._compared(part, is_true)
-            elif shown := self._shown(part):
-                self._said.add(part)
-                yield f"{_short(part)} is {shown}"
-
-    def _compared(self, test: ast.Compare, holds: bool) -> str:
-        """Return a comparison with the values of its operands; unless it `holds`, its opposite."""
-        operands = [test.left, *test.comparators]
-        if _is_test_for_none(test) and (value := self._shown(test.left, 30)):
-            self._said.add(test.left)
-            return f"{_short(test.left)} is {value}"
-        shown = [self._shown(operand, 30) for operand in operands]
-        values = [
-            self._values.get(operand, getattr(operand, "value", OPAQUE)) for operand in operands
-        ]
-        if shown[0] == shown[1] and (values[0] != values[1] or not is_whole(values[0])):
-            shown = [repr(value) if type(value) is float else "" for value in values]  # only alike
-        if not all(shown[:2]):
+    def _describe_loop(self) -> str:
+        """Say how often the body of a ``for`` loop ran."""
+        iterations = self._execution.outcome
+        if iterations is None:  # some iterations were not traced
             return ""
-        self._said.update(operands)
-        signs = [SIGNS[type(sign)] for sign in test.ops]
-        is_ordered = all(type(self._values.get(operand, 0)) is int for operand in operands)
-        has_opposite = len(signs) == 1 and (is_ordered or signs[0][0] not in "<>")
-        if not holds and has_opposite:
-            signs = [OPPOSITES[signs[0]]]
-        text = " ".join(
-            [
-                shown[0],
-                *(f"{sign} {value or '…'}" for sign, value in zip(signs, shown[1:], strict=True)),
-            ]
-        )
-        return text if holds or has_opposite else f"not {text}"
+        # A ``match`` also counts as a loop, but has no body that it could skip.
+        is_for_loop = isinstance(self._node, ast.expr) and True in self._statement.branches
+        if not is_for_loop:
+            return ""
+        return "ran once" if iterations == 1 else f"ran {iterations} times"
 
-    def _shown(self, node: ast.expr, most: int = 40) -> str:
-        value = node.value if isinstance(node, ast.Constant) else self._values.get(node, OPAQUE)
-        return "" if value is OPAQUE or node in self._varying else format_value(value, most)
+    def _describe_test(self, test: ast.expr) -> str:
+        outcome = self._execution.outcome
+        if outcome is None or isinstance(test, ast.Constant):
+            return ""
+        return describe_condition(self._values, test, bool(outcome))
 
-    # -- effects
+    def _describe_assignment(self) -> str:
+        """Give the new values of local variables, unless the code already shows them."""
+        bindings = self._list_bindings()
+        right_side = _get_right_side(self._node)
+        is_obvious = _is_literal(right_side) and not isinstance(self._node, ast.AugAssign)
+        if not bindings or is_obvious:
+            return ""
+        text = ", ".join(f"{name} = {format_value(value)}" for name, value in bindings)
+        if len(bindings) == 1:
+            [(_, value)] = bindings
+            text += explain_boolean(self._values, right_side, value)
+        return text
 
-    def _assigned(self) -> Iterator[str]:
-        statement = self._statement
-        pairs = [
-            pair
-            for pair in zip(statement.bound_names, self._execution.bound_values, strict=False)
-            if pair[1] is not OPAQUE
-        ]
-        value = getattr(statement.nodes[0], "value", None) if statement.nodes else None
-        is_update = bool(statement.nodes) and isinstance(statement.nodes[0], ast.AugAssign)
-        if not pairs or (_is_literal(value) and not is_update):
-            return
-        text = ", ".join(f"{name} = {format_value(taken)}" for name, taken in pairs)
-        if (
-            len(pairs) == 1
-            and type(pairs[0][1]) is bool
-            and isinstance(value, (ast.BoolOp, ast.Compare))
-        ):
-            text += _because(self._reasons(value, pairs[0][1]))
-        yield text
+    def _list_bindings(self) -> list[tuple[str, Any]]:
+        """Return the name and new value of each variable that was assigned, if it is known."""
+        bindings = zip(self._statement.bound_names, self._execution.bound_values, strict=False)
+        return [(name, value) for name, value in bindings if value is not OPAQUE]
 
-    def _returned(self, node: ast.AST | None) -> Iterator[str]:
-        result = node.value if isinstance(node, ast.Return) else node
-        if (
-            self._statement.kind is StatementKind.RETURN
-            and isinstance(result, ast.expr)
-            and result in self._values
-            and self._values[result] is not None
-            and (shown := self._shown(result))
-        ):
-            self._said.add(result)
-            is_test = type(self._values[result]) is bool and isinstance(
-                result, (ast.BoolOp, ast.Compare)
-            )
-            because = _because(self._reasons(result, self._values[result])) if is_test else ""
-            yield f"returns {shown}{because}"
+    def _describe_return(self) -> str:
+        """Give the value that a ``return`` or a lambda has computed, unless it is None."""
+        expression = self._node.value if isinstance(self._node, ast.Return) else self._node
+        if self._statement.kind is not StatementKind.RETURN or not isinstance(expression, ast.expr):
+            return ""
+        value = self._values.last_values.get(expression)
+        value_text = self._values.format(expression)
+        if value is None or not value_text:
+            return ""
+        self._values.mentioned.add(expression)
+        return f"returns {value_text}{explain_boolean(self._values, expression, value)}"
 
-    def _written(self) -> Iterator[str]:
-        """Return the last write of each target."""
+    # Writes and sends
+
+    def _list_side_effects(self) -> list[str]:
+        side_effects = self._describe_writes()
+        if sends := self._describe_sends():
+            side_effects.append(sends)
+        return side_effects
+
+    def _describe_writes(self) -> list[str]:
+        """Describe the last write to each target, unless the code already shows its value."""
         parts = self._statement.parts
-        writes = {write.target: write for write in self._execution.writes if write.target in parts}
-        value = getattr(self._statement.nodes[-1], "value", None) if writes else None
-        for write in [*writes.values()][:3]:
-            is_obvious = write.old is ABSENT and (write.new is ABSENT or _is_literal(value))
+        last_writes = {
+            write.target: write for write in self._execution.writes if write.target in parts
+        }
+        phrases = []
+        for write in list(last_writes.values())[:_MAX_WRITES]:
+            is_obvious = write.old is ABSENT and (
+                write.new is ABSENT or _is_literal(self._right_side)
+            )
             if write.new is not OPAQUE and not is_obvious:
-                yield format_change(self._name_of(write, parts[write.target]), write.old, write.new)
+                target = self._format_target(write, owner=parts[write.target])
+                phrases.append(format_change(target, write.old, write.new))
+        return phrases
 
-    def _name_of(self, write: Write, owner: ast.expr) -> str:
-        path = self._path(owner)
+    def _format_target(self, write: Write, owner: ast.expr) -> str:
+        """Name what was written, as in ``table[5]``. `owner` is the expression for the object."""
+        path = self._format_path(owner)
         if write.is_attribute:
             return f"{path}.{write.key}".removeprefix("self.")
-        items = (
-            node for node in ast.walk(self._statement.nodes[0]) if isinstance(node, ast.Subscript)
-        )
-        self._said.update(
-            item.slice for item in items if item.value is owner and write.key is not None
-        )
-        return path if write.key is None else f"{path}[{format_value(write.key, 30)}]"
+        if write.key is None:  # the collection was changed as a whole
+            return path
+        for node in ast.walk(self._statement.nodes[0]):
+            if isinstance(node, ast.Subscript) and node.value is owner:
+                self._values.mentioned.add(node.slice)
+        return f"{path}[{format_value(write.key, MAX_OPERAND_LENGTH)}]"
 
-    def _path(self, node: ast.expr) -> str:
-        """Return an expression such as ``self.table[key]`` with the values of its keys."""
-        if isinstance(node, ast.Subscript) and (key := self._shown(node.slice)):
-            self._said.add(node.slice)
-            return f"{self._path(node.value)}[{key}]"
-        return _short(node)
+    def _format_path(self, node: ast.expr) -> str:
+        """Format an expression such as ``self.table[key]`` with the values of its keys."""
+        if isinstance(node, ast.Subscript) and (key := self._values.format(node.slice)):
+            self._values.mentioned.add(node.slice)
+            return f"{self._format_path(node.value)}[{key}]"
+        return format_expression(node)
 
-    def _sent(self) -> Iterator[str]:
-        sent = [
+    def _describe_sends(self) -> str:
+        """Describe the first message that the execution sent, and say if there were more."""
+        sends = [
             (kind, envelope)
             for kind, _, _, envelope in self._execution.events
             if kind in ("send", "undeliverable")
         ]
-        if sent:
-            self._said.update(self._values)
-            kind, envelope = sent[0]
-            others = " and others" if len(sent) > 1 else ""
-            yield f"sends {format_message(envelope)} to {self._receiver(kind, envelope)}{others}"
+        if not sends:
+            return ""
+        # The text of the message already has the values that went into it.
+        self._values.mentioned.update(self._values.last_values)
+        kind, envelope = sends[0]
+        receiver = self._format_receiver(kind, envelope[DESTINATION])
+        suffix = " and others" if len(sends) > 1 else ""
+        return f"sends {format_message(envelope)} to {receiver}{suffix}"
 
-    def _receiver(self, kind: str, envelope: RawEnvelope) -> str:
-        destination = envelope[DESTINATION]
-        if kind == "undeliverable" and type(destination) is not int:  # it may be any object
+    def _format_receiver(self, event_kind: str, destination: Any) -> str:
+        # The destination of an undeliverable message may be any object.
+        if event_kind == "undeliverable" and type(destination) is not int:
             return "nobody"
         if int(destination) == self._execution.cause.device:
             return "itself"
         return device_name(int(destination), self._names)
 
-    # -- the values that were used
+    # Inputs
 
-    def _named(self) -> Iterator[str]:
-        statement = self._statement
-        if statement.kind is StatementKind.FILTER:
-            bound = zip(statement.bound_names, self._execution.bound_values, strict=False)
-            yield from (
-                f"{name} = {format_value(value, 30, exact=True)}"
-                for name, value in bound
-                if name in statement.read_names and value is not OPAQUE
-            )
-        inner = {
-            part
-            for node in self._values
-            if isinstance(node, _VALUES) and node in self._said
-            for part in ast.walk(node)
-            if isinstance(part, ast.Attribute)
-        }
-        for node, value in self._values.items():
-            is_new = node not in self._said and node not in self._varying and node not in inner
-            is_result = node is getattr(statement.nodes[-1], "value", None)  # shown as the target
-            if (
-                is_new
-                and not is_result
-                and isinstance(node, _VALUES)
-                and _is_informative(node, value)
-            ):
-                yield f"{_short(node)} = {format_value(value, 30, exact=True)}"
+    def _list_comprehension_variables(self) -> list[str]:
+        """Return "name = value" for the loop variables that a comprehension's condition reads."""
+        if self._statement.kind is not StatementKind.FILTER:
+            return []
+        return [
+            _format_input(name, value)
+            for name, value in self._list_bindings()
+            if name in self._statement.read_names
+        ]
 
+    def _find_redundant_expressions(self) -> set[ast.AST]:
+        """Return the expressions that have no single value, or whose value the result implies."""
+        values = self._values
+        redundant = values.mentioned | values.varying
+        if self._right_side is not None:  # it is shown as the new value of the target
+            redundant.add(self._right_side)
+        for node in values.last_values:
+            # Once the value of ``self.table[key]`` is given, that of ``self.table`` adds nothing.
+            if isinstance(node, _REFERENCES) and node in values.mentioned:
+                redundant.update(part for part in ast.walk(node) if isinstance(part, ast.Attribute))
+        return redundant
 
-_VALUES = (ast.Name, ast.Attribute, ast.Subscript)
-
-
-def format_change(name: str, old: Any, new: Any) -> str:
-    """Return in words that something has a new value, or keeps its old one."""
-    if old == new and not is_whole(new):
-        return f"{name} = {format_value(new)}"
-    if old == new:
-        return (
-            f"{name} stays {format_value(new)}"
-            if new is not ABSENT
-            else f"{name} is still not there"
-        )
-    if new is ABSENT:
-        return f"{name} is removed, was {format_value(old)}"
-    before, after = format_value(old, 36), format_value(new)
-    if before == after and type(old) is type(new) is float:
-        before, after = repr(old), repr(new)
-    if before == after or "…" in after:
-        return f"{name} {_difference(old, new)}" if _difference(old, new) else f"{name} = {after}"
-    return f"{name} = {after}" if old is ABSENT else f"{name} = {after}, was {before}"
+    def _list_checked_variables(self) -> list[str]:
+        """Return "name = value" for the variables and attributes that a condition has read."""
+        values = self._values
+        variables = [
+            node
+            for node, value in values.last_values.items()
+            if _is_dotted_name(node) and _is_informative(node, value) and values.format(node)
+        ]
+        # Of ``entry.term``, only the attribute is of interest, and not the whole ``entry``.
+        owners = {node.value for node in variables if isinstance(node, ast.Attribute)}
+        texts = [
+            f"{format_expression(node)} = {values.format(node)}"
+            for node in variables
+            if node not in owners
+        ]
+        return list(dict.fromkeys(texts))
 
 
-def _difference(old: Any, new: Any) -> str:
-    """Return in words how a large collection has changed, if its snapshots show that."""
-    if not isinstance(old, Collection) or not isinstance(new, Collection):
-        return ""
-    if len(old.items) < old.length or len(new.items) < new.length:
-        return f"has {new.length} items, had {old.length}" if new.length != old.length else ""
-    gained = tuple(item for item in new.items if item not in old.items)
-    lost = tuple(item for item in old.items if item not in new.items)
-    parts = (("gets", gained), ("loses", lost))
-    return " and ".join(
-        f"{verb} {format_value(Collection(new.kind, items, len(items)))[1:-1]}"
-        for verb, items in parts
-        if items
-    )
+def _format_input(name: str, value: Any) -> str:
+    return f"{name} = {format_value(value, MAX_OPERAND_LENGTH, exact=True)}"
 
 
-def _is_test_for_none(test: ast.Compare) -> bool:
-    match test:
-        case ast.Compare(ops=[ast.Is() | ast.IsNot()], comparators=[ast.Constant(value=None)]):
-            return True
-    return False
-
-
-def _because(facts: Iterator[str]) -> str:
-    text = ", ".join(filter(None, facts))
-    return f", as {text}" if text else ""
-
-
-def _short(node: ast.AST) -> str:
-    if isinstance(node, ast.NamedExpr):
-        node = node.target
-    text = ast.unparse(node).removeprefix("self.")
-    if len(text) > 30 and isinstance(node, ast.Call):
-        return f"{called_name(node)}(…)"
-    return text if len(text) <= 40 else f"{text[:39]}…"
+def _get_right_side(statement: ast.AST | None) -> ast.AST | None:
+    """Return the expression that a statement assigns, returns or evaluates, if it has one."""
+    value = getattr(statement, "value", None)
+    return value if isinstance(value, ast.AST) else None
 
 
 def _is_dotted_name(node: ast.AST) -> bool:
+    """Return whether an expression has the form ``a`` or ``a.b.c``."""
     while isinstance(node, ast.Attribute):
         node = node.value
     return isinstance(node, ast.Name)
 
 
 def _is_literal(node: ast.AST | None) -> bool:
+    """Return whether an expression uses no names, so that its value can be read from the code."""
     return node is not None and not any(isinstance(part, ast.Name) for part in ast.walk(node))
 
 
 def _is_informative(node: ast.expr, value: Any) -> bool:
-    """Return whether a value says more than the expression does."""
-    if getattr(node, "attr", "") in ("index", "_id", "number_of_devices") or (
-        isinstance(node, ast.Name) and type(value) is str and node.id.lower() == value
-    ):
+    """Return whether the value of an expression tells a reader more than its code does."""
+    attribute = node.attr if isinstance(node, ast.Attribute) else ""
+    if attribute in _OBVIOUS_ATTRIBUTES:
         return False
-    if isinstance(value, Word):
-        return value is not OPAQUE and value.text != getattr(node, "attr", "")
-    parts = value.items if isinstance(value, Collection) else (value,)
-    return not any(isinstance(part, Record) and not part.fields for part in parts)
+    if isinstance(node, ast.Name) and type(value) is str and node.id.lower() == value:
+        return False  # a constant such as LEADER = "leader"
+    if isinstance(value, Word):  # `State.HELD` is shown as HELD
+        return value is not OPAQUE and value.text != attribute
+    # An object whose fields were not recorded would show only the name of its class.
+    items = value.items if isinstance(value, Collection) else [value]
+    return not any(isinstance(item, Record) and not item.fields for item in items)

@@ -1,4 +1,4 @@
-"""The lines of code of one step, each with the values that it had in that step."""
+"""Builds the listing under a step: its lines of code, each with a comment that gives its values."""
 
 from __future__ import annotations
 
@@ -19,98 +19,134 @@ from emulators.explanation.tracing.statements import Statement
 
 MAX_LINES_PER_STEP = 3
 _MAX_CODE_LENGTH = 160
+_TAB_SIZE = 4
 
 
 def list_code_lines(statement: Statement) -> list[int]:
-    """Return the lines of a statement that have more than brackets; of a long one, the first."""
+    """Return the numbers of the lines that are shown for a statement.
+
+    These are its first few lines that have more than brackets, punctuation and comments.
+    """
     source = statement.function.source
-    lines = [
-        line for line in statement.lines if source[line - 1].partition("#")[0].strip(" \t()[]{}:,")
-    ]
-    return lines[:MAX_LINES_PER_STEP] or [statement.lines[0]]
+    numbers = [number for number in statement.lines if _has_code(source[number - 1])]
+    if not numbers:
+        return [statement.lines[0]]
+    return numbers[:MAX_LINES_PER_STEP]
+
+
+def _has_code(line: str) -> bool:
+    code, _, _ = line.partition("#")
+    return bool(code.strip(" \t()[]{}:,"))
 
 
 def list_lines(
     history: TraceHistory, executions: Sequence[Execution], marked: Collection[Execution]
 ) -> list[WhyLine]:
-    """Return the lines of some executions, which are in order of time.
+    """Return the listing for the executions of one step, which must be in order of time.
 
-    The values stand beside the last line of a statement. A line that has several executions, such
-    as a comprehension and its condition, is listed once.
+    A line that has several executions, such as a comprehension and its condition, is listed once.
+    The first line of each `marked` execution gets the marker.
     """
-    by_line: dict[tuple[str, int], list[Execution]] = {}
+    executions_by_line: dict[tuple[str, int], list[Execution]] = {}
     for execution in executions:
-        for line in list_code_lines(execution.statement):
-            by_line.setdefault((execution.statement.function.file, line), []).append(execution)
+        file = execution.statement.function.file
+        for number in list_code_lines(execution.statement):
+            executions_by_line.setdefault((file, number), []).append(execution)
 
-    # A statement that is still waiting has no result yet.
-    unfinished = [
-        execution
-        for waiting in history.waiting.values()
-        if waiting is not None and not history.is_cut
-        for execution in waiting.iter_call_stack()
-        if execution.outcome is None
+    return [
+        _build_line(history, number, on_line, executions, marked)
+        for (_, number), on_line in executions_by_line.items()
     ]
-    lines = []
-    for (file, line), sharing in by_line.items():
-        ending = [other for other in sharing if list_code_lines(other.statement)[-1] == line]
-        first = sharing[0]
-        function = first.statement.function.display_function
-        is_marked = any(other in marked and other.statement.lines[0] == line for other in sharing)
-        finished = [other for other in ending if other not in unfinished or not other.writes]
-        values = _values_of_line(finished, history.names)
-        if any(_leads_into_else(other, executions) for other in ending):
-            values += ", so the else branch runs"
-        summaries = [summarize_execution(other, history.names) for other in reversed(finished)]
-        lines.append(
-            WhyLine(
-                display_path(file),
-                line,
-                function.title,
-                _without_comment(function.source[line - 1]),
-                replace_unprintable(values),
-                is_marked,
-                first.cause.device,
-                first.step,
-                replace_unprintable("; ".join(filter(None, summaries))),
-            )
-        )
-    return lines
 
 
-def _values_of_line(executions: Sequence[Execution], names: Names) -> str:
-    """Return the values of the innermost execution of a line, and the effects of the others."""
+def _build_line(
+    history: TraceHistory,
+    number: int,
+    executions: Sequence[Execution],
+    step_executions: Sequence[Execution],
+    marked: Collection[Execution],
+) -> WhyLine:
+    """Build the line with this `number` from the `executions` of the statements that cover it."""
+    # The values of a statement go beside its last line.
+    ending_here = [other for other in executions if list_code_lines(other.statement)[-1] == number]
+    completed = [other for other in ending_here if not _has_pending_write(history, other)]
+    comment = _compose_comment(completed, history.names)
+    if any(_is_followed_by_else(other, step_executions) for other in ending_here):
+        comment += ", so the else branch runs"
+    summaries = [summarize_execution(other, history.names) for other in reversed(completed)]
+    summary = "; ".join(text for text in summaries if text)
+
+    first = executions[0]
+    function = first.statement.function.display_function
+    starting_here = [other for other in executions if other.statement.lines[0] == number]
+    return WhyLine(
+        file=display_path(first.statement.function.file),
+        line=number,
+        function=function.title,
+        code=_format_code(function.source[number - 1]),
+        values=replace_unprintable(comment),
+        is_marked=any(other in marked for other in starting_here),
+        device=first.cause.device,
+        step=first.step,
+        summary=replace_unprintable(summary),
+    )
+
+
+def _has_pending_write(history: TraceHistory, execution: Execution) -> bool:
+    """Return whether the run ended while a statement was waiting for the value that it writes."""
+    if history.is_cut or not execution.writes or execution.outcome is not None:
+        return False
+    return any(
+        waiting is not None and execution in waiting.iter_call_stack()
+        for waiting in history.waiting.values()
+    )
+
+
+def _compose_comment(executions: Sequence[Execution], names: Names) -> str:
+    """Describe a line's innermost execution in full, and only the results of those around it."""
     if not executions:
         return ""
-    *outer, innermost = executions
-    texts = [
-        describe_execution(innermost, names),
-        *(describe_result(other, names) for other in reversed(outer)),
-    ]
-    return "; ".join(filter(None, texts))
+    *enclosing, innermost = executions
+    texts = [describe_execution(innermost, names)]
+    texts += [describe_result(execution, names) for execution in reversed(enclosing)]
+    return "; ".join(text for text in texts if text)
 
 
-def _leads_into_else(condition: Execution, shown: Sequence[Execution]) -> bool:
-    """Return whether the next line is indented below a false condition, as if that were true."""
+def _is_followed_by_else(condition: Execution, executions: Sequence[Execution]) -> bool:
+    """Return whether a condition was false, and the next of the `executions` is in its ``else``.
+
+    The listing omits the ``else:`` itself, so it would look as if the condition had been true.
+    """
     statement = condition.statement
-    later = shown[shown.index(condition) + 1 :]
-    if not later or condition.outcome is not False or statement.is_while:
+    next_index = executions.index(condition) + 1
+    if next_index == len(executions) or condition.outcome is not False or statement.is_while:
         return False
-    following = later[0].statement
-    is_inside = later[0].call is condition.call and following.lines[0] in statement.block
-    return is_inside and _indentation(following) > _indentation(statement)
+    successor = executions[next_index]
+    return (
+        successor.call is condition.call
+        and successor.statement.lines[0] in statement.block
+        and _measure_indentation(successor.statement) > _measure_indentation(statement)
+    )
 
 
-def _indentation(statement: Statement) -> int:
+def _measure_indentation(statement: Statement) -> int:
     line = statement.function.source[statement.lines[0] - 1]
     return len(line) - len(line.lstrip())
 
 
-def _without_comment(line: str) -> str:
-    if "#" in line:
-        # Tokenizing fails if the statement goes on in the next line.
-        with contextlib.suppress(tokenize.TokenError, SyntaxError):
-            for token in tokenize.generate_tokens(io.StringIO(line).readline):
-                if token.type == tokenize.COMMENT:
-                    line = line[: token.start[1]]
-    return replace_unprintable(cut_text(line.rstrip().expandtabs(4), _MAX_CODE_LENGTH))
+def _format_code(line: str) -> str:
+    """Prepare a line of source for display: without its comment, printable, and not too long."""
+    code = _remove_comment(line).rstrip().expandtabs(_TAB_SIZE)
+    return replace_unprintable(cut_text(code, _MAX_CODE_LENGTH))
+
+
+def _remove_comment(line: str) -> str:
+    if "#" not in line:
+        return line
+    # The "#" may be part of a string. Tokenizing fails if the statement goes on in the next line.
+    with contextlib.suppress(tokenize.TokenError, SyntaxError):
+        for token in tokenize.generate_tokens(io.StringIO(line).readline):
+            if token.type == tokenize.COMMENT:
+                _, column = token.start
+                return line[:column]
+    return line

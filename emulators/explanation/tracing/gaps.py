@@ -1,13 +1,13 @@
-"""The gaps in the history of a long run, and what may still be concluded across them.
+"""The gaps in the history of a long run, and what can still be concluded across them.
 
-Nobody has seen the values in a gap, but it is known which statements each device has executed
-there. That is enough to tell whether something from before the gap may have been superseded.
+The values in a gap are unknown, but the statements that each device executed there are known. That
+is enough to tell whether an execution or a write from before the gap may have been superseded.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from emulators.events.snapshots import is_whole
 from emulators.explanation.tracing.executions import Execution, Write
@@ -15,63 +15,72 @@ from emulators.explanation.tracing.statements import Statement
 
 
 class Gaps:
-    """The parts of a run that were not traced. It is false if there are none."""
+    """The parts of a run that were not traced. An instance is false if there are none."""
 
     def __init__(self) -> None:
         self._ends: list[int] = []  # the number of the first execution after each gap
-        self._statements: list[Mapping[int | None, set[Statement]]] = []
+        self._statements: list[Mapping[int | None, set[Statement]]] = []  # for each gap, by device
 
     def __bool__(self) -> bool:
         return bool(self._ends)
 
     def add(self, end: int, statements: Mapping[int | None, set[Statement]]) -> None:
-        """Add a gap that ends before the execution `end`, with the statements of each device."""
+        """Add a gap before execution number `end`, with the statements each device ran in it."""
         self._ends.append(end)
         self._statements.append(statements)
 
-    def _untraced(self, device: int | None, since: int, before: int) -> Iterator[set[Statement]]:
-        """Yield the statements of a device in each gap between the executions with two numbers."""
-        first = bisect_right(self._ends, since)
-        last = bisect_right(self._ends, before)
-        for statements in self._statements[first:last]:
-            if device in statements:
-                yield statements[device]
-
     def is_superseded(self, earlier: Execution, later: Execution) -> bool:
-        """Return whether a gap has repeated an execution, or has bound its variables anew."""
-        gaps = self._untraced(later.cause.device, earlier.number, later.number)
-        return any(_supersedes(other, earlier.statement) for gap in gaps for other in gap)
+        """Return whether a gap between two executions has made the earlier one out of date.
+
+        That is so if its statement ran again, or if one of its variables was assigned again.
+        """
+        untraced = self._collect_untraced(later.cause.device, earlier.number, later.number)
+        return any(_supersedes(statement, earlier.statement) for statement in untraced)
 
     def drop_superseded(self, earlier: Sequence[Execution], later: Execution) -> list[Execution]:
-        """Return those of some executions, given the latest first, that are not superseded."""
-        if not self or not earlier:
+        """Return the `earlier` executions that no gap before `later` has superseded.
+
+        They must be sorted from the latest to the earliest, so that each gap is read only once.
+        """
+        if not self:
             return list(earlier)
         remaining = []
         untraced: set[Statement] = set()
-        before = later.number
+        end = later.number
         for execution in earlier:
-            untraced.update(*self._untraced(later.cause.device, execution.number, before))
-            before = execution.number
-            if not any(_supersedes(other, execution.statement) for other in untraced):
+            untraced |= self._collect_untraced(later.cause.device, execution.number, end)
+            end = execution.number
+            if not any(_supersedes(statement, execution.statement) for statement in untraced):
                 remaining.append(execution)
         return remaining
 
     def is_last_write(self, write: Write, reader: Execution, key: object) -> bool:
-        """Return whether a write from before a gap is certainly what an execution reads now.
+        """Return whether a write from before a gap is certainly the one that `reader` sees.
 
-        `key` is the attribute or the item that it reads, or None for a whole collection.
+        `key` is the attribute or the item that is read, or None for a whole collection.
         """
         if write.current_value() != write.new:
             return False
         if key == write.key and is_whole(write.new):
             return True
         # The snapshots show only a part of what is read, and the rest may have changed.
-        written = {effect for effect in write.execution.statement.effects if _is_change(effect)}
-        gaps = self._untraced(reader.cause.device, write.execution.number, reader.number)
-        return all(written.isdisjoint(other.effects) for gap in gaps for other in gap)
+        changes = {effect for effect in write.execution.statement.effects if _is_change(effect)}
+        device = reader.cause.device
+        untraced = self._collect_untraced(device, write.execution.number, reader.number)
+        return all(changes.isdisjoint(statement.effects) for statement in untraced)
+
+    def _collect_untraced(self, device: int | None, start: int, end: int) -> set[Statement]:
+        """Return the statements that a device ran in the gaps between two execution numbers."""
+        first_gap = bisect_right(self._ends, start)
+        end_gap = bisect_right(self._ends, end)
+        untraced: set[Statement] = set()
+        for by_device in self._statements[first_gap:end_gap]:
+            untraced.update(by_device.get(device, ()))
+        return untraced
 
 
 def _supersedes(statement: Statement, earlier: Statement) -> bool:
+    """Return whether a statement is the `earlier` one, or assigns to one of the same variables."""
     if statement is earlier:
         return True
     if statement.function is not earlier.function:
@@ -80,5 +89,7 @@ def _supersedes(statement: Statement, earlier: Statement) -> bool:
 
 
 def _is_change(effect: str) -> bool:
-    """Return whether an effect is a change of one attribute or variable."""
-    return not effect.endswith("()") and effect != "=self"
+    """Return whether one of a statement's `effects` changes a particular attribute or variable."""
+    is_call = effect.endswith("()")
+    # Every change of an attribute of `self` also has the effect "=self".
+    return not is_call and effect != "=self"
