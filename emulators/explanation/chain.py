@@ -1,297 +1,279 @@
-"""The chain from some subjects back to the program: its steps, and its lines with their values."""
+"""Builds an explanation from a traced run: the chain from its subjects back to the program.
+
+`build_chain` explains a violation, and `answer_question` a single subject. Both find the slicing
+criteria, compute a slice and select its best lines. `assembly` then turns those into a `Why`.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
 
-from emulators.base.phrases import replace_unprintable
-from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import Why
 from emulators.explanation.answer_sentence import compose_answer_sentence
+from emulators.explanation.assembly import ExplanationParts, assemble_explanation
 from emulators.explanation.dependence_kinds import DependenceKind
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import may_have_effect
-from emulators.explanation.faults import draft_fault_steps
 from emulators.explanation.history_search import IsProvided
+from emulators.explanation.line_roles import LineRole, classify_execution
 from emulators.explanation.omissions.lost_state import find_loss_in_restart
 from emulators.explanation.omissions.search import Omissions, find_omissions
-from emulators.explanation.reporting import attach_device_names
-from emulators.explanation.selection import (
-    MAX_SCORE_BESIDE_KNOWN_LINE,
-    USUAL_MAX_SCORE,
-    select_executions,
-)
+from emulators.explanation.selection import DEFAULT_MAX_SCORE, select_executions
 from emulators.explanation.slicing import (
-    BESIDE,
-    Reached,
-    Role,
-    length_along_values,
-    length_within_step,
-    nearest,
-    role_of,
+    PROXIMITY_KINDS,
+    SliceEntry,
+    compute_slice,
+    measure_along_data,
+    measure_within_step,
 )
-from emulators.explanation.slicing_criteria import Lead, Leads
-from emulators.explanation.status_text import notes_on
-from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_effects import effects_by_cause
-from emulators.explanation.timeline import TimelineBuilder
-from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
+from emulators.explanation.slicing_criteria.finder import find_criterion
+from emulators.explanation.status_text import compose_notes
+from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 
-MAX_ROWS = 16
-"""The rows of an explanation in a terminal, apart from what the program has printed."""
-_MAX_STEPS = 6
-_MAX_STEPS_WITHOUT_LINES = 2
-_MIN_SELECTED = 3
-"""So many statements stay even if the explanation then has too many rows."""
-_MOST_FOLLOWED = 8
-"""Subjects whose chains are followed."""
+_MAX_SLICED_SUBJECTS = 8
 
-# What is added to the distance at which a slice starts.
-_UNNAMED = 1.7
-"""For an event that a violation only lists, beside the subjects that it names."""
-_OF_VALUE = -0.6
-_BESIDE_KNOWN_LINE = 1.5
-"""For all other lines, once the line is known at which things went wrong."""
-_OF_BYSTANDER = 3.5
-"""In that case, for the lines that merely stand nearby."""
-_OF_OTHER_DEVICE = 2.0
+# These adjust the distance at which a slice starts.
+_UNNAMED_SUBJECT_PENALTY = 1.7
+"""For an event that a violation only lists, in addition to the subjects that it names."""
+_VALUE_BONUS = 0.6
+
+# These apply once the line is known at which things went wrong.
+_OTHER_LINE_PENALTY = 1.5
+_PROXIMITY_PENALTY = 3.5
+"""For a line that merely ran nearby."""
+_OTHER_DEVICE_PENALTY = 2.0
 """For the lines of the other devices, if an omission of one device explains the failure."""
-
-
-@dataclass
-class _Parts:
-    """What was chosen for an explanation."""
-
-    leads: Sequence[Lead]
-    selected: list[Execution]
-    """The executions to show, the most important first."""
-    omissions: Sequence[StepDraft]
-    marked: Collection[Execution]
-    clock: int
-    """Faults after so many executions have no part in it."""
-    sentence: str = ""
-    notes: Sequence[str] = ()
+_MAX_SCORE_WITH_KNOWN_LINE = 5.0
 
 
 def build_chain(
     history: TraceHistory,
-    about: Sequence[Subject],
-    is_given: IsProvided,
-    named: Collection[Subject],
+    all_subjects: Sequence[Subject],
+    is_provided: IsProvided,
+    named_subjects: Collection[Subject],
 ) -> Why:
-    """Return how some subjects have come about, up to the `moment` of a traced run.
+    """Explain how the subjects of a violation came about, up to the history's `goal_clock`.
 
-    A property has `named` some of them.
+    The `named_subjects` are those that the violated property has named itself, and count for more.
+    `is_provided` tells which statements came with the exercise, and so are not the student's.
     """
-    graph = _graph(history, about, is_given)
-    finder = Leads(graph, about, history.goal_clock)
-    followed = [finder.of(subject) for subject in about[:_MOST_FOLLOWED]]
-    leads = followed + [Lead(subject) for subject in about[_MOST_FOLLOWED:]]
-    central = [lead for lead in leads if lead.subject in named] or leads
-    central += [
-        lead for lead in leads if lead.subject.kind == subjects.DEVICE and lead not in central
+    graph = _build_graph(history, all_subjects, is_provided)
+    sliced_criteria = [
+        find_criterion(graph, subject, all_subjects)
+        for subject in all_subjects[:_MAX_SLICED_SUBJECTS]
     ]
+    empty_criteria = [SlicingCriterion(subject) for subject in all_subjects[_MAX_SLICED_SUBJECTS:]]
+    criteria = sliced_criteria + empty_criteria
+    central_criteria = _choose_central_criteria(criteria, named_subjects)
 
-    starts = list(_starts_of(leads, named))
-    omissions = find_omissions(graph, leads, central, starts)
-
-    raising = _raising_executions(leads)
-    required = raising + omissions.evidence
-    reached = omissions.reached
-    max_score = USUAL_MAX_SCORE
-    if omissions.certain or raising or _is_misaddressed(leads):
-        # The line at which things went wrong is known, so the rest of the run matters less.
-        reached = _slice_from_known_line(graph, starts, omissions)
-        max_score = MAX_SCORE_BESIDE_KNOWN_LINE
-    if omissions.certain is None:
-        required += _decisive_executions(graph, leads)[:1]
-
-    parts = _Parts(
-        leads=followed,
-        selected=select_executions(graph, reached, required, _central_causes(central), max_score),
-        omissions=omissions.steps,
-        marked=raising,
+    starts = list(_generate_starts(criteria, named_subjects))
+    omissions = find_omissions(graph, criteria, central_criteria, starts)
+    parts = ExplanationParts(
+        criteria=sliced_criteria,
+        selection=_select_for_violation(graph, criteria, central_criteria, starts, omissions),
+        omission_steps=omissions.steps,
+        marked_execution=_find_raising_execution(criteria),
         clock=history.goal_clock,
-        notes=list(notes_on(graph, leads, omissions.tells_of_mail)),
+        notes=compose_notes(history, criteria, is_mail_covered=omissions.covers_mail),
     )
-    return _fit(graph, parts)
+    return assemble_explanation(graph, parts)
 
 
-def answer_question(history: TraceHistory, subject: Subject, step: int | None) -> Why:
-    """Return the step that has made a subject as it is at a step, or at the end, with its lines."""
-    graph = _graph(history, [subject], lambda statement: False)
-    lead = Leads(graph, [subject], history.goal_clock, step).of(subject)
-    first = _answering_executions(graph, lead)
-    causes = {execution.cause for execution in first}
-    reached = [
-        entry
-        for entry in nearest(
-            graph, [Reached(0, execution) for execution in first], length_within_step
-        )
-        if entry.execution.cause in causes and not entry.execution.statement.is_dispatch
-    ]
-    clock = first[0].number + 1 if first and subject.kind != subjects.DEVICE else history.goal_clock
-    restart = find_loss_in_restart(graph, [lead], ())
-    parts = _Parts(
-        leads=[lead],
-        selected=select_executions(graph, reached, first),
-        omissions=[restart] if restart else [],
-        marked=[lead.decisive] if lead.decisive else [],
-        clock=max([clock, *(change.clock for change in lead.changes)]),
-        sentence=compose_answer_sentence(graph, lead),
-    )
-    return _fit(graph, parts)
-
-
-def _answering_executions(graph: DependenceGraph, lead: Lead) -> list[Execution]:
-    """Return the executions that answer a question by themselves."""
-    executions = [edge.execution for edge in lead.starts if edge.link is DependenceKind.WAITS]
-    if lead.decisive is not None:
-        executions.append(lead.decisive)
-    if not executions:
-        executions = [
-            edge.execution for edge in lead.starts[:1] if edge.link is not DependenceKind.LATELY
-        ]
-
-    is_about_receipt = lead.subject.kind == subjects.IGNORED and bool(lead.handled)
-    if is_about_receipt and graph.has_had_effect(lead.handled[0]):
-        lead.refusal = None
-        return list(filter(may_have_effect, graph.get_executions(lead.handled[0]))) or executions
-    return executions
-
-
-def _graph(
-    history: TraceHistory, about: Sequence[Subject], is_given: IsProvided
+def _build_graph(
+    history: TraceHistory, all_subjects: Sequence[Subject], is_provided: IsProvided
 ) -> DependenceGraph:
-    keys = next((subject.path[1:] for subject in about if subject.kind == subjects.VALUE), ())
-    return DependenceGraph(history, [key for key in keys if isinstance(key, int)], is_given)
+    """Build a graph that favors the keys of the first value, such as 5 in ``table[5]``."""
+    values = [subject for subject in all_subjects if subject.kind == subjects.VALUE]
+    keys = values[0].path[1:] if values else ()
+    integer_keys = [key for key in keys if isinstance(key, int)]
+    return DependenceGraph(history, integer_keys, is_provided)
 
 
-def _starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterator[Reached]:
-    """Return where the search begins; each further subject is a little farther away."""
-    for place, lead in enumerate(lead for lead in leads if lead.starts):
-        offset = DependenceKind.SUBJECT.length(place)
-        if named and lead.subject not in named:
-            offset += _UNNAMED
-        if lead.subject.kind == subjects.VALUE:
-            offset += _OF_VALUE
-        for execution, link, rank in lead.starts:
-            yield Reached(offset + link.length(rank), execution, link)
+def _choose_central_criteria(
+    criteria: Sequence[SlicingCriterion], named_subjects: Collection[Subject]
+) -> list[SlicingCriterion]:
+    """Return the criteria for the named subjects and for devices, or all if none is named."""
+    named_criteria = [criterion for criterion in criteria if criterion.subject in named_subjects]
+    if not named_criteria:
+        return list(criteria)
+    device_criteria = [
+        criterion
+        for criterion in criteria
+        if criterion.subject.kind == subjects.DEVICE and criterion.subject not in named_subjects
+    ]
+    return named_criteria + device_criteria
+
+
+def _generate_starts(
+    criteria: Sequence[SlicingCriterion], named_subjects: Collection[Subject]
+) -> Iterator[SliceEntry]:
+    """Yield the starting points of the slice. Each further subject starts a little farther away."""
+    criteria_with_edges = [criterion for criterion in criteria if criterion.edges]
+    for subject_rank, criterion in enumerate(criteria_with_edges):
+        offset = DependenceKind.SUBJECT.length(subject_rank)
+        if named_subjects and criterion.subject not in named_subjects:
+            offset += _UNNAMED_SUBJECT_PENALTY
+        if criterion.subject.kind == subjects.VALUE:
+            offset -= _VALUE_BONUS
+        for execution, kind, rank in criterion.edges:
+            yield SliceEntry(offset + kind.length(rank), execution, kind)
+
+
+def _select_for_violation(
+    graph: DependenceGraph,
+    criteria: Sequence[SlicingCriterion],
+    central_criteria: Sequence[SlicingCriterion],
+    starts: Sequence[SliceEntry],
+    omissions: Omissions,
+) -> list[Execution]:
+    """Select the executions that the explanation of a violation shows, the most important first."""
+    raiser = _find_raising_execution(criteria)
+    required = [] if raiser is None else [raiser]
+    required += omissions.evidence
+    decisive_execution = _find_decisive_execution(graph, criteria)
+    if decisive_execution is not None and omissions.conclusive_step is None:
+        required.append(decisive_execution)
+
+    if omissions.conclusive_step or raiser or _has_undeliverable_message(criteria):
+        # The line at which things went wrong is known, so the rest of the run matters less.
+        entries = _slice_from_known_line(graph, starts, omissions)
+        max_score = _MAX_SCORE_WITH_KNOWN_LINE
+    else:
+        entries = omissions.slice_entries
+        max_score = DEFAULT_MAX_SCORE
+    central_causes = _list_ignored_receipts(central_criteria)
+    return select_executions(graph, entries, required, central_causes, max_score)
 
 
 def _slice_from_known_line(
-    graph: DependenceGraph, starts: Sequence[Reached], omissions: Omissions
-) -> list[Reached]:
-    """Return a slice that follows the values of the known line, and neglects other devices."""
-    certain = omissions.certain
-    moved = list(omissions.starts)
+    graph: DependenceGraph, starts: Sequence[SliceEntry], omissions: Omissions
+) -> list[SliceEntry]:
+    """Compute a slice that follows the values of the line at which things went wrong.
+
+    That line is the evidence of a conclusive omission, or else a decisive one among `starts`.
+    """
+    conclusive_step = omissions.conclusive_step
+    new_starts = list(omissions.starts)
     for start in starts:
-        if start.link in BESIDE:
-            moved.append(_farther(start, _OF_BYSTANDER))
-        elif certain is not None or start.link is not DependenceKind.DECIDES:
-            moved.append(_farther(start, _BESIDE_KNOWN_LINE))
+        if start.kind in PROXIMITY_KINDS:
+            new_starts.append(start.add_distance(_PROXIMITY_PENALTY))
+        elif conclusive_step is None and start.kind is DependenceKind.DECIDES:
+            new_starts.append(start)
         else:
-            moved.append(start)
-    reached = nearest(graph, moved, length_along_values)
-    if certain is None:
-        return reached
-    involved = (certain.device, None)  # constants belong to no device
-    return [
-        entry if entry.execution.cause.device in involved else _farther(entry, _OF_OTHER_DEVICE)
-        for entry in reached
-    ]
+            new_starts.append(start.add_distance(_OTHER_LINE_PENALTY))
+    entries = compute_slice(graph, new_starts, measure_along_data)
+
+    if conclusive_step is not None:
+        for index, entry in enumerate(entries):
+            # Constants belong to no device.
+            if entry.execution.cause.device not in (conclusive_step.device, None):
+                entries[index] = entry.add_distance(_OTHER_DEVICE_PENALTY)
+    return entries
 
 
-def _farther(entry: Reached, distance: float) -> Reached:
-    return entry._replace(distance=entry.distance + distance)
+def _find_decisive_execution(
+    graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
+) -> Execution | None:
+    """Return the first decisive execution that is the student's code, and does more than print."""
+    for criterion in criteria:
+        execution = criterion.decisive_execution
+        if execution is None or graph.is_provided(execution.statement):
+            continue
+        if classify_execution(graph, execution) is not LineRole.OUTPUT:
+            return execution
+    return None
 
 
-def _decisive_executions(graph: DependenceGraph, leads: Sequence[Lead]) -> list[Execution]:
-    """Return the student's executions that have made the subjects as they are."""
-    return [
-        execution
-        for execution in filter(None, (lead.decisive for lead in leads))
-        if not graph.is_provided(execution.statement)
-        and role_of(graph, execution) is not Role.OUTPUT
-    ]
-
-
-def _central_causes(leads: Sequence[Lead]) -> list[Cause]:
+def _list_ignored_receipts(criteria: Sequence[SlicingCriterion]) -> list[Cause]:
     """Return the receipts of the messages that should have had another effect."""
-    ignored = (lead for lead in leads if lead.subject.kind == subjects.IGNORED)
-    return [cause for lead in ignored for cause in lead.handled]
+    return [
+        criterion.cause
+        for criterion in criteria
+        if criterion.subject.kind == subjects.IGNORED and criterion.cause is not None
+    ]
 
 
-def _raising_executions(leads: Sequence[Lead]) -> list[Execution]:
-    """Return the execution that has raised an exception, if the violation is one."""
-    for lead in leads:
-        if lead.happening and lead.happening.kind == "fail" and lead.decisive:
-            return [lead.decisive]
-    return []
+def _find_raising_execution(criteria: Sequence[SlicingCriterion]) -> Execution | None:
+    """Return the execution that raised an exception, if the violation is about one."""
+    for criterion in criteria:
+        event = criterion.traced_event
+        if event is not None and event.kind == "fail" and criterion.decisive_execution:
+            return criterion.decisive_execution
+    return None
 
 
-def _is_misaddressed(leads: Sequence[Lead]) -> bool:
-    return any(lead.happening and lead.happening.kind == "undeliverable" for lead in leads)
+def _has_undeliverable_message(criteria: Sequence[SlicingCriterion]) -> bool:
+    events = (criterion.traced_event for criterion in criteria)
+    return any(event is not None and event.kind == "undeliverable" for event in events)
 
 
-def _fit(graph: DependenceGraph, parts: _Parts) -> Why:
-    """Return the explanation, without its least important parts if it would be too long."""
-    history = graph.history
-    effects = effects_by_cause(graph, parts.leads, parts.omissions)
-    timeline = TimelineBuilder(history, effects, parts.marked)
-    selected = list(parts.selected)
-    with_lines = {execution.cause for execution in selected}
-    # A step without lines is worth its room if it has an effect, or if it is the subject itself.
-    of_subject = parts.leads[0].handled if parts.leads else []
-    context = [
-        cause
-        for cause, own_effects in effects.items()
-        if cause not in with_lines and (own_effects or cause in of_subject)
-    ][:_MAX_STEPS_WITHOUT_LINES]
-    while True:
-        drafts = timeline.draft_steps(selected, context, parts.omissions)
-        faults = draft_fault_steps(history, parts.leads, drafts, selected, parts.clock)
-        steps, lines = timeline.build(selected, context, [*parts.omissions, *faults])
-        why = Why(
-            sentence=replace_unprintable(parts.sentence),
-            steps=steps,
-            lines=lines,
-            notes=tuple(map(replace_unprintable, parts.notes)),
-            step=_step_of(history, parts.leads[0]) if parts.leads else None,
-            message=_message_behind(parts.leads[0]) if parts.leads else 0,
-        )
-        why = attach_device_names(why, history.names, lines)
-        rows = len(why.text()) - sum(len(step.printed) for step in steps)
-        if rows <= MAX_ROWS and len(steps) <= _MAX_STEPS:
-            return why
-        if len(context) > 1 or (context and len(selected) <= _MIN_SELECTED):
-            context.pop()
-        elif len(selected) > _MIN_SELECTED:
-            selected.pop()
-        else:
-            return why
+# Questions
 
 
-def _step_of(history: TraceHistory, lead: Lead) -> int | None:
-    """Return the step that has made a subject as it is."""
-    if lead.changes:
-        return min(lead.changes[-1].step, history.steps + 1)
-    if lead.handled:
-        return lead.handled[0].first_step
-    if lead.happening is not None:
-        return lead.happening.step
-    decisive = lead.decisive
-    is_in_run = decisive is not None and decisive.cause.kind != OUTSIDE
-    return min(decisive.step, history.steps + 1) if decisive and is_in_run else None
+def answer_question(history: TraceHistory, subject: Subject, step: int | None) -> Why:
+    """Explain why a subject is as it is in `step`, or at the end of the run if that is None.
+
+    The answer is a sentence, and the one step that caused it with its lines.
+    """
+    # Whoever asks wants to see the responsible line even if it came with the exercise.
+    graph = _build_graph(history, [subject], is_provided=lambda statement: False)
+    criterion = find_criterion(graph, subject, [subject], step)
+    answers = _find_answering_executions(criterion)
+    receipt = criterion.cause if subject.kind == subjects.IGNORED else None
+    if receipt is not None and graph.has_had_effect(receipt):
+        # The message was not ignored after all, so show what it did instead.
+        criterion.blocking_condition = None
+        if actions := [other for other in graph.get_executions(receipt) if may_have_effect(other)]:
+            answers = actions
+
+    restart = find_loss_in_restart(graph, [criterion], entries=())
+    parts = ExplanationParts(
+        criteria=[criterion],
+        selection=select_executions(graph, _slice_within_steps(graph, answers), answers),
+        omission_steps=[restart] if restart else [],
+        marked_execution=criterion.decisive_execution,
+        clock=_find_answer_clock(history, criterion, answers),
+        sentence=compose_answer_sentence(graph, criterion),
+    )
+    return assemble_explanation(graph, parts)
 
 
-def _message_behind(lead: Lead) -> int:
-    """Return the number of the message for which that step was made, or 0."""
-    causes = [*(change.cause for change in lead.changes[-1:]), *lead.handled]
-    causes += [fact.cause for fact in (lead.happening, lead.decisive) if fact]
-    cause = next(filter(None, causes), None)
-    return cause.envelope[SERIAL] if cause and cause.envelope else 0
+def _find_answering_executions(criterion: SlicingCriterion) -> list[Execution]:
+    """Return the executions that answer a question by themselves."""
+    edges = criterion.edges
+    executions = [edge.execution for edge in edges if edge.link is DependenceKind.WAITS]
+    if criterion.decisive_execution is not None:
+        executions.append(criterion.decisive_execution)
+    # Fall back on the best starting point, unless that is merely something recent.
+    if not executions and edges and edges[0].link is not DependenceKind.LATELY:
+        executions.append(edges[0].execution)
+    return executions
+
+
+def _slice_within_steps(
+    graph: DependenceGraph, executions: Sequence[Execution]
+) -> list[SliceEntry]:
+    """Return the slice of some executions within their own causes, without tests of classes."""
+    causes = {execution.cause for execution in executions}
+    starts = [SliceEntry(distance=0, execution=execution) for execution in executions]
+    return [
+        entry
+        for entry in compute_slice(graph, starts, measure_within_step)
+        if entry.execution.cause in causes and not entry.execution.statement.is_dispatch
+    ]
+
+
+def _find_answer_clock(
+    history: TraceHistory, criterion: SlicingCriterion, answers: Sequence[Execution]
+) -> int:
+    """Return the clock by which the subject of a question had become what it is."""
+    if answers and criterion.subject.kind != subjects.DEVICE:
+        clock = answers[0].number + 1
+    else:
+        clock = history.goal_clock
+    change_clocks = [change.clock for change in criterion.changes]
+    return max([clock, *change_clocks])

@@ -1,4 +1,4 @@
-"""Chooses the faults of a run that have a part in its failure, and puts them into words.
+"""Chooses the faults of a run that have a part in its failure, and turns them into steps.
 
 A fault has a part if it hit a message or a device of the steps that are shown, or kept a message
 from one of those devices. A partition that cost none of them a message is left out.
@@ -18,7 +18,7 @@ from emulators.events.envelopes import (
     RawEnvelope,
 )
 from emulators.events.text_output import format_fault_reason
-from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
@@ -27,195 +27,258 @@ from emulators.explanation.tracing.positions import locate_event
 from emulators.properties import subjects
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
-_MAX_FAULTS = 3
-_OF_DEVICES = ("restart", "crash", "timeout", "switch", "pause")
+_MAX_FAULT_STEPS = 3
+_DEVICE_FAULTS = ("restart", "crash", "timeout", "switch", "pause")
 """The faults that hit a device, the most disruptive first."""
+_MESSAGE_FAULTS = ("duplicate", "delay", "corrupt")
+"""The faults that hit a message, other than its loss."""
 
 
 def draft_fault_steps(
     history: TraceHistory,
-    leads: Sequence[Lead],
+    criteria: Sequence[SlicingCriterion],
     steps: Sequence[StepDraft],
-    shown: Sequence[Execution],
+    selection: Sequence[Execution],
     clock: int,
 ) -> list[StepDraft]:
-    """Return a step for each fault before `clock` that has a part in the other `steps`.
+    """Return a step for each of the few faults before `clock` that matter to the other `steps`.
 
-    The `shown` executions are those under the steps.
+    `selection` has the executions that are shown under those steps. All losses share one step.
     """
-    faults = [
-        happening
-        for happening in history.traced_events
-        if happening.kind in FAULT_BY_EVENT and happening.clock <= clock
-    ]
-    if leads and _is_local_exception(leads[0], shown):
-        device = leads[0].subject.device
-        faults = [fault for fault in faults if fault.kind in _OF_DEVICES and fault.device == device]
+    faults = _list_candidates(history, criteria, selection, clock)
     if not faults:
         return []
-    causes = [step.cause for step in steps if step.cause is not None]
-    devices = {step.device for step in steps} | {lead.subject.device for lead in leads}
+    devices = {step.device for step in steps} | {other.subject.device for other in criteria}
     devices.discard(None)
-    losses = _losses_that_matter(history, faults, leads, devices)
+    losses = _choose_losses(history, faults, criteria, devices)
 
-    named = [lead.happening for lead in leads if lead.happening in faults]
-    chosen = [
-        *filter(None, named),
-        *_faults_of_messages(history, faults, leads, causes),
-        *_faults_of_devices(history, faults, devices, losses, steps),
-    ]
-    told = {step.position for step in steps}
-    distinct = {fault.number: fault for fault in chosen if locate_event(fault) not in told}
-    drafts = [_describe_fault(history, fault) for fault in distinct.values()]
+    events = [criterion.traced_event for criterion in criteria]
+    relevant_faults = [event for event in events if event is not None and event in faults]
+    relevant_faults += _choose_message_faults(history, faults, criteria, steps)
+    relevant_faults += _choose_device_faults(history, faults, devices, losses, steps)
+    shown_positions = {step.position for step in steps}
+    faults_by_number = {
+        fault.number: fault
+        for fault in relevant_faults
+        if locate_event(fault) not in shown_positions
+    }
+    drafts = [_draft_fault_step(history, fault) for fault in faults_by_number.values()]
+
     # A message to a device that is down says no more than the crash does.
-    down = {fault.device for fault in chosen if fault.kind == "crash"}
-    losses = [loss for loss in losses if loss.device not in down and loss.number not in distinct]
-    if losses:
-        drafts.insert(min(len(drafts), _MAX_FAULTS - 1), _describe_losses(history, losses))
-    return drafts[:_MAX_FAULTS]
+    crashed_devices = {fault.device for fault in relevant_faults if fault.kind == "crash"}
+    other_losses = [
+        loss
+        for loss in losses
+        if loss.device not in crashed_devices and loss.number not in faults_by_number
+    ]
+    if other_losses:
+        return [*drafts[: _MAX_FAULT_STEPS - 1], _draft_loss_step(history, other_losses)]
+    return drafts[:_MAX_FAULT_STEPS]
 
 
-def _is_local_exception(lead: Lead, shown: Sequence[Execution]) -> bool:
-    """Return whether the failure is an exception for which no message, or lack of one, matters."""
-    if lead.happening is None or lead.happening.kind != "fail":
+def _list_candidates(
+    history: TraceHistory,
+    criteria: Sequence[SlicingCriterion],
+    selection: Sequence[Execution],
+    clock: int,
+) -> list[TracedEvent]:
+    """Return the faults up to `clock`. For a local exception, return only those of its device."""
+    faults = [
+        event
+        for event in history.traced_events
+        if event.kind in FAULT_BY_EVENT and event.clock <= clock
+    ]
+    if criteria and _is_local_exception(criteria[0], selection):
+        device = criteria[0].subject.device
+        return [
+            fault for fault in faults if fault.kind in _DEVICE_FAULTS and fault.device == device
+        ]
+    return faults
+
+
+def _is_local_exception(criterion: SlicingCriterion, selection: Sequence[Execution]) -> bool:
+    """Return whether the failure is an exception whose lines neither use nor ask for a message."""
+    if criterion.traced_event is None or criterion.traced_event.kind != "fail":
         return False
     return not any(
-        execution.messages or not execution.statement.effects.isdisjoint(RECEIVE_CALLS)
-        for execution in shown
+        execution.messages or execution.statement.effects & RECEIVE_CALLS for execution in selection
     )
 
 
-def _losses_that_matter(
+# Lost messages
+
+
+def _choose_losses(
     history: TraceHistory,
     faults: Sequence[TracedEvent],
-    leads: Sequence[Lead],
+    criteria: Sequence[SlicingCriterion],
     devices: Collection[int | None],
 ) -> list[TracedEvent]:
-    """Return the losses of the messages that the violation names, or else of the likeliest ones."""
+    """Return the losses of the messages that the violation names.
+
+    If there are none, return the losses to or from the `devices` that no later message made up for.
+    """
     losses = [fault for fault in faults if fault.kind == "lose"]
-    named = _named_messages(leads)
-    if of_named := [loss for loss in losses if loss.envelope[SERIAL] in named]:
-        return of_named
-    unrepeated = _never_repeated(history, losses)
-    return [loss for loss in unrepeated if not devices or _is_between(loss, devices)]
+    named_serials = _collect_serials(criteria, kinds=(subjects.MESSAGE, subjects.IGNORED))
+    if named_losses := [loss for loss in losses if loss.envelope[SERIAL] in named_serials]:
+        return named_losses
+    final_losses = _drop_repaired_losses(history, losses)
+    if not devices:
+        return final_losses
+    return [
+        loss
+        for loss in final_losses
+        if loss.envelope[SENDER] in devices or loss.envelope[DESTINATION] in devices
+    ]
 
 
-def _never_repeated(history: TraceHistory, losses: Sequence[TracedEvent]) -> list[TracedEvent]:
-    """Return the losses after which no message of the same class got through on the same link."""
-    last_received: dict[tuple[int, int, type], int] = {}
+def _drop_repaired_losses(
+    history: TraceHistory, losses: Sequence[TracedEvent]
+) -> list[TracedEvent]:
+    """Drop each loss after which a message of the same class got through on the same link."""
+    last_serials: dict[tuple[int, int, type], int] = {}
     for _, _, _, envelope in history.iter_events("receive"):
-        link = envelope[SENDER], envelope[DESTINATION], envelope[CLASS]
-        last_received[link] = max(last_received.get(link, 0), envelope[SERIAL])
-    unrepeated = []
-    for loss in losses:
-        envelope = loss.envelope
-        link = envelope[SENDER], envelope[DESTINATION], envelope[CLASS]
-        if last_received.get(link, 0) < envelope[SERIAL]:
-            unrepeated.append(loss)
-    return unrepeated
+        stream = _identify_stream(envelope)
+        last_serials[stream] = max(last_serials.get(stream, 0), envelope[SERIAL])
+    return [
+        loss
+        for loss in losses
+        if loss.envelope[SERIAL] > last_serials.get(_identify_stream(loss.envelope), 0)
+    ]
 
 
-def _is_between(loss: TracedEvent, devices: Collection[int | None]) -> bool:
-    envelope = loss.envelope
-    return envelope[SENDER] in devices or envelope[DESTINATION] in devices
+def _identify_stream(envelope: RawEnvelope) -> tuple[int, int, type]:
+    """Return a key that is equal for messages of the same class on the same link."""
+    return envelope[SENDER], envelope[DESTINATION], envelope[CLASS]
 
 
-def _named_messages(leads: Sequence[Lead]) -> set[object]:
-    kinds = (subjects.MESSAGE, subjects.IGNORED)
-    return {lead.subject.path[0] for lead in leads if lead.subject.kind in kinds}
+def _collect_serials(criteria: Sequence[SlicingCriterion], kinds: Collection[str]) -> set[object]:
+    """Return the serial numbers of the messages that subjects of these `kinds` name."""
+    return {criterion.subject.path[0] for criterion in criteria if criterion.subject.kind in kinds}
 
 
-def _faults_of_messages(
+# Other faults
+
+
+def _choose_message_faults(
     history: TraceHistory,
     faults: Sequence[TracedEvent],
-    leads: Sequence[Lead],
-    causes: Sequence[Cause],
-) -> Iterator[TracedEvent]:
-    """Yield the last duplication, delay and forgery of a message that a step receives."""
-    receipts = [receipt for cause in causes for receipt in (cause, *cause.batch)]
-    serials = {receipt.envelope[SERIAL] for receipt in receipts if receipt.envelope}
-    ignored = [lead for lead in leads if lead.subject.kind == subjects.IGNORED]
-    originals = {history.find_original(serial) for serial in serials | _named_messages(ignored)}
+    criteria: Sequence[SlicingCriterion],
+    steps: Sequence[StepDraft],
+) -> list[TracedEvent]:
+    """Return the last duplication, delay and corruption of a message that the steps are about."""
+    causes = [step.cause for step in steps if step.cause is not None]
     receivers = {cause.device for cause in causes}
-    kinds = {"duplicate", "delay", "corrupt"}
+    serials = _collect_received_serials(causes) | _collect_serials(criteria, [subjects.IGNORED])
+    originals = {history.find_original(serial) for serial in serials}
+
+    last_by_kind: dict[str, TracedEvent] = {}
     for fault in reversed(faults):
-        kind, _, device, envelope = fault.event
-        if kind not in kinds or (kind == "duplicate" and envelope[SERIAL] not in history.receipts):
+        if fault.kind not in _MESSAGE_FAULTS or fault.kind in last_by_kind:
             continue
-        is_forged_for_step = isinstance(envelope, ForgedEnvelope) and device in receivers
-        if is_forged_for_step or history.find_original(envelope[SERIAL]) in originals:
-            kinds.remove(kind)
-            yield fault
+        serial = fault.envelope[SERIAL]
+        if fault.kind == "duplicate" and serial not in history.receipts:
+            continue  # a copy that was never received has done no harm
+        is_forged_for_step = (
+            isinstance(fault.envelope, ForgedEnvelope) and fault.device in receivers
+        )
+        if is_forged_for_step or history.find_original(serial) in originals:
+            last_by_kind[fault.kind] = fault
+    return list(last_by_kind.values())
 
 
-def _faults_of_devices(
+def _collect_received_serials(causes: Sequence[Cause]) -> set[int]:
+    """Return the numbers of the messages that some causes consist of, singly or in a batch."""
+    serials = set()
+    for cause in causes:
+        for receipt in [cause, *cause.batch]:
+            if receipt.envelope is not None:
+                serials.add(receipt.envelope[SERIAL])
+    return serials
+
+
+def _choose_device_faults(
     history: TraceHistory,
     faults: Sequence[TracedEvent],
     devices: Collection[int | None],
     losses: Sequence[TracedEvent],
     steps: Sequence[StepDraft],
 ) -> Iterator[TracedEvent]:
-    """Yield the last fault of each device of the steps, and of those that they counted on."""
-    envelopes = (step.cause.envelope for step in steps if step.cause)
-    senders = {envelope[SENDER] for envelope in envelopes if envelope}
-    unreachable = {loss.envelope[DESTINATION] for loss in losses}
-    counted_on = senders | unreachable | _partners_of(history, devices)
-    if not counted_on and any(device in history.waiting for device in devices):
-        # Devices that have exchanged no message yet may be waiting for any other one.
-        counted_on = set(history.devices)
-    told = {step.device for step in steps if step.is_fault}
-    for wanted in _OF_DEVICES:
+    """Yield the most disruptive fault of each of the `devices`, and the crashes of their peers.
+
+    A device is skipped if one of the `steps` is already a fault of it.
+    """
+    peers = _find_peers(history, devices, losses, steps)
+    covered_devices = {step.device for step in steps if step.is_fault}
+    for kind in _DEVICE_FAULTS:
         for fault in reversed(faults):
-            kind, _, device, _ = fault.event
-            if kind != wanted or device in told:
+            if fault.kind != kind or fault.device in covered_devices:
                 continue
-            is_missed = kind in ("crash", "restart") and device in counted_on
-            if device in devices or is_missed:
-                told.add(device)
+            is_crash_of_peer = kind in ("crash", "restart") and fault.device in peers
+            if fault.device in devices or is_crash_of_peer:
+                covered_devices.add(fault.device)
                 yield fault
 
 
-def _partners_of(history: TraceHistory, devices: Collection[int | None]) -> set[int]:
-    """Return the devices that have written to some devices, or that these have written to."""
-    partners = set()
+def _find_peers(
+    history: TraceHistory,
+    devices: Collection[int | None],
+    losses: Sequence[TracedEvent],
+    steps: Sequence[StepDraft],
+) -> set[int]:
+    """Return the devices that `devices` may have counted on, judging by their messages."""
+    peers = {loss.envelope[DESTINATION] for loss in losses}
+    for step in steps:
+        if step.cause is not None and step.cause.envelope is not None:
+            peers.add(step.cause.envelope[SENDER])
     for _, _, sender, envelope in history.iter_events("send"):
         if sender in devices:
-            partners.add(envelope[DESTINATION])
+            peers.add(envelope[DESTINATION])
         if envelope[DESTINATION] in devices:
-            partners.add(sender)
-    return partners
+            peers.add(sender)
+    if not peers and any(device in history.waiting for device in devices):
+        # Devices that have exchanged no message yet may be waiting for any other one.
+        return set(history.devices)
+    return peers
 
 
-def _describe_fault(history: TraceHistory, fault: TracedEvent) -> StepDraft:
-    kind, _, device, _ = fault.event
-    text = history.describer.sentence(fault.event)
-    if kind == "restart":
+# The steps
+
+
+def _draft_fault_step(history: TraceHistory, fault: TracedEvent) -> StepDraft:
+    _, _, device, _ = fault.event
+    if fault.kind == "restart":
         text = f"{capitalize_first(device_name(device, history.names))} crashes and restarts"
-    elif kind == "switch" and fault.execution:
+    else:
+        text = history.describer.sentence(fault.event)
+    if fault.kind == "switch" and fault.execution is not None:
         text += f" (line {fault.execution.statement.lines[0]})"
     return StepDraft(locate_event(fault), f"{text}.", device, fault.step, is_fault=True)
 
 
-def _describe_losses(history: TraceHistory, losses: Sequence[TracedEvent]) -> StepDraft:
-    """Return one step for all losses, at the time of the first."""
+def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> StepDraft:
+    """Return one step for all losses, at the time of the first, with any reason that they share."""
     first = losses[0]
     envelopes = [loss.envelope for loss in losses]
     if len(losses) == 1:
         text = history.describer.sentence(first.event)
     else:
-        classes = {envelope[CLASS].__name__ for envelope in envelopes}
-        noun = f"{classes.pop()} messages" if len(classes) == 1 else "messages"
+        class_names = {envelope[CLASS].__name__ for envelope in envelopes}
+        noun = f"{class_names.pop()} messages" if len(class_names) == 1 else "messages"
         count = f"At least {len(losses):,}" if history.gaps else f"{len(losses):,}"
         text = f"{count} {noun} {_describe_routes(history, envelopes)} are lost"
     reasons = {format_fault_reason(envelope) for envelope in envelopes}
     if len(reasons) == 1:
         text += with_names(reasons.pop(), history.names)
-    _, _, device, _ = first.event
-    return StepDraft(locate_event(first), f"{text}.", device, first.step, is_fault=True)
+    return StepDraft(locate_event(first), f"{text}.", first.device, first.step, is_fault=True)
 
 
 def _describe_routes(history: TraceHistory, envelopes: Sequence[RawEnvelope]) -> str:
-    senders = list_devices(sorted({envelope[SENDER] for envelope in envelopes}), history.names)
-    destinations = sorted({int(envelope[DESTINATION]) for envelope in envelopes})
-    receivers = list_devices(destinations, history.names)
-    return f"between {senders}" if senders == receivers else f"from {senders} to {receivers}"
+    """Return a phrase such as "from device 0 to devices 1 and 2", or "between devices 0 and 1"."""
+    senders = sorted({envelope[SENDER] for envelope in envelopes})
+    receivers = sorted({int(envelope[DESTINATION]) for envelope in envelopes})
+    senders_text = list_devices(senders, history.names)
+    receivers_text = list_devices(receivers, history.names)
+    if senders_text == receivers_text:
+        return f"between {senders_text}"
+    return f"from {senders_text} to {receivers_text}"

@@ -1,159 +1,32 @@
-"""Slicing: the executions that are nearest to some starting points, and what each of them does.
+"""Computes a dynamic slice: the executions that some starting points depend on, with distances.
 
-Distance is the length of the shortest chain of dependences. It is the same for a right program and
-a wrong one: nothing here knows what a line should do.
+The distance of an execution is the length of the shortest chain of dependences that leads to it.
+It is the same for a correct program and a faulty one: nothing here knows what a line should do.
 """
 
 from __future__ import annotations
 
-import ast
 import heapq
-from collections import defaultdict
-from collections.abc import Callable, Iterable
-from enum import Enum
-from itertools import count
-from math import inf
+import itertools
+import math
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
-from emulators.events.outlines import Collection
 from emulators.explanation.dependence_kinds import DependenceKind
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.execution_traits import is_idle
-from emulators.explanation.tracing.executions import RESUME, Execution
-from emulators.explanation.tracing.statements import Statement, StatementKind
+from emulators.explanation.line_roles import classify_execution
+from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.statements import Statement
 
-_FARTHEST = 9.9
-_MOST_VISITED = 300
-_VISITS = 3
-"""Executions of one statement whose dependences are followed."""
-_THROUGH_GIVEN = 0.9
-"""Factor for the length of a dependence of given code."""
+Metric = Callable[[DependenceKind, int], float]
+"""Returns the length of a dependence, given its kind and its rank among those of that kind."""
 
-
-class Role(Enum):
-    """What a line does, with the distance that this adds to it, and a factor for its dependences.
-
-    A line that only passes something on tells a reader little, and a chain goes through it fast.
-    """
-
-    DISPATCH = "dispatch", 3.0, 0.5
-    UNHANDLED = "dispatch of a message without effect", 1.1, 0.6
-    POLL = "poll without effect", 1.1, 1.2
-    WAIT = "wait", 2.8, 0.5
-    COPY = "copy", 2.8, 0.7
-    OUTPUT = "output", 6.0, 1.1
-    CALL = "call", 1.8, 0.7
-    JUMP = "jump", 0.1, 1.4
-    CONSTANT = "constant", 0.4, 1.1
-    SETUP = "setup", 1.1, 1.3
-    LOOP = "loop", 1.3, 0.5
-    CONDITION = "condition", 0.0, 1.0
-    CHANGE = "change", 0.3, 0.9
-    SEND = "send", 1.8, 1.1
-    COMPUTATION = "computation", -0.5, 0.6
-
-    def __init__(self, word: str, added: float, factor: float) -> None:
-        self.added, self.factor = added, factor
-
-
-class Reached(NamedTuple):
-    """An execution, its distance from the subjects, and the last link on the way to it."""
-
-    distance: float
-    execution: Execution
-    link: DependenceKind = DependenceKind.DECIDES
-
-
-def role_of(graph: DependenceGraph, execution: Execution) -> Role:
-    """Return what an execution does."""
-    statement, function = execution.statement, execution.statement.function
-    node = statement.nodes[0] if statement.nodes else None
-    if statement.is_dispatch or node is None or _rules_out_a_kind(execution):
-        is_unhandled = node and execution.cause.event and not graph.has_had_effect(execution.cause)
-        return Role.UNHANDLED if is_unhandled else Role.DISPATCH
-    if function.is_body:
-        return Role.CONSTANT
-    if function.name == "__init__":
-        is_copy = getattr(getattr(node, "value", None), "id", "") in function.parameters
-        return Role.COPY if is_copy or isinstance(node, ast.Expr) else Role.SETUP
-    if is_idle(execution):
-        return Role.WAIT
-    if execution.cause.kind == RESUME and not graph.has_had_effect(execution.cause):
-        return Role.POLL
-    if statement.kind is StatementKind.LOOP and execution.outcome == 0:  # it has skipped its body
-        return Role.CONDITION
-    if _passes_over_itself(execution):
-        return Role.DISPATCH
-    return _ROLES.get(statement.kind) or _role_of_simple(execution, node)
-
-
-_ROLES = {
-    **dict.fromkeys((StatementKind.TEST, StatementKind.FILTER, StatementKind.ITEM), Role.CONDITION),
-    StatementKind.LOOP: Role.LOOP,
-}
-
-
-def _rules_out_a_kind(execution: Execution) -> bool:
-    """Return whether an execution is, or is called by, a false test like ``message.is_grant()``."""
-    test = execution if execution.statement.kind is StatementKind.TEST else execution.call.caller
-    if test is None or test.outcome is not False or not test.messages:
-        return False
-    match test.statement.nodes:
-        case [ast.Call(func=ast.Attribute(value=ast.Name(id=name)), args=[])]:
-            return name != "self"
-    return False
-
-
-def _passes_over_itself(execution: Execution) -> bool:
-    """Return whether a condition only lets a loop over the devices leave out the device itself."""
-    statement = execution.statement
-    match statement.nodes[0]:
-        case ast.Compare(
-            left=ast.Name(), ops=[ast.NotEq()], comparators=[ast.Attribute(attr="index")]
-        ):
-            return statement.kind is StatementKind.TEST and statement.loop is not None
-    return False
-
-
-def _role_of_simple(execution: Execution, node: ast.AST) -> Role:
-    statement = execution.statement
-    if execution.writes:
-        return Role.CHANGE
-    if any(event[0] != "log" for event in execution.events):
-        return Role.SEND
-    if isinstance(node, ast.Expr) and not statement.effects.isdisjoint({"print()", "log()"}):
-        return Role.OUTPUT
-    if statement.computes:
-        return Role.COMPUTATION
-    if _only_passes_on(execution, node):
-        return Role.COPY
-    if isinstance(node, ast.Expr):
-        return Role.CALL
-    return Role.SETUP if execution.children else Role.JUMP
-
-
-def _only_passes_on(execution: Execution, node: ast.AST) -> bool:
-    """Return whether a statement gives a value another name, or is a function's routine end."""
-    if isinstance(node, ast.Assign):
-        # A second name for a collection is no mere copy: a change shows through both.
-        is_shared = any(isinstance(value, Collection) for value in execution.bound_values)
-        return isinstance(node.value, (ast.Name, ast.Attribute)) and not is_shared
-    if isinstance(node, ast.Return) and isinstance(
-        node.value, (ast.Name, ast.Attribute, ast.Constant)
-    ):
-        return node in getattr(execution.statement.function.node, "body", ())
-    return isinstance(node, ast.Pass)
-
-
-_WITHIN_ONE_STEP = {
-    DependenceKind.CONTROL: 0.5,
-    DependenceKind.FILTER: 0.5,
-    DependenceKind.RESULT: 0.5,
-    DependenceKind.CALLER: 1.5,
-    DependenceKind.ARGUMENT: 1.5,
-    DependenceKind.VARIABLE: 2.0,
-}
-_OF_VALUES = frozenset(
+PROXIMITY_KINDS = frozenset(
+    {DependenceKind.BEFORE, DependenceKind.AFTER, DependenceKind.CALLEE, DependenceKind.LATELY}
+)
+"""Dependences on lines that merely ran nearby. They can still show where something is missing."""
+_DATA_KINDS = frozenset(
     {
         DependenceKind.VARIABLE,
         DependenceKind.ATTRIBUTE,
@@ -162,56 +35,86 @@ _OF_VALUES = frozenset(
         DependenceKind.SENDER,
     }
 )
-BESIDE = frozenset(
-    {DependenceKind.BEFORE, DependenceKind.AFTER, DependenceKind.CALLEE, DependenceKind.LATELY}
-)
-"""Links to lines that merely stand nearby. They can still show where something is missing."""
+_LENGTHS_WITHIN_STEP = {
+    DependenceKind.CONTROL: 0.5,
+    DependenceKind.FILTER: 0.5,
+    DependenceKind.RESULT: 0.5,
+    DependenceKind.CALLER: 1.5,
+    DependenceKind.ARGUMENT: 1.5,
+    DependenceKind.VARIABLE: 2.0,
+}
+_DATA_FACTOR = 0.5
+_PROXIMITY_PENALTY = 4.0
+_PROVIDED_CODE_FACTOR = 0.9
+"""Shortens the dependences of provided code, so that a slice gets through to the student's."""
+
+_MAX_DISTANCE = 9.9
+_MAX_SLICE_SIZE = 300
+_MAX_EXECUTIONS_PER_STATEMENT = 3
 
 
-def length_within_step(link: DependenceKind, rank: int) -> float:
-    """Follow only the links that stay in one step, as the answer to a question does."""
-    return _WITHIN_ONE_STEP.get(link, inf)
+class SliceEntry(NamedTuple):
+    """An execution in a slice, with its distance from the subjects."""
+
+    distance: float
+    execution: Execution
+    kind: DependenceKind = DependenceKind.DECIDES
+    """The kind of the last dependence on the way to the execution."""
+
+    def add_distance(self, distance: float) -> SliceEntry:
+        """Return a copy of this entry that is farther from the subjects."""
+        return self._replace(distance=self.distance + distance)
 
 
-def length_along_values(link: DependenceKind, rank: int) -> float:
-    """Prefer the lines that have computed a statement's values to those that stand nearby.
+def measure_within_step(kind: DependenceKind, rank: int) -> float:
+    """A `Metric` that follows only the dependences within one step, to answer a question."""
+    return _LENGTHS_WITHIN_STEP.get(kind, math.inf)
 
-    That suits a failure whose own line is certain, such as an exception.
+
+def measure_along_data(kind: DependenceKind, rank: int) -> float:
+    """A `Metric` that prefers the lines which computed a statement's values to those nearby.
+
+    That suits a failure whose own line is known, such as an exception.
     """
-    length = link.length(rank)
-    if link in _OF_VALUES:
-        return length / 2
-    return length + 4.0 if link in BESIDE else length
+    length = kind.length(rank)
+    if kind in _DATA_KINDS:
+        return length * _DATA_FACTOR
+    if kind in PROXIMITY_KINDS:
+        return length + _PROXIMITY_PENALTY
+    return length
 
 
-def nearest(
-    graph: DependenceGraph,
-    starts: Iterable[Reached],
-    length_of: Callable[[DependenceKind, int], float] = DependenceKind.length,
-) -> list[Reached]:
-    """Return the executions within reach, the nearest first (Dijkstra).
-
-    `length_of` gives the length of a link that has so many nearer ones of its kind.
-    """
-    order = count()
-    waiting = [(start.distance, next(order), start) for start in starts]
-    heapq.heapify(waiting)
-    found: dict[Execution, Reached] = {}
-    visits: dict[Statement, int] = defaultdict(int)
-    while waiting and len(found) < _MOST_VISITED:
-        distance, _, entry = heapq.heappop(waiting)
+def compute_slice(
+    graph: DependenceGraph, starts: Iterable[SliceEntry], metric: Metric = DependenceKind.length
+) -> list[SliceEntry]:
+    """Return the executions within reach of `starts`, the nearest first (Dijkstra's algorithm)."""
+    tie_breaker = itertools.count()  # executions cannot be compared
+    queue = [(start.distance, next(tie_breaker), start) for start in starts]
+    heapq.heapify(queue)
+    entries: dict[Execution, SliceEntry] = {}
+    visits: Counter[Statement] = Counter()
+    while queue and len(entries) < _MAX_SLICE_SIZE:
+        _, _, entry = heapq.heappop(queue)
         execution = entry.execution
-        if execution in found or visits[execution.statement] == _VISITS:
+        if execution in entries or visits[execution.statement] >= _MAX_EXECUTIONS_PER_STATEMENT:
             continue
-        found[execution] = entry
+        entries[execution] = entry
         visits[execution.statement] += 1
-        factor = role_of(graph, execution).factor * (
-            _THROUGH_GIVEN if graph.is_provided(execution.statement) else 1
-        )
-        for other, link, rank in graph.find_dependences(execution):
-            if link is DependenceKind.CONSTANT and graph.is_provided(execution.statement):
-                continue
-            further = distance + factor * length_of(link, rank)
-            if further <= _FARTHEST and other not in found:
-                heapq.heappush(waiting, (further, next(order), Reached(further, other, link)))
-    return [*found.values()]
+        for neighbor in _find_neighbors(graph, entry, metric):
+            if neighbor.distance <= _MAX_DISTANCE and neighbor.execution not in entries:
+                heapq.heappush(queue, (neighbor.distance, next(tie_breaker), neighbor))
+    return list(entries.values())
+
+
+def _find_neighbors(
+    graph: DependenceGraph, entry: SliceEntry, metric: Metric
+) -> Iterator[SliceEntry]:
+    """Yield an entry for each execution that the execution of `entry` directly depends on."""
+    is_provided = graph.is_provided(entry.execution.statement)
+    factor = classify_execution(graph, entry.execution).length_factor
+    if is_provided:
+        factor *= _PROVIDED_CODE_FACTOR
+    for execution, kind, rank in graph.find_dependences(entry.execution):
+        if is_provided and kind is DependenceKind.CONSTANT:
+            continue
+        yield SliceEntry(entry.distance + factor * metric(kind, rank), execution, kind)

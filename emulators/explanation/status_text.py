@@ -1,106 +1,148 @@
-"""How a device or a message stands at the end of a traced run, in words."""
+"""Describes the status of a device or a message at the end of a traced run."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 from emulators.base.device_names import capitalize_first, device_name, with_names
-from emulators.events.envelopes import CLASS, DESTINATION, SENDER, SERIAL
+from emulators.events.envelopes import CLASS, DESTINATION, SENDER, SERIAL, RawEnvelope
 from emulators.events.text_output import format_fault_reason
 from emulators.events.value_text import format_message
 from emulators.events.wording import WORDINGS
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, format_actor
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.properties import subjects
 
+_MAX_SUBJECTS_WITH_NOTES = 2
 
-def how_it_stands(graph: DependenceGraph, lead: Lead) -> str:
-    """Return where a device waits or that it has ended, and the fate of the last message to it."""
-    device = lead.subject.device
+
+def describe_device_status(graph: DependenceGraph, criterion: SlicingCriterion) -> str:
+    """Say where a device waits or how it has ended, and what became of the last message to it."""
+    device = criterion.subject.device
     assert device is not None
     name = capitalize_first(device_name(device, graph.history.names))
-    return f"{name} {place_of(graph.history, device)}. {last_message_to(graph, lead)}"
+    activity = describe_activity(graph.history, device)
+    return f"{name} {activity}. {describe_last_message(graph, criterion)}"
 
 
-def place_of(history: TraceHistory, device: int) -> str:
-    """Return the predicate of a sentence about a device, such as "waits in line 12"."""
+def describe_activity(history: TraceHistory, device: int) -> str:
+    """Return a phrase such as "waits in line 12" or "has crashed", to follow a device's name."""
     if device not in history.waiting:
-        kinds = (kind for kind, _, index, _ in history.iter_events() if index == device)
-        outcomes = [kind for kind in kinds if kind in ("crash", "fail", "end")]
-        last = outcomes[-1] if outcomes else "end"
-        return "has crashed" if last == "crash" else WORDINGS[last].past
+        outcome = _find_outcome(history, device)
+        return "has crashed" if outcome == "crash" else WORDINGS[outcome].past
 
-    waiting = history.waiting[device]
-    if waiting is not None:
+    wait = history.waiting[device]
+    if wait is not None:
         verb = "is busy" if is_busy(history, device) else "waits"
-        return f"{verb} in line {waiting.statement.lines[0]}"
+        return f"{verb} in line {wait.statement.lines[0]}"
     if history.run is None or not history.run.ports[device].has_started:
         return "has not started"
     # It may have begun to wait in a part of the run that was not traced.
     return "is waiting" if history.gaps else "waits in given code"
 
 
+def _find_outcome(history: TraceHistory, device: int) -> str:
+    """Return the kind of the last event that stopped a device: "crash", "fail" or "end"."""
+    outcome = "end"
+    for kind, _, event_device, _ in history.iter_events():
+        if event_device == device and kind in ("crash", "fail", "end"):
+            outcome = kind
+    return outcome
+
+
 def is_busy(history: TraceHistory, device: int) -> bool:
-    """Return whether a device was computing, and not waiting, when its run was cut."""
-    waiting = history.waiting.get(device)
-    return history.is_cut and waiting is not None and waiting.call is history.executions[-1].call
+    """Return whether a device was computing, rather than waiting, when its run was cut short."""
+    current_execution = history.waiting.get(device)
+    if not history.is_cut or current_execution is None:
+        return False
+    return current_execution.call is history.executions[-1].call
 
 
 def is_stopped_early(history: TraceHistory) -> bool:
-    """Return whether the replay has ended at the violation, although the devices could go on."""
+    """Return whether the replay ended at the violation, although the devices could have gone on."""
     return history.run is not None and history.run.stopped_by == "interrupted"
 
 
-def last_message_to(graph: DependenceGraph, lead: Lead) -> str:
-    """Return a sentence about the last message that was sent to the device of a lead."""
+def describe_last_message(graph: DependenceGraph, criterion: SlicingCriterion) -> str:
+    """Say what became of the last message that was sent to the device of a criterion."""
     history = graph.history
-    envelopes = [envelope for _, _, _, envelope in history.iter_events("send")]
-    own = [envelope for envelope in envelopes if envelope[DESTINATION] == lead.subject.device]
-    if not own:
+    envelopes = [
+        envelope
+        for _, _, _, envelope in history.iter_events("send")
+        if envelope[DESTINATION] == criterion.subject.device
+    ]
+    if not envelopes:
         return "No device has sent it a message."
 
-    last = own[-1]
-    fate = fate_of(graph, last[SERIAL])
-    refusal = lead.refusal
-    receipt = history.find_receipt(last[SERIAL])
-    if refusal is not None and refusal.cause is receipt and not graph.has_had_effect(refusal.cause):
-        fate += f", and line {refusal.statement.lines[0]} ignored it"
-    sender = device_name(last[SENDER], history.names)
-    return f"The last message sent to it, {last[CLASS].__name__} from {sender}, {fate}."
+    envelope = envelopes[-1]
+    fate = describe_message_fate(history, envelope[SERIAL])
+    condition = criterion.blocking_condition
+    receipt = history.find_receipt(envelope[SERIAL])
+    if condition and condition.cause is receipt and not graph.has_had_effect(condition.cause):
+        fate += f", and line {condition.statement.lines[0]} ignored it"
+    sender = device_name(envelope[SENDER], history.names)
+    return f"The last message sent to it, {envelope[CLASS].__name__} from {sender}, {fate}."
 
 
-def fate_of(graph: DependenceGraph, serial: int) -> str:
-    """Return what has become of a message, as the end of a sentence."""
-    history = graph.history
-    if history.find_receipt(serial):
+def describe_message_fate(history: TraceHistory, serial: int) -> str:
+    """Return a phrase such as "was not received", to follow the description of a message."""
+    if history.find_receipt(serial) is not None:
         return WORDINGS["receive"].past
+    lost_envelope = _find_lost_envelope(history, serial)
+    if lost_envelope is not None:
+        reason = with_names(format_fault_reason(lost_envelope), history.names)
+        return WORDINGS["lose"].past + reason
+    is_out_of_moves = history.run is not None and history.run.stopped_by == "moves"
+    return "was not received so far" if history.is_cut or is_out_of_moves else "was not received"
+
+
+def _find_lost_envelope(history: TraceHistory, serial: int) -> RawEnvelope | None:
+    """Return the envelope with this number if the network has lost it, and otherwise None."""
+    envelope: RawEnvelope
     for _, _, _, envelope in history.iter_events("lose"):
         if envelope[SERIAL] == serial:
-            return WORDINGS["lose"].past + with_names(format_fault_reason(envelope), history.names)
-    is_cut_off = history.is_cut or (history.run is not None and history.run.stopped_by == "moves")
-    return "was not received so far" if is_cut_off else "was not received"
+            return envelope
+    return None
 
 
-def notes_on(graph: DependenceGraph, leads: Sequence[Lead], is_mail_told: bool) -> Iterator[str]:
-    """Yield what no step can say: that a value was never set, or a message never received."""
-    history = graph.history
-    for lead in leads[:1]:
-        subject = lead.subject
-        if subject in history.values and not lead.changes and len(subject.path) == 1:
-            name = capitalize_first(format_actor(subject.device, history.names))
-            yield f"{name} has never had a value for {subject.path[0]}."
-    if is_mail_told:  # a step already says what was not received
-        return
-    lost = {envelope[SERIAL] for _, _, _, envelope in history.iter_events("lose")}
-    for lead in leads[:2]:
-        if lead.subject.kind != subjects.IGNORED or lead.happening is None or lead.handled:
-            continue
-        _, _, _, envelope = lead.happening.event
-        if envelope[SERIAL] not in lost:  # a loss is a step of its own
-            sender = device_name(envelope[SENDER], history.names)
-            destination = device_name(envelope[DESTINATION], history.names)
-            fate = fate_of(graph, envelope[SERIAL])
-            message = format_message(envelope, MAX_MESSAGE_LENGTH)
-            yield f"{message} from {sender} to {destination} {fate}."
+def compose_notes(
+    history: TraceHistory, criteria: Sequence[SlicingCriterion], is_mail_covered: bool
+) -> list[str]:
+    """Return the facts that no step can show: a value was never set, or a message never received.
+
+    `is_mail_covered` means that a step already says which messages were not received.
+    """
+    if not criteria:
+        return []
+    notes = [_describe_unset_attribute(history, criteria[0])]
+    if not is_mail_covered:
+        first_criteria = criteria[:_MAX_SUBJECTS_WITH_NOTES]
+        notes += [_describe_unreceived_message(history, criterion) for criterion in first_criteria]
+    return [note for note in notes if note]
+
+
+def _describe_unset_attribute(history: TraceHistory, criterion: SlicingCriterion) -> str:
+    """Return a note if the subject is an attribute that never had a value, and otherwise ""."""
+    subject = criterion.subject
+    is_whole_attribute = subject in history.values and len(subject.path) == 1
+    if not is_whole_attribute or criterion.changes:
+        return ""
+    owner = capitalize_first(format_actor(subject.device, history.names))
+    return f"{owner} has never had a value for {subject.path[0]}."
+
+
+def _describe_unreceived_message(history: TraceHistory, criterion: SlicingCriterion) -> str:
+    """Return a note if the subject is a message that was never received, and otherwise ""."""
+    send = criterion.traced_event
+    if criterion.subject.kind != subjects.IGNORED or send is None or criterion.cause is not None:
+        return ""
+    envelope = send.envelope
+    if _find_lost_envelope(history, envelope[SERIAL]) is not None:  # a loss gets a step of its own
+        return ""
+    message = format_message(envelope, MAX_MESSAGE_LENGTH)
+    sender = device_name(envelope[SENDER], history.names)
+    destination = device_name(envelope[DESTINATION], history.names)
+    fate = describe_message_fate(history, envelope[SERIAL])
+    return f"{message} from {sender} to {destination} {fate}."

@@ -1,4 +1,4 @@
-"""A step of an explanation while it is put together, before its lines are chosen."""
+"""A step of an explanation that is still being put together, and has no lines yet."""
 
 from __future__ import annotations
 
@@ -17,10 +17,12 @@ class StepDraft:
     """One or two whole sentences."""
     device: int | None
     step: int
-    """Its number in the stepping views."""
+    """The number of the step in the stepping views."""
     cause: Cause | None = None
-    """If it is given, everything that the device does for this cause belongs to the step."""
+    """If it is set, everything that the device does for this cause belongs to the step."""
     evidence: list[Execution] = field(default_factory=list)
-    """Executions that belong to the step, with the calls that they make. The first is shown."""
+    """Executions that belong to the step, along with the calls that they make. The first one is
+    always shown."""
     effect: str = ""
+    """How the step changes the values in question."""
     is_fault: bool = False

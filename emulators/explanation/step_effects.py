@@ -1,104 +1,120 @@
-"""What the steps of a run have done to the subjects of a violation or a question."""
+"""Finds what the steps of a run have done to the subjects of a violation or a question."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from emulators.events.snapshots import ABSENT
+from emulators.explanation.change_text import describe_change
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
+from emulators.explanation.slicing_criteria.searches import is_in_constructor
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import describe_change, prepare_describer, shorten_message
+from emulators.explanation.step_text import prepare_describer, shorten_message
 from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.positions import locate_event
 from emulators.explanation.tracing.watched_values import WatchedValue
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
-_MAX_CHANGES = 2
-"""Of each value, only the last changes are told."""
+_MAX_CHANGES_PER_VALUE = 2
 
 
 class StepEffect(NamedTuple):
-    """A change of a value or an event, in words that leave out the device."""
+    """A change of a value, or an event. Its `text` does not name the device."""
 
     text: str
     clock: int
     execution: Execution | None = None
-    happening: TracedEvent | None = None
+    traced_event: TracedEvent | None = None
+    """The event, or None for a change of a value."""
 
 
-def effects_by_cause(
-    graph: DependenceGraph, leads: Sequence[Lead], other_steps: Sequence[StepDraft]
+def collect_step_effects(
+    graph: DependenceGraph, criteria: Sequence[SlicingCriterion], other_steps: Sequence[StepDraft]
 ) -> dict[Cause, list[StepEffect]]:
-    """Return the causes that some leads name, the most telling first, each with its effects.
+    """Map each cause that matters to the subjects to its effects on them, in order of time.
 
-    An event that is one of the `other_steps` is left out.
+    The most important cause comes first. It may have no effects, as for an ignored message.
+    A subject is left out if its event is already one of the `other_steps`.
     """
-    told = {step.position for step in other_steps if step.cause is None}
-    leads = [
-        lead for lead in leads if not lead.happening or locate_event(lead.happening) not in told
+    shown_positions = {step.position for step in other_steps if step.cause is None}
+    criteria = [
+        criterion
+        for criterion in criteria
+        if criterion.traced_event is None
+        or locate_event(criterion.traced_event) not in shown_positions
     ]
+    all_values = graph.history.values
+    values = [all_values[other.subject] for other in criteria if other.subject in all_values]
+
+    effects_by_cause: dict[Cause, list[StepEffect]] = {}
+    for criterion in criteria:
+        for cause, effects in _find_effects(graph, criterion, values):
+            # A cause has the number 0 while its thread is waiting.
+            if cause is not None and cause.kind != OUTSIDE and cause.number != 0:
+                effects_by_cause.setdefault(cause, []).extend(effects)
+    return {cause: _sort_and_deduplicate(effects) for cause, effects in effects_by_cause.items()}
+
+
+def _sort_and_deduplicate(effects: Sequence[StepEffect]) -> list[StepEffect]:
+    by_text = {effect.text: effect for effect in effects}
+    return sorted(by_text.values(), key=lambda effect: effect.clock)
+
+
+def describe_event_effect(history: TraceHistory, event: TracedEvent) -> StepEffect:
+    """Return the effect for an event, with a text such as "enters the critical section"."""
+    predicate = prepare_describer(history, event).predicate(event.event)
+    text = shorten_message(predicate, event.event)
+    return StepEffect(text, event.clock, event.execution, event)
+
+
+def _find_effects(
+    graph: DependenceGraph, criterion: SlicingCriterion, values: Sequence[WatchedValue]
+) -> Iterator[tuple[Cause | None, list[StepEffect]]]:
+    """Yield each cause that matters to one subject, together with its effects.
+
+    For a cause in which a device should have acted, those are its effects on any of the `values`.
+    """
     history = graph.history
-    values = [history.values[lead.subject] for lead in leads if lead.subject in history.values]
-    effects: dict[Cause, dict[str, StepEffect]] = {}
-    for lead in leads:
-        for cause, effect in _effects_on(graph, lead, values):
-            if cause is None or cause.kind == OUTSIDE or not cause.number:
-                continue
-            by_text = effects.setdefault(cause, {})
-            if effect is not None:
-                by_text[effect.text] = effect
-    return {
-        cause: sorted(by_text.values(), key=lambda effect: effect.clock)
-        for cause, by_text in effects.items()
-    }
-
-
-def describe_event_effect(history: TraceHistory, happening: TracedEvent) -> StepEffect:
-    """Return what a device does in an event, as in "enters the critical section"."""
-    text = prepare_describer(history, happening).predicate(happening.event)
-    text = shorten_message(text, happening.event)
-    return StepEffect(text, happening.clock, happening.execution, happening)
-
-
-def _effects_on(
-    graph: DependenceGraph, lead: Lead, values: Sequence[WatchedValue]
-) -> list[tuple[Cause | None, StepEffect | None]]:
-    history = graph.history
-    effects: list[tuple[Cause | None, StepEffect | None]] = []
-    for change in reversed(lead.changes[-_MAX_CHANGES:]):
-        writer = change.execution
-        is_initial = writer is not None and writer.statement.function.name == "__init__"
+    for change in reversed(criterion.changes[-_MAX_CHANGES_PER_VALUE:]):
+        is_initial = change.execution is not None and is_in_constructor(change.execution)
         if not change.is_restart and not is_initial:
-            text = describe_change(history.values[lead.subject], change.old, change.new)
-            effects.append((change.cause, StepEffect(text, change.clock, writer)))
+            text = describe_change(history.values[criterion.subject], change.old, change.new)
+            yield change.cause, [StepEffect(text, change.clock, change.execution)]
 
-    causes = [*lead.handled, lead.refusal.cause] if lead.refusal else lead.handled
-    for cause in causes:
-        effects.append((cause, None))
-        own = (watched for watched in values if watched.subject.device == cause.device)
-        effects += [(cause, _effect_on_value(graph, cause, watched)) for watched in own]
+    if criterion.cause is not None:
+        yield criterion.cause, _describe_effects_on_values(graph, criterion.cause, values)
+    if criterion.blocking_condition is not None:
+        cause = criterion.blocking_condition.cause
+        yield cause, _describe_effects_on_values(graph, cause, values)
 
-    happening = lead.happening
-    if happening is not None and happening.kind not in FAULT_BY_EVENT and not lead.handled:
-        effects.append((happening.cause, describe_event_effect(history, happening)))
+    event = criterion.traced_event
+    if event is not None and event.kind not in FAULT_BY_EVENT and criterion.cause is None:
+        yield event.cause, [describe_event_effect(history, event)]
+
+
+def _describe_effects_on_values(
+    graph: DependenceGraph, cause: Cause, values: Sequence[WatchedValue]
+) -> list[StepEffect]:
+    """For each value of the cause's device, say how the cause changed it, or that it did not."""
+    executions = graph.get_executions(cause)
+    effects = []
+    for watched in values:
+        if watched.subject.device != cause.device:
+            continue
+        if changes := [change for change in watched.changes if change.cause is cause]:
+            last = changes[-1]
+            text = describe_change(watched, last.old, last.new)
+            effects.append(StepEffect(text, last.clock, last.execution))
+        elif executions:
+            effects.append(_describe_unchanged_value(watched, clock=executions[-1].number))
     return effects
 
 
-def _effect_on_value(
-    graph: DependenceGraph, cause: Cause, watched: WatchedValue
-) -> StepEffect | None:
-    """Return what a cause has done to a value, or that it has left the value as it was."""
-    changes = [change for change in watched.changes if change.cause is cause]
-    if changes:
-        last = changes[-1]
-        return StepEffect(describe_change(watched, last.old, last.new), last.clock, last.execution)
-    executions = graph.get_executions(cause)
-    if not executions:
-        return None
-    clock = executions[-1].number
-    earlier = watched.list_changes_until(clock)
-    value = earlier[-1].new if earlier else ABSENT
-    return StepEffect(describe_change(watched, value, value), clock)
+def _describe_unchanged_value(watched: WatchedValue, clock: int) -> StepEffect:
+    """Return an effect such as "term stays 2", with the value as it was at `clock`."""
+    changes = watched.list_changes_until(clock)
+    value = changes[-1].new if changes else ABSENT
+    return StepEffect(describe_change(watched, old=value, new=value), clock)

@@ -1,4 +1,4 @@
-"""The words of a step: when it happens, why the device runs, and how a value changes."""
+"""Phrases for the sentence of a step: when it happens, who acts, and why."""
 
 from __future__ import annotations
 
@@ -7,13 +7,14 @@ from emulators.base.time_units import seconds
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.events.value_text import format_message
-from emulators.explanation.line_text import format_change
-from emulators.explanation.tracing.executions import BATCH, MESSAGE, START, TIMER, Cause
+from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.tracing.executions import BATCH, MESSAGE, START, TIMER, Cause, Execution
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
-from emulators.explanation.tracing.watched_values import WatchedValue
+from emulators.explanation.tracing.mailboxes import find_events
+from emulators.explanation.tracing.positions import locate_execution
 
 MAX_MESSAGE_LENGTH = 48
-"""Of a message in the sentence of a step. The lines below it have the values that matter."""
+"""The limit for a message in the sentence of a step. The lines below it have the key values."""
 
 
 def format_actor(device: int | None, names: Names) -> str:
@@ -25,15 +26,15 @@ def describe_time(history: TraceHistory, time: int, number: int) -> str:
     """Return "In round 2" or "At 0.08 s" for the event or the cause with this time and number."""
     if history.run is None or not history.run.in_rounds:
         return f"At {seconds(time):.2f} s"
-    for happening in reversed(history.traced_events):
-        kind, _, _, round_number = happening.event
-        if kind == "round" and happening.number < number:
+    for earlier in reversed(history.traced_events):
+        if earlier.number < number and earlier.kind == "round":
+            _, _, _, round_number = earlier.event
             return f"In round {round_number}"
     return "In round 1"
 
 
 def describe_cause(history: TraceHistory, cause: Cause) -> str:
-    """Return why a device runs, as a sentence without its full stop."""
+    """Say why a device runs, in a sentence without its final period."""
     if cause.kind == MESSAGE and cause.event is not None:
         return shorten_message(history.describer.sentence(cause.event), cause.event)
     name = format_actor(cause.device, history.names)
@@ -47,32 +48,37 @@ def describe_cause(history: TraceHistory, cause: Cause) -> str:
     return f"{when}, {name} continues"
 
 
-def shorten_message(text: str, event: RawEvent) -> str:
-    """Return the description of an event, with less of its message if that is long."""
+def draft_action_step(history: TraceHistory, execution: Execution, action: str) -> StepDraft:
+    """Return a step for one execution, which reads like "In round 2, device 1 <action>."."""
+    cause = execution.cause
+    when = describe_time(history, cause.time, cause.number)
+    return StepDraft(
+        position=locate_execution(history, execution),
+        text=f"{when}, {format_actor(cause.device, history.names)} {action}.",
+        device=cause.device,
+        step=execution.step,
+        evidence=[execution],
+    )
+
+
+def shorten_message(description: str, event: RawEvent) -> str:
+    """Abbreviate the message in the `description` of an event, if it has a long one."""
     kind, _, _, envelope = event
     if kind not in MESSAGE_KINDS:
-        return text
-    return text.replace(format_message(envelope), format_message(envelope, MAX_MESSAGE_LENGTH), 1)
+        return description
+    full_text = format_message(envelope)
+    short_text = format_message(envelope, MAX_MESSAGE_LENGTH)
+    return description.replace(full_text, short_text, 1)
 
 
-def prepare_describer(history: TraceHistory, happening: TracedEvent) -> EventDescriber:
-    """Return the run's describer, which has been told of the operation that an event may end."""
-    kind, _, device, _ = happening.event
-    if kind in ("respond", "refuse"):
-        for earlier in reversed(history.traced_events):
-            earlier_kind, _, earlier_device, _ = earlier.event
-            is_call = earlier_kind == "invoke" and earlier_device == device
-            if is_call and earlier.number < happening.number:
-                history.describer.note(earlier.event)
-                break
+def prepare_describer(history: TraceHistory, event: TracedEvent) -> EventDescriber:
+    """Return the run's describer, ready to describe an event out of order.
+
+    To describe the end of a client's operation, it must first be shown how that operation began.
+    """
+    if event.kind in ("respond", "refuse"):
+        invocations = find_events(history, event.device, "invoke")
+        earlier = [invocation for invocation in invocations if invocation.number < event.number]
+        if earlier:
+            history.describer.note(earlier[-1].event)
     return history.describer
-
-
-def describe_change(watched: WatchedValue, old: object, new: object) -> str:
-    """Return in words how a value has changed, or whether an element is in its set."""
-    if watched.membership is None:
-        return format_change(watched.name, old, new)
-    element, collection = watched.membership
-    if new is True:
-        return f"{element} is {'still in' if old is True else 'added to'} {collection}"
-    return f"{element} is {'no longer' if old is True else 'not'} in {collection}"

@@ -345,14 +345,14 @@ def _is_told_by_line(effect: StepEffect, shown: Sequence[Execution]) -> bool:
     """Return whether the values beside a line already have an effect: a send, or a whole write."""
     if effect.execution not in shown:
         return False
-    if effect.happening is not None:
-        return effect.happening.kind in ("send", "undeliverable")
+    if effect.traced_event is not None:
+        return effect.traced_event.kind in ("send", "undeliverable")
     return effect.execution is not None and effect.text in describe_result(effect.execution)
 
 
 def _is_action(effect: StepEffect) -> bool:
     """Return whether the text of an effect can follow the name of its device, as "sends …" can."""
-    return effect.happening is not None and not effect.text.startswith("its ")
+    return effect.traced_event is not None and not effect.text.startswith("its ")
 
 
 def _join(effects: Sequence[StepEffect]) -> str:

@@ -1,12 +1,17 @@
-"""A violation in a traced replay: its subjects, and whether the replay has come to it."""
+"""Relates a violation to a traced replay of its run.
+
+This module finds the subjects that explain a violation, tells the tracer when the replay has gone
+far enough, and checks that the replay really has the same violation.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from functools import cache, partial
+from functools import cached_property
 
 from emulators.base.errors import Unresponsive
 from emulators.base.source_locations import SourceLocation
+from emulators.events.envelopes import CLASS
 from emulators.events.model import RawEvent
 from emulators.events.value_text import format_message
 from emulators.explanation.replay import DIVERGENCE_REASON, CutShort, Untraceable
@@ -19,186 +24,259 @@ from emulators.properties.textbook.deadlock_and_termination import NEVER_ENDS_HI
 from emulators.properties.violation import Violation
 from emulators.runs.recorded_violation import RecordedViolation, event_key
 
-_FAILS = "no_failure"
-_EFFORT = "effort"
-_OF_WAITING = ("deadlock", "termination")
-_MOST_EVENTS = 4
-_MOST_COMPARED = 200
-_OF_MESSAGES = (subjects.MESSAGE, subjects.IGNORED)
-OF_BEGINNING = 30_000
-"""Statements after which a run need only go on until the messages in question have arrived."""
+_NO_FAILURE_PROPERTY = "no_failure"
+_EFFORT_PROPERTY = "effort"
+_WAITING_PROPERTIES = ("deadlock", "termination")
+_MESSAGE_SUBJECT_KINDS = (subjects.MESSAGE, subjects.IGNORED)
+_EVENT_SUBJECT_KINDS = (*_MESSAGE_SUBJECT_KINDS, subjects.EVENT)
+
+_MAX_EVENT_SUBJECTS = 4
+_MAX_LOOK_BACK = 200
+"""How many of the last messages are searched for one that resembles a later one."""
+_LONG_RUN_STATEMENTS = 30_000
+"""After this many statements, a replay goes on only until the messages in question have arrived."""
 
 
-def list_subjects(violation: Violation) -> list[Subject]:
-    """Return what a violation is about: what it names, and then its last events."""
-    events = reversed(violation.events[-_MOST_EVENTS:])
-    named = [*violation.about, *(_subject_of(event, violation.at_end) for event in events)]
-    return [*dict.fromkeys(named)]
-
-
-def _subject_of(event: RawEvent, is_missing: bool) -> Subject:
-    if event[0] == "receive" or (is_missing and event[0] == "send"):
-        return subjects.ignored(event)
-    return subjects.event(event)
-
-
-def has_seen_enough(tracer: Tracer, about: Sequence[Subject]) -> bool:
-    """Return whether the rest of a run adds nothing: no call of a check, and no receipt."""
-    return all(
-        subject.kind != subjects.CALL
-        and (subject.kind != subjects.IGNORED or tracer.find_receipt(subject.path[0]) is not None)
-        for subject in about
-    )
-
-
-def make_stop_condition(
-    violation: Violation, tracer: Tracer
-) -> Callable[[TracedEvent | None], bool]:
-    """Return what tells that a replay has come to a violation: its property, or else its events.
-
-    Of a long run, the part with the messages that it is about is enough.
-    """
-    awaited = set(map(event_key, violation.events))
-    is_of_events = bool(awaited) and all(
-        subject.kind in (subjects.MESSAGE, subjects.EVENT, subjects.IGNORED)
-        for subject in violation.about
-    )
-
-    is_of_messages = bool(violation.about) and all(
-        subject.kind in _OF_MESSAGES for subject in violation.about
-    )
-
-    is_first_failure = violation.property == _FAILS and not (violation.events or violation.about)
-    judges = cache(partial(_judges, tracer, violation))
-
-    def is_complete(happening: TracedEvent | None) -> bool:
-        if is_first_failure:
-            return happening is not None and _is_failure_of_device(happening.event)
-        if awaited and happening is not None:
-            awaited.discard(event_key(happening.event))
-        if awaited:
-            return False
-        if tracer.run is not None and (own := judges()):
-            return not violation.at_end and any(judge.violation for judge in own)
-        if is_of_events and not violation.at_end:
-            return True
-        is_long = is_of_messages and tracer.progress > OF_BEGINNING
-        return is_long and all(tracer.find_receipt(subject.path[0]) for subject in violation.about)
-
-    return is_complete
-
-
-def _is_failure_of_device(event: RawEvent) -> bool:
-    kind, _, device, _ = event
-    return kind == "fail" and device is not None
-
-
-def find_subjects_in_run(
-    tracer: Tracer, violation: Violation, about: list[Subject]
-) -> list[Subject]:
-    """Return the subjects that a traced run shows; for a violation without any, the devices.
-
-    Raises `CutShort` if the run was cut, and `Untraceable` if it lacks the violation.
-    """
-    if tracer.is_stuck and is_endless_loop(violation):
-        return [subjects.device(tracer.executions[-1].cause.device or 0)]
-    if tracer.is_cut and not tracer.is_in_endless_loop:
-        raise CutShort(tracer)
-    if not _has_violation(tracer, violation) and not (tracer.is_cut and violation.at_end):
-        raise CutShort(tracer) if tracer.is_cut else Untraceable(DIVERGENCE_REASON)
-    return _with_devices(tracer, violation, about)
-
-
-def find_flood_subjects(
-    tracer: Tracer, violation: Violation, about: list[Subject]
-) -> list[Subject]:
-    """Return the subjects of a flood of which only the beginning was traced."""
-    like = _send_like(tracer, violation.events[-1:])
-    if like is not None:
-        about = _so_far(tracer, about, like)
-    return _with_devices(tracer, violation, about)
-
-
-def _has_violation(tracer: Tracer, violation: Violation) -> bool:
-    if violation.property == _FAILS and not any(tracer.iter_events("fail")):
-        return False
-    has_events = set(map(event_key, violation.events)) <= set(map(event_key, tracer.iter_events()))
-    return has_events and _is_violated_alike(tracer, violation)
-
-
-def _with_devices(tracer: Tracer, violation: Violation, about: list[Subject]) -> list[Subject]:
-    """Add the waiting devices to the subjects of a violation, if it is about them or has none."""
-    waiting = list(map(subjects.device, tracer.waiting))
-    if violation.property in _OF_WAITING:
-        return list(dict.fromkeys([*about, *waiting]))
-    failures = [
-        subjects.event(event) for event in tracer.iter_events() if _is_failure_of_device(event)
-    ]
-    changed = [] if violation.changed is None else [subjects.device(violation.changed)]
-    return about or failures[:1] or changed or waiting or list(map(subjects.device, tracer.devices))
-
-
-def _so_far(tracer: Tracer, about: list[Subject], like: RawEvent) -> list[Subject]:
-    """Return the subjects of a run that was cut; a message `like` them stands for later ones."""
-    received = [*tracer.iter_events("receive")][::-1][:_MOST_COMPARED]
-    receipt = next((event for event in received if event[3][4] is like[3][4]), like)
-    instead = {subjects.IGNORED: subjects.ignored(receipt)}
-
-    def is_later(subject: Subject) -> bool:
-        if subject.kind == subjects.EVENT:
-            return tracer.find_event(subject) is None
-        return subject.kind in _OF_MESSAGES and subject.path[0] not in tracer.sends
-
-    found = (
-        instead.get(subject.kind, subjects.event(like)) if is_later(subject) else subject
-        for subject in about
-    )
-    return [*dict.fromkeys(found)]
+# Kinds of violations
 
 
 def is_flood(violation: Violation, has_flooded: bool) -> bool:
-    """Return whether a violation is that a run goes on and on, which its beginning shows too.
+    """Return whether a violation is that the run goes on and on, which its beginning shows too.
 
-    If the run is known to have flooded the network, that goes for whatever its end lacks, except
-    for a value, which may have been written late.
+    `has_flooded` means that the run reached its limit of messages. Then anything that is missing at
+    the end counts, except for a value, which may have been written late.
     """
-    is_of_value = bool(violation.about) and violation.about[0].kind == subjects.VALUE
-    if has_flooded and violation.at_end and not is_of_value:
+    is_about_value = bool(violation.about) and violation.about[0].kind == subjects.VALUE
+    if has_flooded and violation.at_end and not is_about_value:
         return True
-    is_cut_off = violation.property == "termination" and NEVER_ENDS_HINT in violation.hint
-    return is_cut_off or violation.property == _EFFORT
+    never_ends = violation.property == "termination" and NEVER_ENDS_HINT in violation.hint
+    return never_ends or violation.property == _EFFORT_PROPERTY
 
 
 def is_endless_loop(violation: Violation) -> bool:
-    """Return whether a violation is an endless loop."""
+    """Return whether a violation is that a device was interrupted in an endless loop."""
     return str(Unresponsive()) in violation.reason
 
 
 def find_failure_location(violation: Violation) -> SourceLocation | None:
     """Return the line in which a device has failed, if a violation has the event of a failure."""
-    return next((subject.place for kind, _, _, subject in violation.events if kind == "fail"), None)
+    for kind, _, _, failure in violation.events:
+        if kind == "fail":
+            location: SourceLocation | None = failure.place
+            return location
+    return None
 
 
-def _judges(tracer: Tracer, violation: Violation) -> list[PropertyInterface]:
-    """Return the properties of a replay that can find a violation themselves."""
+# When the replay may stop
+
+
+def has_seen_enough(tracer: Tracer, all_subjects: Sequence[Subject]) -> bool:
+    """Return whether the rest of the run can add nothing to the explanation of these subjects."""
+    for subject in all_subjects:
+        if subject.kind == subjects.CALL:  # a check may make the call when the run is over
+            return False
+        if subject.kind == subjects.IGNORED and not _is_received(tracer, subject):
+            return False
+    return True
+
+
+def _is_received(tracer: Tracer, subject: Subject) -> bool:
+    """Return whether the message that a subject names, or a copy of it, has been received."""
+    return tracer.find_receipt(subject.path[0]) is not None
+
+
+def make_stop_condition(
+    violation: Violation, tracer: Tracer
+) -> Callable[[TracedEvent | None], bool]:
+    """Return the function with which a tracer finds out that its replay has reached a violation."""
+    return _ViolationDetector(violation, tracer).is_reached
+
+
+class _ViolationDetector:
+    """Follows a replay until it has reached a violation that is known from the original run."""
+
+    def __init__(self, violation: Violation, tracer: Tracer) -> None:
+        self._violation = violation
+        self._tracer = tracer
+        self._awaited_events = {event_key(event) for event in violation.events}
+        kinds = {subject.kind for subject in violation.about}
+        self._is_about_events = bool(violation.events) and kinds.issubset(_EVENT_SUBJECT_KINDS)
+        self._is_about_messages = bool(kinds) and kinds.issubset(_MESSAGE_SUBJECT_KINDS)
+        has_details = bool(violation.events or violation.about)
+        self._is_any_failure = violation.property == _NO_FAILURE_PROPERTY and not has_details
+
+    @cached_property
+    def _checkers(self) -> list[PropertyInterface]:
+        """The checkers of the violated property. Read this only once the run has started."""
+        return _find_checkers(self._tracer, self._violation)
+
+    def is_reached(self, event: TracedEvent | None) -> bool:
+        """Take note of the latest event, and return whether the replay has gone far enough.
+
+        The tracer calls this for each event, and with None between steps.
+        """
+        if self._is_any_failure:
+            return event is not None and _is_device_failure(event.event)
+        if self._awaited_events and event is not None:
+            self._awaited_events.discard(event_key(event.event))
+        if self._awaited_events:
+            return False
+
+        at_end = self._violation.at_end
+        if self._tracer.run is not None and self._checkers:
+            return not at_end and any(checker.violation for checker in self._checkers)
+        if self._is_about_events and not at_end:
+            return True
+        # Of a long run, the part up to the receipt of the messages in question is enough.
+        if self._is_about_messages and self._tracer.progress > _LONG_RUN_STATEMENTS:
+            return all(_is_received(self._tracer, subject) for subject in self._violation.about)
+        return False
+
+
+def _is_device_failure(event: RawEvent) -> bool:
+    kind, _, device, _ = event
+    return kind == "fail" and device is not None
+
+
+def _find_checkers(tracer: Tracer, violation: Violation) -> list[PropertyInterface]:
+    """Return the checkers of a replay that can find this violation by themselves."""
     guards = tracer.run.properties if tracer.run else []
-    named = (
+    checkers = [
         guard.checker for guard in guards if guard.name == violation.property and not guard.error
-    )
-    return [judge for judge in named if not isinstance(judge, RecordedViolation)]
+    ]
+    return [checker for checker in checkers if not isinstance(checker, RecordedViolation)]
 
 
-def _is_violated_alike(tracer: Tracer, violation: Violation) -> bool:
-    """Return whether a replay has the violation, as far as a property of it can tell."""
-    judges = _judges(tracer, violation) if violation.property not in _OF_WAITING else []
-    guards = tracer.run.properties if tracer.run else []
-    kept = (guard.checker for guard in guards if isinstance(guard.checker, RecordedViolation))
-    return not judges or any(judge.violation for judge in (*judges, *kept))
+# The subjects
 
 
-def _send_like(tracer: Tracer, events: Sequence[RawEvent]) -> RawEvent | None:
-    """Return the last traced send of a message with the content of some event's, or else any."""
-    sends = [*tracer.iter_events("send")][::-1]
-    wanted = {format_message(event[3]) for event in events if event[0] in MESSAGE_STEP_KINDS}
-    alike = (event for event in sends[:_MOST_COMPARED] if format_message(event[3]) in wanted)
-    return next(alike, sends[0] if sends else None)
+def list_subjects(violation: Violation) -> list[Subject]:
+    """Return what a violation is about: what it names, and then its last events, latest first."""
+    all_subjects = list(violation.about)
+    for event in reversed(violation.events[-_MAX_EVENT_SUBJECTS:]):
+        kind, _, _, _ = event
+        # If something is missing at the end, a message that was sent has not had its effect.
+        if kind == "receive" or (kind == "send" and violation.at_end):
+            all_subjects.append(subjects.ignored(event))
+        else:
+            all_subjects.append(subjects.event(event))
+    return list(dict.fromkeys(all_subjects))
+
+
+def find_subjects_in_run(
+    tracer: Tracer, violation: Violation, all_subjects: list[Subject]
+) -> list[Subject]:
+    """Return the subjects with which to explain a violation, once its run has been traced.
+
+    Raises `CutShort` if the replay was cut too early, and `Untraceable` if it lacks the violation.
+    """
+    if tracer.is_stuck and is_endless_loop(violation):
+        device = tracer.executions[-1].cause.device
+        return [subjects.device(0 if device is None else device)]
+    if tracer.is_cut and not tracer.is_in_endless_loop:
+        raise CutShort(tracer)
+    if not _has_violation(tracer, violation):
+        if not tracer.is_cut:
+            raise Untraceable(DIVERGENCE_REASON)
+        # An endless loop never gets to a violation at the end, but still explains it.
+        if not violation.at_end:
+            raise CutShort(tracer)
+    return _complete_subjects(tracer, violation, all_subjects)
+
+
+def _has_violation(tracer: Tracer, violation: Violation) -> bool:
+    """Return whether a replay has the violation, as far as its events and checkers can tell."""
+    if violation.property == _NO_FAILURE_PROPERTY and not any(tracer.iter_events("fail")):
+        return False
+    replayed_events = {event_key(event) for event in tracer.iter_events()}
+    if any(event_key(event) not in replayed_events for event in violation.events):
+        return False
+    if violation.property in _WAITING_PROPERTIES:
+        return True
+
+    checkers = _find_checkers(tracer, violation)
+    if not checkers or tracer.run is None:
+        return True
+    # A shortened recording ends before the checker finds the violation, and stores it instead.
+    checkers += [
+        guard.checker
+        for guard in tracer.run.properties
+        if isinstance(guard.checker, RecordedViolation)
+    ]
+    return any(checker.violation for checker in checkers)
+
+
+def _complete_subjects(
+    tracer: Tracer, violation: Violation, all_subjects: list[Subject]
+) -> list[Subject]:
+    """Add the waiting devices if a violation is about those. If it has no subjects, guess some."""
+    waiting_devices = [subjects.device(index) for index in tracer.waiting]
+    if violation.property in _WAITING_PROPERTIES:
+        return list(dict.fromkeys(all_subjects + waiting_devices))
+    if all_subjects:
+        return all_subjects
+    for event in tracer.iter_events():
+        if _is_device_failure(event):
+            return [subjects.event(event)]
+    if violation.changed is not None:
+        return [subjects.device(violation.changed)]
+    if waiting_devices:
+        return waiting_devices
+    return [subjects.device(index) for index in tracer.devices]
+
+
+def find_flood_subjects(
+    tracer: Tracer, violation: Violation, all_subjects: list[Subject]
+) -> list[Subject]:
+    """Return the subjects with which to explain a flood, of which only the beginning was traced.
+
+    A flood repeats itself, so a similar message that was traced stands in for the later ones.
+    """
+    send = _find_similar_send(tracer, violation)
+    if send is None:
+        return _complete_subjects(tracer, violation, all_subjects)
+
+    traced_subjects = []
+    for subject in all_subjects:
+        if not _is_after_trace(tracer, subject):
+            traced_subjects.append(subject)
+        elif subject.kind == subjects.IGNORED:
+            receipt = _find_similar_receipt(tracer, send)
+            traced_subjects.append(subjects.ignored(receipt or send))
+        else:
+            traced_subjects.append(subjects.event(send))
+    return _complete_subjects(tracer, violation, list(dict.fromkeys(traced_subjects)))
+
+
+def _is_after_trace(tracer: Tracer, subject: Subject) -> bool:
+    """Return whether a subject is an event or a message that the replay did not get to."""
+    if subject.kind == subjects.EVENT:
+        return tracer.find_event(subject) is None
+    return subject.kind in _MESSAGE_SUBJECT_KINDS and subject.path[0] not in tracer.sends
+
+
+def _find_similar_send(tracer: Tracer, violation: Violation) -> RawEvent | None:
+    """Return a late send with the same message as the violation's last event, or else the last."""
+    sends = list(tracer.iter_events("send"))
+    if not sends:
+        return None
+    if violation.events:
+        kind, _, _, last_envelope = violation.events[-1]
+        if kind in MESSAGE_STEP_KINDS:
+            last_message = format_message(last_envelope)
+            for send in reversed(sends[-_MAX_LOOK_BACK:]):
+                _, _, _, envelope = send
+                if format_message(envelope) == last_message:
+                    return send
+    return sends[-1]
+
+
+def _find_similar_receipt(tracer: Tracer, send: RawEvent) -> RawEvent | None:
+    """Return a late receipt of a message of the same class as the one in `send`."""
+    _, _, _, sent_envelope = send
+    receipts = list(tracer.iter_events("receive"))
+    for receipt in reversed(receipts[-_MAX_LOOK_BACK:]):
+        _, _, _, envelope = receipt
+        if envelope[CLASS] is sent_envelope[CLASS]:
+            return receipt
+    return None

@@ -1,4 +1,8 @@
-"""State that a device has lost: in a restart, or on the way through a snapshot or a message."""
+"""Finds state that a device has lost, either in a restart or in a transfer.
+
+In a *transfer*, one step saves the state of a device in a snapshot or a message, and a later step
+installs it: at another device, or at the same one after a restart.
+"""
 
 from __future__ import annotations
 
@@ -9,197 +13,254 @@ from typing import NamedTuple
 from emulators.base.device_names import capitalize_first, device_name
 from emulators.events.outlines import Collection
 from emulators.events.snapshots import ABSENT
+from emulators.explanation.change_text import describe_change, format_change
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import find_restart_write
 from emulators.explanation.history_search import STABLE
-from emulators.explanation.line_text import format_change
-from emulators.explanation.slicing import Reached
-from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.slicing import SliceEntry
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
+from emulators.explanation.slicing_criteria.values import MAX_CHANGES_TO_RESTART
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import describe_change, describe_time
+from emulators.explanation.step_text import draft_action_step
 from emulators.explanation.tracing.executions import Execution, Write
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.mailboxes import find_events
-from emulators.explanation.tracing.positions import locate_event, locate_execution
+from emulators.explanation.tracing.positions import locate_event
 
 _MAX_DISTANCE = 5.0
 """State that is read farther from the violation has too little to do with it."""
 _MAX_COPIES = 6
-"""How many copies of a value are followed back to the statement that has built it."""
+"""How many copies of a value are followed back to the statement that built it."""
 _MAX_LOOK_BACK = 200
+"""How many of the last executions of a call are searched for an assignment."""
 
 
-class _Loss(NamedTuple):
-    """A value that is lost in a restart: the `change` in words, and the constructor's line."""
+def _list_near_executions(entries: Sequence[SliceEntry]) -> list[Execution]:
+    return [entry.execution for entry in entries if entry.distance <= _MAX_DISTANCE]
+
+
+# Restarts
+
+
+class _RestartLoss(NamedTuple):
+    """A value that was lost in a restart."""
 
     restart: TracedEvent
-    change: str
+    change_text: str
     reset_by: Execution | None
+    """The line of the constructor that gave the attribute its initial value again."""
 
 
 def find_loss_in_restart(
-    graph: DependenceGraph, leads: Sequence[Lead], reached: Sequence[Reached]
+    graph: DependenceGraph, criteria: Sequence[SlicingCriterion], entries: Sequence[SliceEntry]
 ) -> StepDraft | None:
-    """Return the restart in which a device has lost a value that the failure depends on."""
+    """Return the step in which a device restarted and lost a value that the failure depends on.
+
+    That value is either a subject, or is read by one of the near `entries` of the slice.
+    """
     history = graph.history
-    loss = next(_losses_in_restarts(history, leads, reached), None)
+    loss = _find_lost_subject(history, criteria) or _find_lost_input(history, entries)
     if loss is None:
         return None
     _, _, device, _ = loss.restart.event
     name = capitalize_first(device_name(device, history.names))
+    stable_declaration = graph.find_constant(STABLE, device)
     return StepDraft(
-        locate_event(loss.restart),
-        f"{name} crashes and restarts.",
-        device,
-        loss.restart.step,
-        evidence=list(filter(None, [graph.find_constant(STABLE, device), loss.reset_by])),
-        effect=f"{loss.change}: lost in the restart",
+        position=locate_event(loss.restart),
+        text=f"{name} crashes and restarts.",
+        device=device,
+        step=loss.restart.step,
+        evidence=[line for line in (stable_declaration, loss.reset_by) if line is not None],
+        effect=f"{loss.change_text}: lost in the restart",
         is_fault=True,
     )
 
 
-def _losses_in_restarts(
-    history: TraceHistory, leads: Sequence[Lead], reached: Sequence[Reached]
-) -> Iterator[_Loss]:
-    for lead in leads:
-        for change in reversed(lead.changes[-2:]):
+def _find_lost_subject(
+    history: TraceHistory, criteria: Sequence[SlicingCriterion]
+) -> _RestartLoss | None:
+    """Find a value among the subjects that a restart has lately reset."""
+    for criterion in criteria:
+        for change in reversed(criterion.changes[-MAX_CHANGES_TO_RESTART:]):
             if not change.is_restart:
                 continue
-            restarts = find_events(history, lead.subject.device, "restart")
+            restarts = find_events(history, criterion.subject.device, "restart")
             earlier = [restart for restart in restarts if restart.clock <= change.clock]
             if earlier:
-                text = describe_change(history.values[lead.subject], change.old, change.new)
-                yield _Loss(earlier[-1], text, change.execution)
-    for execution in _near(reached):
-        for reset in filter(None, (find_restart_write(write) for _, write in execution.reads)):
+                text = describe_change(history.values[criterion.subject], change.old, change.new)
+                return _RestartLoss(earlier[-1], text, change.execution)
+    return None
+
+
+def _find_lost_input(history: TraceHistory, entries: Sequence[SliceEntry]) -> _RestartLoss | None:
+    """Find an attribute that a restart has reset, and that a line near the violation reads."""
+    for execution in _list_near_executions(entries):
+        for _, write in execution.reads:
+            reset = find_restart_write(write)
+            if reset is None:
+                continue
             for restart in find_events(history, execution.cause.device, "restart"):
                 if restart.number == reset.restart:
                     text = format_change(reset.key, reset.old, reset.new)
-                    yield _Loss(restart, text, reset.execution)
+                    return _RestartLoss(restart, text, reset.execution)
+    return None
 
 
-def _near(reached: Sequence[Reached]) -> list[Execution]:
-    return [execution for distance, execution, _ in reached if distance <= _MAX_DISTANCE]
+# Transfers
 
 
-def find_loss_in_transfer(graph: DependenceGraph, reached: Sequence[Reached]) -> list[StepDraft]:
-    """Return the steps in which state was saved and taken over, if a part that matters got lost.
+class _Transfer(NamedTuple):
+    """The execution that saved some state, and the one that installed it."""
 
-    A part is lost if the device that saved the state had entries in a collection, and the device
-    that took the state over has none in its own collection of that name.
+    saver: Execution
+    installer: Execution
+
+
+def find_loss_in_transfer(graph: DependenceGraph, entries: Sequence[SliceEntry]) -> list[StepDraft]:
+    """Return the two steps of a transfer that lost a collection which the slice reads, if any.
+
+    A collection is lost if it had entries when the state was saved, and is empty after the step
+    that installs the state.
     """
     history = graph.history
     if history.gaps:
         return []
-    for device, names in _collections_read(reached).items():
-        for install in _replacements(history, device, names):
-            origin = _origin_of(graph, install)
-            if origin is None or origin.cause.device is None or origin.cause is install.cause:
-                continue
-            if origin.cause.device == device and not _has_restarted(history, origin, install):
-                continue
-            end_of_step = graph.get_executions(install.cause)[-1].number + 1
+    for device, names in _list_collections_read(entries).items():
+        for transfer in _find_transfers(graph, device, names):
+            saver, installer = transfer
+            end_of_step = graph.get_executions(installer.cause)[-1].number + 1
             for name in names:
-                saved = _size_of(history, origin.cause.device, name, origin.number)
-                if saved and not _size_of(history, device, name, end_of_step):
-                    return _describe_transfer(history, origin, install, name, saved)
+                saved_size = _estimate_size(history, saver.cause.device, name, before=saver.number)
+                if saved_size and not _estimate_size(history, device, name, before=end_of_step):
+                    return _draft_transfer_steps(history, transfer, name, saved_size)
     return []
 
 
-def _collections_read(reached: Sequence[Reached]) -> dict[int, list[str]]:
-    """Return the collections that the lines near a violation read, by device, the nearest first."""
-    names: dict[int, list[str]] = {}
-    for execution in _near(reached):
+def _list_collections_read(entries: Sequence[SliceEntry]) -> dict[int, list[str]]:
+    """Return, by device, the attributes with collections that the lines near a violation read."""
+    names_by_device: dict[int, list[str]] = {}
+    for execution in _list_near_executions(entries):
         device = execution.cause.device
+        if device is None:
+            continue
         for name, write in execution.reads:
-            is_collection = write is not None and write.is_attribute and _is_collection(write)
-            if device is not None and is_collection and name not in names.get(device, ()):
-                names.setdefault(device, []).append(name)
-    return names
+            if write is not None and _assigns_collection(write):
+                names = names_by_device.setdefault(device, [])
+                if name not in names:
+                    names.append(name)
+    return names_by_device
 
 
-def _is_collection(write: Write) -> bool:
-    return isinstance(write.new, Collection)
+def _assigns_collection(write: Write) -> bool:
+    """Return whether a write has stored a whole collection in an attribute."""
+    return write.is_attribute and isinstance(write.new, Collection)
 
 
-def _writes_of(history: TraceHistory, device: int | None, before: int) -> Iterator[Write]:
-    """Yield the writes of a device before an execution, the latest first."""
+def _find_transfers(
+    graph: DependenceGraph, device: int, names: Sequence[str]
+) -> Iterator[_Transfer]:
+    """Yield the transfers in which a device last replaced one of the attributes in `names`."""
+    history = graph.history
+    for installer in _find_last_assignments(history, device, names):
+        saver = _find_saver(graph, installer)
+        if saver is None or saver.cause.device is None:
+            continue
+        restarts = find_events(history, device, "restart")
+        has_restarted = any(restart.clock > saver.number for restart in restarts)
+        if saver.cause.device != device or has_restarted:
+            yield _Transfer(saver, installer)
+
+
+def _iter_writes(history: TraceHistory, device: int | None, before: int) -> Iterator[Write]:
+    """Yield the writes of a device before the execution with this number, the latest first."""
     for execution in reversed(history.executions[:before]):
         if execution.writes and execution.cause.device == device:
             yield from reversed(execution.writes)
 
 
-def _replacements(history: TraceHistory, device: int, names: Sequence[str]) -> Iterator[Execution]:
-    """Yield the last execution that has replaced each of some collections of a device."""
-    remaining = set(names)
-    for write in _writes_of(history, device, history.goal_clock):
-        if write.is_attribute and write.key in remaining:
-            remaining.remove(write.key)
+def _find_last_assignments(
+    history: TraceHistory, device: int, names: Sequence[str]
+) -> Iterator[Execution]:
+    """Yield the last execution that assigned to each of these attributes, the latest first."""
+    remaining_names = set(names)
+    for write in _iter_writes(history, device, before=history.goal_clock):
+        if write.is_attribute and write.key in remaining_names:
+            remaining_names.remove(write.key)
             yield write.execution
-        if not remaining:
+        if not remaining_names:
             return
 
 
-def _origin_of(graph: DependenceGraph, install: Execution) -> Execution | None:
-    """Follow a value back through variables, attributes and messages to where it was built."""
-    execution = install
+def _find_saver(graph: DependenceGraph, installer: Execution) -> Execution | None:
+    """Follow an installed value back through variables, attributes and messages to its saver.
+
+    That is an execution in another step that read one of the attributes which are now replaced.
+    """
+    replaced_attributes = _collect_replaced_attributes(installer)
+    execution = installer
     for _ in range(_MAX_COPIES):
-        source = _source_of(graph, execution)
+        source = _find_source(graph, execution)
         if source is None:
             return None
-        if _reads_state_of_name(source, install):
+        reads_state = any(name in replaced_attributes for name, _ in source.reads)
+        if reads_state and source.cause is not installer.cause:
             return source
         execution = source
     return None
 
 
-def _reads_state_of_name(source: Execution, install: Execution) -> bool:
-    """Return whether an execution reads one of the attributes that a later step replaces."""
-    step = [other for other in install.call.executions if other.cause is install.cause]
-    replaced = {write.key for other in step for write in other.writes if write.is_attribute} - {
-        name for name, _ in install.reads
-    }
-    is_earlier_step = source.cause is not install.cause
-    return is_earlier_step and any(name in replaced for name, _ in source.reads)
+def _collect_replaced_attributes(installer: Execution) -> set[str]:
+    """Return the attributes that are assigned in the installer's call and step.
+
+    Those that it reads itself are left out, because they are where the saved state was kept.
+    """
+    attributes: set[str] = set()
+    for execution in installer.call.executions:
+        if execution.cause is installer.cause:
+            attributes.update(write.key for write in execution.writes if write.is_attribute)
+    return attributes - {name for name, _ in installer.reads}
 
 
-def _source_of(graph: DependenceGraph, execution: Execution) -> Execution | None:
-    """Return the execution from which another one has got the compound value that it passes on."""
-    for message in execution.messages:
-        if (send := graph.find_send(message)) is not None:
+def _find_source(graph: DependenceGraph, execution: Execution) -> Execution | None:
+    """Return the execution from which another one got the compound value that it passes on.
+
+    The value may come from a message, an attribute, a local variable or a parameter, in that order.
+    """
+    for receipt in execution.messages:
+        if (send := graph.find_send(receipt)) is not None:
             return send.execution
     for _, write in execution.reads:
-        if write is not None and write.is_attribute and _is_collection(write):
+        if write is not None and _assigns_collection(write):
             return write.execution
-    earlier = [
-        other
-        for other in execution.call.executions[-_MAX_LOOK_BACK:]
-        if other.number < execution.number
-    ]
-    for other in reversed(earlier):
-        if not set(other.statement.bound_names).isdisjoint(execution.statement.read_names):
+
+    call = execution.call
+    variables = set(execution.statement.read_names)
+    for other in reversed(call.executions[-_MAX_LOOK_BACK:]):
+        if other.number < execution.number and variables.intersection(other.statement.bound_names):
             return other
-    parameters = set(execution.call.function.parameters) - {"self"}
-    return None if parameters.isdisjoint(execution.statement.read_names) else execution.call.caller
+    parameters = set(call.function.parameters) - {"self"}
+    return call.caller if variables & parameters else None
 
 
-def _has_restarted(history: TraceHistory, origin: Execution, install: Execution) -> bool:
-    restarts = find_events(history, install.cause.device, "restart")
-    return any(origin.number < restart.clock for restart in restarts)
+def _estimate_size(history: TraceHistory, device: int | None, name: str, before: int) -> int:
+    """Return a lower bound for the size of a device's collection before an execution number.
 
-
-def _size_of(history: TraceHistory, device: int, name: str, before: int) -> int:
-    """Return how many entries a collection of a device has at least, going by its writes."""
-    is_present: dict[object, bool] = {}
-    for write in _writes_of(history, device, before):
+    This goes back through the writes of single items, up to the last write of the whole collection.
+    """
+    last_item_values: dict[object, object] = {}
+    initial_size = 0
+    for write in _iter_writes(history, device, before):
         if not _is_write_to(write, name):
             continue
         if write.is_attribute or write.key is None:
-            length = write.new.length if _is_collection(write) else 0
-            removed = list(is_present.values()).count(False)
-            return max(sum(is_present.values()), length - removed)
-        is_present.setdefault(write.key, write.new is not ABSENT)
-    return sum(is_present.values())
+            if isinstance(write.new, Collection):
+                initial_size = write.new.length
+            break
+        last_item_values.setdefault(write.key, write.new)
+
+    removed_count = sum(1 for value in last_item_values.values() if value is ABSENT)
+    stored_count = len(last_item_values) - removed_count
+    return max(stored_count, initial_size - removed_count)
 
 
 def _is_write_to(write: Write, name: str) -> bool:
@@ -215,26 +276,14 @@ def _is_write_to(write: Write, name: str) -> bool:
     return False
 
 
-def _describe_transfer(
-    history: TraceHistory, origin: Execution, install: Execution, name: str, size: int
+def _draft_transfer_steps(
+    history: TraceHistory, transfer: _Transfer, name: str, saved_size: int
 ) -> list[StepDraft]:
-    entries = "1 entry" if size == 1 else f"{size} entries"
-    texts = {
-        origin: f"copies its state, while {name} has {entries}.",
-        install: f"takes over that copy, but {name} is empty afterward.",
-    }
-    drafts = []
-    for execution, text in texts.items():
-        cause = execution.cause
-        assert cause.device is not None
-        when = describe_time(history, cause.time, cause.number)
-        drafts.append(
-            StepDraft(
-                locate_execution(history, execution),
-                f"{when}, {device_name(cause.device, history.names)} {text}",
-                cause.device,
-                execution.step,
-                evidence=[execution],
-            )
-        )
-    return drafts
+    """Return the steps that save and install the state, from which collection `name` is missing."""
+    size_text = "1 entry" if saved_size == 1 else f"{saved_size} entries"
+    saving = f"copies its state, while {name} has {size_text}"
+    installing = f"takes over that copy, but {name} is empty afterward"
+    return [
+        draft_action_step(history, transfer.saver, saving),
+        draft_action_step(history, transfer.installer, installing),
+    ]

@@ -1,4 +1,4 @@
-"""Finds the lines that have made the `run` of a device return."""
+"""Finds the lines that made the `run` method of a device return."""
 
 from __future__ import annotations
 
@@ -16,134 +16,143 @@ _MAX_LOOK_BACK = 200
 """How many of the last executions of a call are searched."""
 
 
-def reasons_for_return(graph: DependenceGraph, end: TracedEvent) -> list[Execution]:
-    """Return the executions that have made `run` return, the one that computed the answer first."""
-    run = _call_of_run(graph, end)
-    if run is None:
+def find_return_reasons(graph: DependenceGraph, end: TracedEvent) -> list[Execution]:
+    """Return the executions that made `run` return in an "end" event, the most telling first."""
+    run_call = _find_run_call(graph, end)
+    if run_call is None:
         return []
-    exit_point = _exit_of(graph, run)
+    exit_point = _find_exit_point(graph, run_call)
+    # If a condition calls a function, the line that computed the result tells more.
     reasons = [exit_point]
-    while (result := _result_in(reasons[0])) is not None:
+    while (result := _find_callee_result(reasons[0])) is not None:
         reasons.insert(0, result)
+
     later = [other for other in exit_point.call.executions if other.number > exit_point.number]
-    jump = next(filter(_is_jump, later), None)
-    if jump is None or exit_point.statement.is_while:
+    jumps = [execution for execution in later if _is_jump(execution)]
+    if not jumps or exit_point.statement.is_while:
         return reasons
-    # A jump that comes after other work is not simply what its condition asks for.
-    return [*reasons, jump] if jump is later[0] else [jump, *reasons]
+    if jumps[0] is later[0]:
+        return [*reasons, jumps[0]]
+    # A jump that comes after other work is a decision of its own, and may be the mistake.
+    return [jumps[0], *reasons]
 
 
 def _is_jump(execution: Execution) -> bool:
     return any(isinstance(node, (ast.Return, ast.Break)) for node in execution.statement.nodes)
 
 
-def _call_of_run(graph: DependenceGraph, end: TracedEvent) -> TracedCall | None:
-    _, _, device, _ = end.event
-    for execution in graph.find_last_executions(device, end.clock):
+def _find_run_call(graph: DependenceGraph, end: TracedEvent) -> TracedCall | None:
+    """Return the call of `run` that an "end" event has ended, if it was traced."""
+    for execution in graph.find_last_executions(end.device, end.clock):
         *_, outermost = execution.iter_call_stack()
         if outermost.statement.function.name == "run":
             return outermost.call
     return None
 
 
-def _exit_of(graph: DependenceGraph, run: TracedCall) -> Execution:
-    """Return the execution after which `run` has stopped taking messages.
+def _find_exit_point(graph: DependenceGraph, run_call: TracedCall) -> Execution:
+    """Return the execution after which `run` stopped receiving messages.
 
-    That is the condition that has left the function or its last loop over messages, or the head of
-    such a ``for`` loop that has run out, or else the last statement that took a message.
+    That is the condition that left the function or its last loop over messages, or the head of
+    such a ``for`` loop that ran out, or else the last statement that received a message.
     """
-    execution = _last_reader(graph, run)
-    while (callee := _delegate_of(execution)) is not None:
-        execution = _last_reader(graph, callee)
-    if execution.statement.kind is StatementKind.TEST or not _reads_mail(execution):
+    execution = _find_end_of_receiving(graph, run_call)
+    while (delegate := _find_delegate(execution)) is not None:
+        execution = _find_end_of_receiving(graph, delegate)
+    if execution.statement.kind is StatementKind.TEST or not _asks_for_message(execution):
         return execution
-    return _outermost_loop_around(execution)
+    return _find_outermost_loop(execution) or execution
 
 
-def _last_reader(graph: DependenceGraph, call: TracedCall) -> Execution:
-    """Return the last execution of a call that takes a message or ends that, or else its last."""
+def _find_end_of_receiving(graph: DependenceGraph, call: TracedCall) -> Execution:
+    """Return the last execution of a call that asks for a message, or decides not to ask again.
+
+    If there is none, return the very last execution of the call.
+    """
     recent = call.executions[-_MAX_LOOK_BACK:]
     for execution in reversed(recent):
-        if _ends_reading(graph, execution, recent) or _reads_mail(execution):
+        if _stops_receiving(graph, execution, recent) or _asks_for_message(execution):
             return execution
     return recent[-1]
 
 
-def _delegate_of(execution: Execution) -> TracedCall | None:
-    """Return the call to which a statement leaves all the sending and receiving of its function."""
+def _find_delegate(execution: Execution) -> TracedCall | None:
+    """Return the call to which a statement leaves all the sending and receiving of its function.
+
+    An example is ``self.serve()`` in a `run` method that does not use the network itself.
+    """
     statement = execution.statement
-    callees = _callees_of(execution)
-    if not callees or statement.loop or statement.uses_result or not _reads_mail(execution):
+    callees = _list_callees(execution)
+    if not callees or statement.loop or statement.uses_result or not _asks_for_message(execution):
         return None
-    recent = execution.call.executions[-_MAX_LOOK_BACK:]
-    others = (other for other in recent if other is not execution)
-    return None if any(other.events or _reads_mail(other) for other in others) else callees[-1]
+    for other in execution.call.executions[-_MAX_LOOK_BACK:]:
+        if other is not execution and (other.events or _asks_for_message(other)):
+            return None
+    return callees[-1]
 
 
-def _ends_reading(
+def _stops_receiving(
     graph: DependenceGraph, execution: Execution, recent: Sequence[Execution]
 ) -> bool:
-    """Return whether a condition has left its function, or a loop that takes messages."""
+    """Return whether an execution is a condition that left its function, or a loop that receives.
+
+    `recent` are the last executions of the same call.
+    """
     statement = execution.statement
     if statement.kind is not StatementKind.TEST or execution.outcome is None:
         return False
     if statement.is_while:
-        return not execution.outcome and not graph.find_skipped_effects(execution).isdisjoint(
-            RECEIVE_CALLS
-        )
+        has_ended_loop = not execution.outcome
+        return has_ended_loop and bool(graph.find_skipped_effects(execution) & RECEIVE_CALLS)
 
     # `branches` has the code that an outcome skips, so the opposite one has the code that ran.
-    taken = [
-        node for node in statement.branches[not execution.outcome] if node.lineno in statement.block
-    ]
-    if any(isinstance(node, ast.Return) for node in taken):
+    branch = statement.branches[not execution.outcome]
+    body = [node for node in branch if node.lineno in statement.block]
+    if any(isinstance(node, ast.Return) for node in body):
         return True
-    if not any(isinstance(node, ast.Break) for node in taken):
+    if statement.loop is None or not any(isinstance(node, ast.Break) for node in body):
         return False
-    in_loop = (other for other in recent if other.statement.lines[0] in (statement.loop or ()))
-    return any(map(_reads_mail, in_loop))
+    in_loop = [other for other in recent if other.statement.lines[0] in statement.loop]
+    return any(_asks_for_message(other) for other in in_loop)
 
 
-def _reads_mail(execution: Execution) -> bool:
-    """Return whether an execution asks for a message, itself or in a function that it calls."""
+def _asks_for_message(execution: Execution) -> bool:
+    """Return whether an execution tries to receive a message, itself or in a function it calls."""
     pending = [execution]
     while pending:
         current = pending.pop()
-        if not current.statement.effects.isdisjoint(RECEIVE_CALLS):
+        if current.statement.effects & RECEIVE_CALLS:
             return True
-        for call in _callees_of(current):
+        for call in _list_callees(current):
             pending += call.executions[-_MAX_LOOK_BACK:]
     return False
 
 
-def _callees_of(execution: Execution) -> list[TracedCall]:
-    inner = execution.children or ()
-    return [call for call in inner if isinstance(call, TracedCall) and call.executions]
+def _list_callees(execution: Execution) -> list[TracedCall]:
+    """Return the calls that an execution has made, if any of their statements were traced."""
+    children = execution.children or ()
+    return [child for child in children if isinstance(child, TracedCall) and child.executions]
 
 
-def _outermost_loop_around(execution: Execution) -> Execution:
-    """Return the head of the outermost ``for`` loop of a call in which an execution lies."""
+def _find_outermost_loop(execution: Execution) -> Execution | None:
+    """Return the last start of the outermost ``for`` loop around an execution, within its call."""
     line = execution.statement.lines[0]
-    heads = [
-        other
-        for other in execution.call.executions
-        if other.statement.kind is StatementKind.LOOP and line in (other.statement.loop or ())
-    ]
-    if not heads:
-        return execution
-    return min(reversed(heads), key=lambda head: head.statement.lines[0])
+    loops = []
+    for other in reversed(execution.call.executions):
+        head = other.statement
+        if head.kind is StatementKind.LOOP and head.loop is not None and line in head.loop:
+            loops.append(other)
+    return min(loops, key=lambda loop: loop.statement.lines[0], default=None)
 
 
-def _result_in(execution: Execution) -> Execution | None:
-    """Return the statement by which the last function that a condition calls has returned."""
-    if execution.statement.kind not in (StatementKind.TEST, StatementKind.RETURN):
+def _find_callee_result(execution: Execution) -> Execution | None:
+    """For a condition or a ``return``, return what decided the result of the last call it made."""
+    callees = _list_callees(execution)
+    if not callees or execution.statement.kind not in (StatementKind.TEST, StatementKind.RETURN):
         return None
-    calls = _callees_of(execution)
-    if not calls:
-        return None
-    last = calls[-1].executions[-1]
+    *earlier, last = callees[-1].executions
     if last.statement.kind is not StatementKind.RETURN:
         return None
-    if last.values or len(calls[-1].executions) == 1:
-        return last
-    return calls[-1].executions[-2]  # the condition above a plain `return False`
+    if earlier and not last.values:
+        return earlier[-1]  # the condition above a plain `return False`
+    return last

@@ -1,85 +1,101 @@
-"""Messages that never went where they were needed: not sent at all, or sent to the sender."""
+"""Finds a message that never went where it was needed: it was not sent, or sent to its sender."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from emulators.base.device_names import device_name
 from emulators.events.envelopes import CLASS, SENDER
 from emulators.explanation.dependence_kinds import DependenceKind
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import describe_time, prepare_describer, shorten_message
+from emulators.explanation.step_text import (
+    describe_time,
+    draft_action_step,
+    prepare_describer,
+    shorten_message,
+)
 from emulators.explanation.tracing.calls import TracedCall
 from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.mailboxes import find_unread_sends
-from emulators.explanation.tracing.positions import locate_event, locate_execution
+from emulators.explanation.tracing.positions import locate_event
 from emulators.properties import subjects
 
 
-def message_classes(history: TraceHistory) -> set[str]:
-    """Return the names of the classes of messages that a program has defined or sent."""
-    names = {send.envelope[CLASS].__name__ for send in history.sends.values()}
+def collect_message_classes(history: TraceHistory) -> set[str]:
+    """Return the names of the message classes that a program has defined or sent."""
+    names = _collect_sent_classes(history)
     for functions in history.functions.values():
-        names.update(
-            body.class_name or body.name for body in functions if "MessageStub" in body.bases
-        )
+        # The body of a class counts as a function, and only it has bases.
+        class_bodies = [function for function in functions if "MessageStub" in function.bases]
+        names.update(body.class_name or body.name for body in class_bodies)
     return names
 
 
-def find_unsent_message(graph: DependenceGraph, leads: Sequence[Lead]) -> StepDraft | None:
-    """Return the step in which a device creates a message of a class that is then never sent."""
+def _collect_sent_classes(history: TraceHistory) -> set[str]:
+    return {send.envelope[CLASS].__name__ for send in history.sends.values()}
+
+
+def find_unsent_message(
+    graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
+) -> StepDraft | None:
+    """Return the step in which a device creates a missing message whose class is never sent."""
     history = graph.history
-    sent = {send.envelope[CLASS].__name__ for send in history.sends.values()}
-    unsent = set() if history.gaps else message_classes(history) - sent
-    for lead in leads:
-        if lead.subject.kind != subjects.MISSING or lead.subject.path[0] not in unsent:
+    if history.gaps:  # it may have been sent in a part of the run that was not traced
+        return None
+    unsent_classes = collect_message_classes(history) - _collect_sent_classes(history)
+    for criterion in criteria:
+        subject = criterion.subject
+        if subject.kind != subjects.MISSING or subject.path[0] not in unsent_classes:
             continue
-        name = str(lead.subject.path[0])
-        for execution, link, _ in lead.starts:
-            if graph.is_provided(
-                execution.statement
-            ):  # provided code may keep a message on purpose
-                continue
-            cause = execution.cause
-            if (
-                link is DependenceKind.LEAVES
-                and _constructs(execution, name)
-                and cause.device is not None
-            ):
-                when = describe_time(history, cause.time, cause.number)
-                who = device_name(cause.device, history.names)
-                text = f"{when}, {who} creates a {name}, but never sends it."
-                position = locate_execution(history, execution)
-                return StepDraft(position, text, cause.device, execution.step, evidence=[execution])
+        class_name = str(subject.path[0])
+        creator = _find_creator(graph, criterion, class_name)
+        if creator is not None:
+            action = f"creates a {class_name}, but never sends it"
+            return draft_action_step(history, creator, action)
+    return None
+
+
+def _find_creator(
+    graph: DependenceGraph, criterion: SlicingCriterion, class_name: str
+) -> Execution | None:
+    """Return the starting point of a criterion in which a device created an object of a class."""
+    for execution, kind, _ in criterion.edges:
+        if graph.is_provided(execution.statement):  # provided code may keep a message on purpose
+            continue
+        is_in_device = execution.cause.device is not None
+        if kind is DependenceKind.LEAVES and is_in_device and _constructs(execution, class_name):
+            return execution
     return None
 
 
 def _constructs(execution: Execution, class_name: str) -> bool:
-    functions = (
-        inner.function for inner in execution.children or () if isinstance(inner, TracedCall)
-    )
+    """Return whether an execution has called the constructor of a class."""
+    calls = [child for child in execution.children or () if isinstance(child, TracedCall)]
     return any(
-        (function.class_name, function.name) == (class_name, "__init__") for function in functions
+        call.function.class_name == class_name and call.function.name == "__init__"
+        for call in calls
     )
 
 
 def find_message_to_itself(graph: DependenceGraph, device: int | None) -> StepDraft | None:
-    """Return the step in which a device that later returns sends itself what it never reads."""
+    """Return the step in which a device sent itself a message, if only those are left unread."""
     history = graph.history
-    unread = find_unread_sends(history, device)
-    if not unread or any(send.envelope[SENDER] != device for send in unread):
+    unread_sends = find_unread_sends(history, device)
+    if not unread_sends or any(send.envelope[SENDER] != device for send in unread_sends):
         return None
-    send = unread[0]
+    send = unread_sends[0]
     if send.execution is None or graph.is_provided(send.execution.statement):
         return None
-    # A loop over all devices sends its own device a copy, which does no harm.
+    # If the same line also sent other messages, it is a harmless loop over all devices.
+    statement = send.execution.statement
     for other in history.sends.values():
-        is_same_line = other.execution and other.execution.statement is send.execution.statement
-        if is_same_line and other.device == device and other not in unread:
+        is_same_line = other.execution is not None and other.execution.statement is statement
+        if is_same_line and other.device == device and other not in unread_sends:
             return None
-    clause = shorten_message(prepare_describer(history, send).clause(send.event), send.event)
-    text = f"{describe_time(history, send.time, send.number)}, {clause}."
+
+    when = describe_time(history, send.time, send.number)
+    clause = prepare_describer(history, send).clause(send.event)
+    text = f"{when}, {shorten_message(clause, send.event)}."
     return StepDraft(locate_event(send), text, device, send.step, evidence=[send.execution])

@@ -1,4 +1,4 @@
-"""The devices that are still waiting, or still busy, when a run ends."""
+"""Describes the devices that are still waiting, or still busy, when a run ends."""
 
 from __future__ import annotations
 
@@ -7,82 +7,97 @@ from collections.abc import Iterator, Sequence
 from emulators.base.device_names import capitalize_first, device_name, list_devices
 from emulators.base.phrases import wait_or_waits
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.status_text import is_busy, is_stopped_early, last_message_to, place_of
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
+from emulators.explanation.status_text import (
+    describe_activity,
+    describe_last_message,
+    is_busy,
+    is_stopped_early,
+)
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.positions import TracePosition
-from emulators.explanation.tracing.statements import Statement, StatementKind
+from emulators.explanation.tracing.statements import StatementKind
 from emulators.properties import subjects
 
-_MAX_OTHER_PLACES = 2
+_MAX_OTHER_ACTIVITIES = 2
 _MAX_LOOK_BACK = 200
+"""How many of the last executions of a call are searched for the condition of a loop."""
 
 
 def find_waiting_devices(
-    graph: DependenceGraph, leads: Sequence[Lead], has_early_return: bool
+    graph: DependenceGraph, criteria: Sequence[SlicingCriterion], has_early_return: bool
 ) -> StepDraft | None:
-    """Return the last step of a run: who is still waiting, and on which condition.
+    """Return the last step of an explanation, which says who is still waiting, and where.
 
-    Servers wait at the end of every run, so this tells only of the devices that the violation is
-    about, and of those that an early return has left behind.
+    Servers wait at the end of every run, so this mentions only the devices that the violation
+    names, or else those that an early return has left behind.
     """
     history = graph.history
-    stuck = [
-        lead
-        for lead in leads
-        if lead.subject.kind == subjects.DEVICE and lead.subject.device in history.waiting
+    stuck_criteria = [
+        criterion
+        for criterion in criteria
+        if criterion.subject.kind == subjects.DEVICE and criterion.subject.device in history.waiting
     ]
-    devices = [lead.subject.device for lead in stuck if lead.subject.device is not None]
+    devices = [other.subject.device for other in stuck_criteria if other.subject.device is not None]
     if not devices and has_early_return and not is_stopped_early(history):
         devices = list(history.waiting)
     if not devices:
         return None
 
-    first, *others = devices
-    waiting = history.waiting[first]
-    sentences = [f"At the end, {device_name(first, history.names)} {place_of(history, first)}."]
-    if stuck and not has_early_return and not is_busy(history, first):
-        sentences.append(last_message_to(graph, stuck[0]))
-    sentences += _describe_others(history, first, others)
-    return StepDraft(
-        TracePosition(len(history.executions) + 1, False, 0),
-        " ".join(sentences),
-        first,
-        history.steps,
-        evidence=[_loop_condition(waiting) or waiting] if waiting and stuck else [],
-    )
+    device, *other_devices = devices
+    name = device_name(device, history.names)
+    sentences = [f"At the end, {name} {describe_activity(history, device)}."]
+    if stuck_criteria and not has_early_return and not is_busy(history, device):
+        sentences.append(describe_last_message(graph, stuck_criteria[0]))
+    sentences += _describe_other_devices(history, device, other_devices)
+
+    evidence = []
+    wait = history.waiting[device]
+    if stuck_criteria and wait is not None:
+        evidence.append(_find_loop_condition(wait) or wait)
+    end_of_run = TracePosition(clock=len(history.executions) + 1, is_execution=False, number=0)
+    return StepDraft(end_of_run, " ".join(sentences), device, history.steps, evidence=evidence)
 
 
-def _describe_others(history: TraceHistory, first: int, others: list[int]) -> Iterator[str]:
-    """Yield a sentence for each place at which some of the other devices wait."""
-    statement = _statement_of(history, first)
-    alike = [other for other in others if statement and _statement_of(history, other) is statement]
-    by_place: dict[str, list[int]] = {}
-    for device in others:
-        if device not in alike:
-            by_place.setdefault(place_of(history, device), []).append(device)
-    if alike:
-        names = capitalize_first(list_devices(alike, history.names))
-        yield f"{names} {wait_or_waits(alike)} there too."
-    for place, (device, *more) in list(by_place.items())[:_MAX_OTHER_PLACES]:
+def _describe_other_devices(
+    history: TraceHistory, first_device: int, other_devices: Sequence[int]
+) -> Iterator[str]:
+    """Yield a sentence for the devices that wait where the first does, and a few for the rest."""
+    companions = []
+    devices_by_activity: dict[str, list[int]] = {}
+    for device in other_devices:
+        if _wait_at_same_statement(history, first_device, device):
+            companions.append(device)
+        else:
+            devices_by_activity.setdefault(describe_activity(history, device), []).append(device)
+
+    if companions:
+        names = capitalize_first(list_devices(companions, history.names))
+        yield f"{names} {wait_or_waits(companions)} there too."
+    for activity in list(devices_by_activity)[:_MAX_OTHER_ACTIVITIES]:
+        device, *rest = devices_by_activity[activity]
         name = capitalize_first(device_name(device, history.names))
-        yield f"{name} {place} (and {len(more)} more)." if more else f"{name} {place}."
+        yield f"{name} {activity} (and {len(rest)} more)." if rest else f"{name} {activity}."
 
 
-def _statement_of(history: TraceHistory, device: int) -> Statement | None:
-    waiting = history.waiting[device]
-    return waiting.statement if waiting else None
+def _wait_at_same_statement(history: TraceHistory, device: int, other_device: int) -> bool:
+    wait = history.waiting[device]
+    other_wait = history.waiting[other_device]
+    return wait is not None and other_wait is not None and wait.statement is other_wait.statement
 
 
-def _loop_condition(waiting: Execution) -> Execution | None:
-    """Return the condition that has last kept a device in the ``while`` loop in which it waits."""
-    for execution in waiting.iter_call_stack():
+def _find_loop_condition(wait: Execution) -> Execution | None:
+    """Return the last test of the ``while`` loop in which a device waits, unless that is ``True``.
+
+    The loop may be in any function on the call stack.
+    """
+    for execution in wait.iter_call_stack():
         line = execution.statement.lines[0]
         for earlier in reversed(execution.call.executions[-_MAX_LOOK_BACK:]):
             statement = earlier.statement
-            is_loop = statement.kind is StatementKind.TEST and statement.is_while
-            if is_loop and line in statement.block and not statement.is_endless:
+            is_loop_test = statement.kind is StatementKind.TEST and statement.is_while
+            if is_loop_test and line in statement.block and not statement.is_endless:
                 return earlier
     return None

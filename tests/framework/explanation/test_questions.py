@@ -6,7 +6,7 @@ import pytest
 
 from emulators.base.errors import Unresponsive
 from emulators.explanation.answer import Why
-from emulators.explanation.chain import MAX_ROWS
+from emulators.explanation.assembly import MAX_ROWS
 from emulators.explanation.queries import ask, explain
 from emulators.explanation.tracing import tracer
 from emulators.properties import subjects as about

@@ -1,0 +1,175 @@
+"""The slicing criteria for a call, for a local variable, and for a call that was never made."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+
+from emulators.events.snapshots import scalars_in, snapshot
+from emulators.explanation.dependence_kinds import DependenceKind, Edge, rank_edges
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.execution_traits import has_iterated
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
+from emulators.explanation.slicing_criteria.searches import (
+    MAX_ALTERNATIVES,
+    MAX_HANDLER_LINES,
+    drop_repeated_statements,
+    find_recent_action_edges,
+    rank_blocking_conditions,
+)
+from emulators.explanation.tracing.calls import TracedCall
+from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.history import TraceHistory
+from emulators.properties.subjects import Subject
+
+_MAX_ARGUMENT_ITEMS = 64
+
+# For a subject that names no device, only the first few devices are searched.
+_MAX_DEVICES_FOR_CALLERS = 8
+_MAX_DEVICES_FOR_RECENT_ACTIONS = 2
+
+
+def find_call_criterion(
+    graph: DependenceGraph, subject: Subject, step: int | None
+) -> SlicingCriterion:
+    """Return the criterion for the result of a function's last call up to `step`."""
+    name, *arguments = subject.path
+    calls = _find_calls(graph.history, subject.device, str(name), step)
+    if not calls:  # the function is not traced, or was never called
+        if callers := _find_callers(graph, subject):
+            return SlicingCriterion(subject, [Edge(callers[0], DependenceKind.DECIDES)])
+        return find_missing_call_criterion(graph, subject)
+
+    call = _choose_call(calls, arguments)
+    criterion = SlicingCriterion(subject, call=call)
+    criterion.edges.append(Edge(_find_deciding_execution(call, arguments), DependenceKind.DECIDES))
+    last_executions = drop_repeated_statements(reversed(call.executions))
+    criterion.edges += rank_edges(last_executions[:MAX_HANDLER_LINES], DependenceKind.HANDLES)
+    return criterion
+
+
+def _find_calls(
+    history: TraceHistory, device: int | None, name: str, step: int | None
+) -> list[TracedCall]:
+    """Return a device's calls of `name`, the latest first, and then those of ``_name``.
+
+    A `device` of None means any device. Calls that began after `step` are left out.
+    """
+    calls = []
+    for spelling in (name, f"_{name}"):
+        for call in reversed(history.calls.get(spelling, [])):
+            is_for_device = device is None or call.owner in (device, None)
+            if is_for_device and call.executions and _has_run_by(call.executions[0], step):
+                calls.append(call)
+    return calls
+
+
+def _has_run_by(execution: Execution, step: int | None) -> bool:
+    """Return whether an execution is in `step` or before. None stands for the end of the run."""
+    return step is None or execution.step <= step
+
+
+def _choose_call(calls: Sequence[TracedCall], arguments: Sequence[Hashable]) -> TracedCall:
+    """Return the first call that had these `arguments`. If none did, return the first of all."""
+    # Only numbers and strings are compared, because a subject has tuples in place of lists.
+    expected_scalars = list(scalars_in(tuple(arguments)))
+    if expected_scalars:
+        for call in calls:
+            if _list_argument_scalars(call) == expected_scalars:
+                return call
+    return calls[0]
+
+
+def _list_argument_scalars(call: TracedCall) -> list[object]:
+    """Return the numbers and strings in the arguments of a call, apart from ``self``."""
+    parameters = call.function.parameters
+    is_method = bool(parameters) and parameters[0] == "self"
+    arguments = call.arguments[1:] if is_method else call.arguments
+    snapshots = tuple(snapshot(argument, _MAX_ARGUMENT_ITEMS) for argument in arguments)
+    return list(scalars_in(snapshots))
+
+
+def _find_deciding_execution(call: TracedCall, arguments: Sequence[Hashable]) -> Execution:
+    """Return the last execution of a call that used the first argument, or else its very last."""
+    if arguments:
+        for execution in reversed(call.executions):
+            if arguments[0] in _collect_used_scalars(execution):
+                return execution
+    return call.executions[-1]
+
+
+def _collect_used_scalars(execution: Execution) -> set[Hashable]:
+    """Return the keys that an execution wrote, and the numbers and strings in its values."""
+    keys = {write.key for write in execution.writes}
+    expression_values = tuple(value for _, value in execution.values)
+    return keys.union(scalars_in(execution.bound_values + expression_values))
+
+
+def find_variable_criterion(
+    graph: DependenceGraph, subject: Subject, step: int | None
+) -> SlicingCriterion:
+    """Return the criterion for a local variable, whose path is like ``("run()", "votes")``."""
+    function_name = str(subject.path[0]).removesuffix("()")
+    calls = _find_calls(graph.history, subject.device, function_name, step)
+    if not calls:
+        return SlicingCriterion(subject)
+    criterion = SlicingCriterion(subject, call=calls[0])
+    if len(subject.path) > 1 and (assignment := _find_assignment(calls[0], subject.path[1], step)):
+        criterion.edges.append(Edge(assignment, DependenceKind.DECIDES))
+    return criterion
+
+
+def _find_assignment(call: TracedCall, variable: Hashable, step: int | None) -> Execution | None:
+    """Return the execution that last assigned or mutated a variable of a call, up to `step`.
+
+    For a parameter that has kept its value, it is the caller.
+    """
+    for execution in reversed(call.executions):
+        statement = execution.statement
+        is_mutation = bool(execution.writes) and f"={variable}" in statement.effects
+        if _has_run_by(execution, step) and (variable in statement.bound_names or is_mutation):
+            return execution
+    return call.caller if variable in call.function.parameters else None
+
+
+def find_missing_call_criterion(graph: DependenceGraph, subject: Subject) -> SlicingCriterion:
+    """Return the criterion for a method that was not called, or a message that was not sent.
+
+    Both are searched for as calls, because a message is created by calling its class.
+    """
+    clock = graph.history.goal_clock
+    devices = _list_devices(graph.history, subject)
+    effects = [f"{subject.path[0]}()"]
+    conditions: list[Execution] = []
+    for device in devices:
+        conditions += graph.find_skipping_conditions(effects, device, since=-1, before=clock)
+    # The latest come first, but loops that ran their bodies are the least likely.
+    conditions.sort(key=lambda condition: (has_iterated(condition), -condition.number))
+    conditions = drop_repeated_statements(conditions)
+
+    criterion = SlicingCriterion(subject)
+    if conditions:
+        criterion.blocking_condition = conditions[0]
+        criterion.cause = conditions[0].cause
+    criterion.edges += rank_blocking_conditions(conditions)
+    callers = _find_callers(graph, subject)
+    criterion.edges += rank_edges(callers[:MAX_ALTERNATIVES], DependenceKind.LEAVES)
+    for device in devices[:_MAX_DEVICES_FOR_RECENT_ACTIONS]:
+        criterion.edges += find_recent_action_edges(graph, device, clock)
+    return criterion
+
+
+def _find_callers(graph: DependenceGraph, subject: Subject) -> list[Execution]:
+    """Return the last executions that call the subject's function or class, the latest first."""
+    history = graph.history
+    effect = f"{subject.path[0]}()"
+    callers: list[Execution] = []
+    for device in _list_devices(history, subject)[:_MAX_DEVICES_FOR_CALLERS]:
+        latest = graph.find_last_executions(device, history.goal_clock)
+        callers += [execution for execution in latest if effect in execution.statement.effects]
+    callers.sort(key=lambda execution: execution.number, reverse=True)
+    return drop_repeated_statements(callers)
+
+
+def _list_devices(history: TraceHistory, subject: Subject) -> list[int]:
+    """Return the device that a subject names, or all devices if it names none."""
+    return history.devices if subject.device is None else [subject.device]

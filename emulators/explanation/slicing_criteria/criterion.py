@@ -1,0 +1,45 @@
+"""The slicing criterion of a subject, which the rest of an explanation is built from."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from emulators.explanation.dependence_kinds import DependenceKind, Edge
+from emulators.explanation.execution_traits import has_iterated
+from emulators.explanation.tracing.calls import TracedCall
+from emulators.explanation.tracing.executions import Cause, Execution
+from emulators.explanation.tracing.history import TracedEvent
+from emulators.explanation.tracing.watched_values import ValueChange
+from emulators.properties.subjects import Subject
+
+
+@dataclass
+class SlicingCriterion:
+    """Where the slice for one subject starts, and what the history says about that subject."""
+
+    subject: Subject
+    edges: list[Edge] = field(default_factory=list)
+    """The executions at which the slice starts."""
+    changes: Sequence[ValueChange] = ()
+    """For a value, its changes in order of time."""
+    traced_event: TracedEvent | None = None
+    """For an event, that event. For a message, its send."""
+    cause: Cause | None = None
+    """What a device was handling when it should have acted, such as the ignored message."""
+    blocking_condition: Execution | None = None
+    """The condition that skipped the code which should have run."""
+    call: TracedCall | None = None
+    """For a call, that call. For a local variable, the call that it belongs to."""
+
+    @property
+    def decisive_execution(self) -> Execution | None:
+        """The execution that made the subject what it is, or that kept it from changing."""
+        for edge in self.edges:
+            if edge.link is DependenceKind.DECIDES:
+                return edge.execution
+        condition = self.blocking_condition
+        # A loop that ran its body may or may not have left out an iteration.
+        if condition is None or has_iterated(condition):
+            return None
+        return condition

@@ -1,0 +1,46 @@
+"""Picks the search for the slicing criterion that suits a kind of subject."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.slicing_criteria import calls, devices, messages, values
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
+from emulators.properties import subjects
+from emulators.properties.subjects import Subject
+
+
+def find_criterion(
+    graph: DependenceGraph,
+    subject: Subject,
+    all_subjects: Sequence[Subject],
+    step: int | None = None,
+) -> SlicingCriterion:
+    """Return the slicing criterion for one of the subjects of a violation or a question.
+
+    The subject is taken as it is at the history's `goal_clock`, and no later than in `step`.
+    """
+    match subject.kind:
+        case subjects.VALUE if _is_local_variable(subject):
+            return calls.find_variable_criterion(graph, subject, step)
+        case subjects.VALUE:
+            return values.find_value_criterion(graph, subject, step)
+        case subjects.MESSAGE:
+            return messages.find_message_criterion(graph, subject)
+        case subjects.IGNORED:
+            return messages.find_ignored_message_criterion(graph, subject, all_subjects)
+        case subjects.EVENT:
+            return messages.find_event_criterion(graph, subject)
+        case subjects.CALL:
+            return calls.find_call_criterion(graph, subject, step)
+        case subjects.MISSING:
+            return calls.find_missing_call_criterion(graph, subject)
+        case subjects.DEVICE:
+            return devices.find_device_criterion(graph, subject, all_subjects)
+    raise ValueError(f"unknown kind of subject: {subject.kind!r}")
+
+
+def _is_local_variable(subject: Subject) -> bool:
+    """The path of a local variable starts with its function, as in ``("run()", "votes")``."""
+    return str(subject.path[0]).endswith("()")
