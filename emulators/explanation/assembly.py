@@ -44,8 +44,8 @@ class ExplanationParts:
 def assemble_explanation(graph: DependenceGraph, parts: ExplanationParts) -> Why:
     """Build an explanation, and drop its least important parts until it is short enough."""
     effects = collect_step_effects(graph, parts.criteria, parts.omission_steps)
-    marked = [parts.marked_execution] if parts.marked_execution else []
-    timeline = TimelineBuilder(graph.history, effects, marked)
+    marked_executions = [parts.marked_execution] if parts.marked_execution else []
+    timeline = TimelineBuilder(graph.history, effects, marked_executions)
     selection = list(parts.selection)
     context = _choose_context(parts, effects)
     while True:

@@ -12,11 +12,11 @@ from emulators.explanation.tracing.watched_values import WatchedValue
 _MAX_OLD_VALUE_LENGTH = 36
 
 
-def describe_change(watched: WatchedValue, old: object, new: object) -> str:
+def describe_change(watched_value: WatchedValue, old: object, new: object) -> str:
     """Describe a change of a watched value, which may be whether an element is in a set."""
-    if watched.membership is None:
-        return format_change(watched.name, old, new)
-    element, collection = watched.membership
+    if watched_value.membership is None:
+        return format_change(watched_value.name, old, new)
+    element, collection = watched_value.membership
     if new is True:
         relation = "still in" if old is True else "added to"
     else:
@@ -64,10 +64,10 @@ def _describe_difference(old: Any, new: Any) -> str:
         return f"has {new.length} items, had {old.length}" if new.length != old.length else ""
 
     phrases = []
-    if added := tuple(item for item in new.items if item not in old.items):
-        phrases.append(f"gets {_format_items(new, added)}")
-    if removed := tuple(item for item in old.items if item not in new.items):
-        phrases.append(f"loses {_format_items(new, removed)}")
+    if added_items := tuple(item for item in new.items if item not in old.items):
+        phrases.append(f"gets {_format_items(new, added_items)}")
+    if removed_items := tuple(item for item in old.items if item not in new.items):
+        phrases.append(f"loses {_format_items(new, removed_items)}")
     return " and ".join(phrases)
 
 

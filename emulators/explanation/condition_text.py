@@ -73,8 +73,8 @@ def _find_last_quantified_comparison(values: ExpressionValues) -> ast.Compare | 
 def _find_failed_operand(values: ExpressionValues, test: ast.expr) -> ast.expr:
     """Return the operand at which a false ``and`` stopped. Any other test is returned as it is."""
     while isinstance(test, ast.BoolOp) and isinstance(test.op, ast.And):
-        evaluated = [operand for operand in test.values if values.is_evaluated(operand)]
-        test = evaluated[-1] if evaluated else test.values[0]
+        evaluated_operands = [operand for operand in test.values if values.is_evaluated(operand)]
+        test = evaluated_operands[-1] if evaluated_operands else test.values[0]
     return test
 
 

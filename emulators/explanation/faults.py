@@ -179,10 +179,8 @@ def _choose_message_faults(
         serial = fault.envelope[SERIAL]
         if fault.kind == "duplicate" and serial not in history.receipts:
             continue  # a copy that was never received has done no harm
-        is_forged_for_step = (
-            isinstance(fault.envelope, ForgedEnvelope) and fault.device in receivers
-        )
-        if is_forged_for_step or history.find_original(serial) in originals:
+        is_forged = isinstance(fault.envelope, ForgedEnvelope)
+        if (is_forged and fault.device in receivers) or history.find_original(serial) in originals:
             last_by_kind[fault.kind] = fault
     return list(last_by_kind.values())
 
@@ -258,10 +256,10 @@ def _draft_fault_step(history: TraceHistory, fault: TracedEvent) -> StepDraft:
 
 def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> StepDraft:
     """Return one step for all losses, at the time of the first, with any reason that they share."""
-    first = losses[0]
+    first_loss = losses[0]
     envelopes = [loss.envelope for loss in losses]
     if len(losses) == 1:
-        text = history.describer.sentence(first.event)
+        text = history.describer.sentence(first_loss.event)
     else:
         class_names = {envelope[CLASS].__name__ for envelope in envelopes}
         noun = f"{class_names.pop()} messages" if len(class_names) == 1 else "messages"
@@ -270,7 +268,9 @@ def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> St
     reasons = {format_fault_reason(envelope) for envelope in envelopes}
     if len(reasons) == 1:
         text += with_names(reasons.pop(), history.names)
-    return StepDraft(locate_event(first), f"{text}.", first.device, first.step, is_fault=True)
+    return StepDraft(
+        locate_event(first_loss), f"{text}.", first_loss.device, first_loss.step, is_fault=True
+    )
 
 
 def _describe_routes(history: TraceHistory, envelopes: Sequence[RawEnvelope]) -> str:

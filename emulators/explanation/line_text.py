@@ -105,10 +105,10 @@ class _LineDescriber:
         Call `describe_result` first, so that the values which it mentions are left out.
         """
         inputs = self._list_comprehension_variables()
-        redundant = self._find_redundant_expressions()
+        redundant_nodes = self._find_redundant_expressions()
         for node, value in self._values.last_values.items():
             is_reference = isinstance(node, _REFERENCES)
-            if is_reference and node not in redundant and _is_informative(node, value):
+            if is_reference and node not in redundant_nodes and _is_informative(node, value):
                 inputs.append(_format_input(format_expression(node), value))
         return list(dict.fromkeys(inputs))
 
@@ -177,13 +177,16 @@ class _LineDescriber:
         }
         phrases = []
         for write in list(last_writes.values())[:_MAX_WRITES]:
-            is_obvious = write.old is ABSENT and (
-                write.new is ABSENT or _is_literal(self._right_side)
-            )
-            if write.new is not OPAQUE and not is_obvious:
+            if write.new is not OPAQUE and not self._is_obvious(write):
                 target = self._format_target(write, owner=parts[write.target])
                 phrases.append(format_change(target, write.old, write.new))
         return phrases
+
+    def _is_obvious(self, write: Write) -> bool:
+        """Return whether a write replaced nothing, and stored either a literal or nothing."""
+        if write.old is not ABSENT:
+            return False
+        return write.new is ABSENT or _is_literal(self._right_side)
 
     def _format_target(self, write: Write, owner: ast.expr) -> str:
         """Name what was written, as in ``table[5]``. `owner` is the expression for the object."""
@@ -243,14 +246,16 @@ class _LineDescriber:
     def _find_redundant_expressions(self) -> set[ast.AST]:
         """Return the expressions that have no single value, or whose value the result implies."""
         values = self._values
-        redundant = values.mentioned | values.varying
+        redundant_nodes = values.mentioned | values.varying
         if self._right_side is not None:  # it is shown as the new value of the target
-            redundant.add(self._right_side)
+            redundant_nodes.add(self._right_side)
         for node in values.last_values:
             # Once the value of ``self.table[key]`` is given, that of ``self.table`` adds nothing.
             if isinstance(node, _REFERENCES) and node in values.mentioned:
-                redundant.update(part for part in ast.walk(node) if isinstance(part, ast.Attribute))
-        return redundant
+                redundant_nodes.update(
+                    part for part in ast.walk(node) if isinstance(part, ast.Attribute)
+                )
+        return redundant_nodes
 
     def _list_checked_variables(self) -> list[str]:
         """Return "name = value" for the variables and attributes that a condition has read."""

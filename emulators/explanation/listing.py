@@ -54,8 +54,8 @@ def list_lines(
             executions_by_line.setdefault((file, number), []).append(execution)
 
     return [
-        _build_line(history, number, on_line, executions, marked)
-        for (_, number), on_line in executions_by_line.items()
+        _build_line(history, number, line_executions, executions, marked)
+        for (_, number), line_executions in executions_by_line.items()
     ]
 
 
@@ -69,11 +69,15 @@ def _build_line(
     """Build the line with this `number` from the `executions` of the statements that cover it."""
     # The values of a statement go beside its last line.
     ending_here = [other for other in executions if list_code_lines(other.statement)[-1] == number]
-    completed = [other for other in ending_here if not _has_pending_write(history, other)]
-    comment = _compose_comment(completed, history.names)
+    completed_executions = [
+        other for other in ending_here if not _has_pending_write(history, other)
+    ]
+    comment = _compose_comment(completed_executions, history.names)
     if any(_is_followed_by_else(other, step_executions) for other in ending_here):
         comment += ", so the else branch runs"
-    summaries = [summarize_execution(other, history.names) for other in reversed(completed)]
+    summaries = [
+        summarize_execution(other, history.names) for other in reversed(completed_executions)
+    ]
     summary = "; ".join(text for text in summaries if text)
 
     first = executions[0]
@@ -106,9 +110,9 @@ def _compose_comment(executions: Sequence[Execution], names: Names) -> str:
     """Describe a line's innermost execution in full, and only the results of those around it."""
     if not executions:
         return ""
-    *enclosing, innermost = executions
+    *outer_executions, innermost = executions
     texts = [describe_execution(innermost, names)]
-    texts += [describe_result(execution, names) for execution in reversed(enclosing)]
+    texts += [describe_result(execution, names) for execution in reversed(outer_executions)]
     return "; ".join(text for text in texts if text)
 
 

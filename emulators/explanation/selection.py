@@ -215,12 +215,12 @@ def _can_add(execution: Execution, selection: Sequence[Execution]) -> bool:
         if other.parent is execution or execution.parent is other:
             if _count_lines([other, execution]) > MAX_LINES_PER_STEP:
                 return False
-        elif _start_on_same_line(other.statement, execution.statement):
+        elif _is_on_same_line(other.statement, execution.statement):
             return False
     return True
 
 
-def _start_on_same_line(first: Statement, second: Statement) -> bool:
+def _is_on_same_line(first: Statement, second: Statement) -> bool:
     return first.function.file == second.function.file and first.lines[0] == second.lines[0]
 
 

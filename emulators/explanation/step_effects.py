@@ -101,20 +101,20 @@ def _describe_effects_on_values(
     """For each value of the cause's device, say how the cause changed it, or that it did not."""
     executions = graph.get_executions(cause)
     effects = []
-    for watched in values:
-        if watched.subject.device != cause.device:
+    for watched_value in values:
+        if watched_value.subject.device != cause.device:
             continue
-        if changes := [change for change in watched.changes if change.cause is cause]:
-            last = changes[-1]
-            text = describe_change(watched, last.old, last.new)
-            effects.append(StepEffect(text, last.clock, last.execution))
+        if changes := [change for change in watched_value.changes if change.cause is cause]:
+            last_change = changes[-1]
+            text = describe_change(watched_value, last_change.old, last_change.new)
+            effects.append(StepEffect(text, last_change.clock, last_change.execution))
         elif executions:
-            effects.append(_describe_unchanged_value(watched, clock=executions[-1].number))
+            effects.append(_describe_unchanged_value(watched_value, clock=executions[-1].number))
     return effects
 
 
-def _describe_unchanged_value(watched: WatchedValue, clock: int) -> StepEffect:
+def _describe_unchanged_value(watched_value: WatchedValue, clock: int) -> StepEffect:
     """Return an effect such as "term stays 2", with the value as it was at `clock`."""
-    changes = watched.list_changes_until(clock)
+    changes = watched_value.list_changes_until(clock)
     value = changes[-1].new if changes else ABSENT
-    return StepEffect(describe_change(watched, old=value, new=value), clock)
+    return StepEffect(describe_change(watched_value, old=value, new=value), clock)

@@ -26,9 +26,9 @@ def describe_time(history: TraceHistory, time: int, number: int) -> str:
     """Return "In round 2" or "At 0.08 s" for the event or the cause with this time and number."""
     if history.run is None or not history.run.in_rounds:
         return f"At {seconds(time):.2f} s"
-    for earlier in reversed(history.traced_events):
-        if earlier.number < number and earlier.kind == "round":
-            _, _, _, round_number = earlier.event
+    for event in reversed(history.traced_events):
+        if event.number < number and event.kind == "round":
+            _, _, _, round_number = event.event
             return f"In round {round_number}"
     return "In round 1"
 
@@ -78,7 +78,9 @@ def prepare_describer(history: TraceHistory, event: TracedEvent) -> EventDescrib
     """
     if event.kind in ("respond", "refuse"):
         invocations = find_events(history, event.device, "invoke")
-        earlier = [invocation for invocation in invocations if invocation.number < event.number]
-        if earlier:
-            history.describer.note(earlier[-1].event)
+        earlier_invocations = [
+            invocation for invocation in invocations if invocation.number < event.number
+        ]
+        if earlier_invocations:
+            history.describer.note(earlier_invocations[-1].event)
     return history.describer

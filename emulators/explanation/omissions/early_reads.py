@@ -124,10 +124,10 @@ def _find_sends_in_transit(history: TraceHistory, read: Execution) -> list[Trace
 def _is_end_of_batch(history: TraceHistory, read: Execution) -> bool:
     """Return whether an empty read only ends a loop that has just received some messages."""
     receipts = find_events(history, read.cause.device, "receive")
-    earlier = [receipt for receipt in receipts if receipt.clock <= read.number]
-    if not earlier or earlier[-1].time != read.cause.time:
+    earlier_receipts = [receipt for receipt in receipts if receipt.clock <= read.number]
+    if not earlier_receipts or earlier_receipts[-1].time != read.cause.time:
         return False
-    taker = earlier[-1].execution
+    taker = earlier_receipts[-1].execution
     return taker is None or _is_same_poll(read, taker)
 
 

@@ -85,10 +85,10 @@ def _find_lost_subject(
             if not change.is_restart:
                 continue
             restarts = find_events(history, criterion.subject.device, "restart")
-            earlier = [restart for restart in restarts if restart.clock <= change.clock]
-            if earlier:
+            earlier_restarts = [restart for restart in restarts if restart.clock <= change.clock]
+            if earlier_restarts:
                 text = describe_change(history.values[criterion.subject], change.old, change.new)
-                return _RestartLoss(earlier[-1], text, change.execution)
+                return _RestartLoss(earlier_restarts[-1], text, change.execution)
     return None
 
 
@@ -281,9 +281,9 @@ def _draft_transfer_steps(
 ) -> list[StepDraft]:
     """Return the steps that save and install the state, from which collection `name` is missing."""
     size_text = "1 entry" if saved_size == 1 else f"{saved_size} entries"
-    saving = f"copies its state, while {name} has {size_text}"
-    installing = f"takes over that copy, but {name} is empty afterward"
+    save_action = f"copies its state, while {name} has {size_text}"
+    install_action = f"takes over that copy, but {name} is empty afterward"
     return [
-        draft_action_step(history, transfer.saver, saving),
-        draft_action_step(history, transfer.installer, installing),
+        draft_action_step(history, transfer.saver, save_action),
+        draft_action_step(history, transfer.installer, install_action),
     ]

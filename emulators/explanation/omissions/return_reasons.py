@@ -27,11 +27,11 @@ def find_return_reasons(graph: DependenceGraph, end: TracedEvent) -> list[Execut
     while (result := _find_callee_result(reasons[0])) is not None:
         reasons.insert(0, result)
 
-    later = [other for other in exit_point.call.executions if other.number > exit_point.number]
-    jumps = [execution for execution in later if _is_jump(execution)]
+    successors = [other for other in exit_point.call.executions if other.number > exit_point.number]
+    jumps = [execution for execution in successors if _is_jump(execution)]
     if not jumps or exit_point.statement.is_while:
         return reasons
-    if jumps[0] is later[0]:
+    if jumps[0] is successors[0]:
         return [*reasons, jumps[0]]
     # A jump that comes after other work is a decision of its own, and may be the mistake.
     return [jumps[0], *reasons]
@@ -69,11 +69,11 @@ def _find_end_of_receiving(graph: DependenceGraph, call: TracedCall) -> Executio
 
     If there is none, return the very last execution of the call.
     """
-    recent = call.executions[-_MAX_LOOK_BACK:]
-    for execution in reversed(recent):
-        if _stops_receiving(graph, execution, recent) or _asks_for_message(execution):
+    last_executions = call.executions[-_MAX_LOOK_BACK:]
+    for execution in reversed(last_executions):
+        if _stops_receiving(graph, execution, last_executions) or _asks_for_message(execution):
             return execution
-    return recent[-1]
+    return last_executions[-1]
 
 
 def _find_delegate(execution: Execution) -> TracedCall | None:
@@ -92,11 +92,11 @@ def _find_delegate(execution: Execution) -> TracedCall | None:
 
 
 def _stops_receiving(
-    graph: DependenceGraph, execution: Execution, recent: Sequence[Execution]
+    graph: DependenceGraph, execution: Execution, last_executions: Sequence[Execution]
 ) -> bool:
     """Return whether an execution is a condition that left its function, or a loop that receives.
 
-    `recent` are the last executions of the same call.
+    `last_executions` are those of the same call.
     """
     statement = execution.statement
     if statement.kind is not StatementKind.TEST or execution.outcome is None:
@@ -112,8 +112,10 @@ def _stops_receiving(
         return True
     if statement.loop is None or not any(isinstance(node, ast.Break) for node in body):
         return False
-    in_loop = [other for other in recent if other.statement.lines[0] in statement.loop]
-    return any(_asks_for_message(other) for other in in_loop)
+    loop_executions = [
+        other for other in last_executions if other.statement.lines[0] in statement.loop
+    ]
+    return any(_asks_for_message(other) for other in loop_executions)
 
 
 def _asks_for_message(execution: Execution) -> bool:
@@ -150,9 +152,9 @@ def _find_callee_result(execution: Execution) -> Execution | None:
     callees = _list_callees(execution)
     if not callees or execution.statement.kind not in (StatementKind.TEST, StatementKind.RETURN):
         return None
-    *earlier, last = callees[-1].executions
-    if last.statement.kind is not StatementKind.RETURN:
+    *predecessors, final_execution = callees[-1].executions
+    if final_execution.statement.kind is not StatementKind.RETURN:
         return None
-    if earlier and not last.values:
-        return earlier[-1]  # the condition above a plain `return False`
-    return last
+    if predecessors and not final_execution.values:
+        return predecessors[-1]  # the condition above a plain `return False`
+    return final_execution

@@ -98,9 +98,9 @@ def _describe_missing_reply(history: TraceHistory, device: int, last_send: Trace
     receipts = find_events(history, device, "receive")
     if not receipts or receipts[-1].number <= last_send.number:
         return ""
-    received = format_message(receipts[-1].envelope, MAX_MESSAGE_LENGTH)
-    sent = format_message(last_send.envelope, MAX_MESSAGE_LENGTH)
-    return f"It never sent anything after it received {received}. It last sent {sent}."
+    received_text = format_message(receipts[-1].envelope, MAX_MESSAGE_LENGTH)
+    sent_text = format_message(last_send.envelope, MAX_MESSAGE_LENGTH)
+    return f"It never sent anything after it received {received_text}. It last sent {sent_text}."
 
 
 def _describe_unread_message(history: TraceHistory, send: TracedEvent, other_count: int) -> str:

@@ -68,7 +68,7 @@ def _describe_other_devices(
     companions = []
     devices_by_activity: dict[str, list[int]] = {}
     for device in other_devices:
-        if _wait_at_same_statement(history, first_device, device):
+        if _is_at_same_statement(history, first_device, device):
             companions.append(device)
         else:
             devices_by_activity.setdefault(describe_activity(history, device), []).append(device)
@@ -82,7 +82,7 @@ def _describe_other_devices(
         yield f"{name} {activity} (and {len(rest)} more)." if rest else f"{name} {activity}."
 
 
-def _wait_at_same_statement(history: TraceHistory, device: int, other_device: int) -> bool:
+def _is_at_same_statement(history: TraceHistory, device: int, other_device: int) -> bool:
     wait = history.waiting[device]
     other_wait = history.waiting[other_device]
     return wait is not None and other_wait is not None and wait.statement is other_wait.statement

@@ -164,8 +164,10 @@ def _find_callers(graph: DependenceGraph, subject: Subject) -> list[Execution]:
     effect = f"{subject.path[0]}()"
     callers: list[Execution] = []
     for device in _list_devices(history, subject)[:_MAX_DEVICES_FOR_CALLERS]:
-        latest = graph.find_last_executions(device, history.goal_clock)
-        callers += [execution for execution in latest if effect in execution.statement.effects]
+        last_executions = graph.find_last_executions(device, history.goal_clock)
+        callers += [
+            execution for execution in last_executions if effect in execution.statement.effects
+        ]
     callers.sort(key=lambda execution: execution.number, reverse=True)
     return drop_repeated_statements(callers)
 

@@ -82,8 +82,8 @@ def _find_final_action(
     Then the last write is preferred.
     """
     history = graph.history
-    latest = graph.find_last_executions(device, history.goal_clock)
-    candidates = [execution for execution in latest if not is_in_constructor(execution)]
+    last_executions = graph.find_last_executions(device, history.goal_clock)
+    candidates = [execution for execution in last_executions if not is_in_constructor(execution)]
     names_only_devices = all(subject.kind == subjects.DEVICE for subject in all_subjects)
     if names_only_devices and not history.waiting:
         for execution in candidates:

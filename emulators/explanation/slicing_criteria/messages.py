@@ -64,14 +64,14 @@ def _find_writers_of_field_value(
 
 def _find_origin_edges(graph: DependenceGraph, event: TracedEvent | None) -> Iterator[Edge]:
     """Yield edges to the line that caused an event, and to the student's lines that led to it."""
-    responsible = graph.find_responsible_execution(event)
-    if event is None or responsible is None:
+    student_execution = graph.find_responsible_execution(event)
+    if event is None or student_execution is None:
         return
     if event.execution is not None:
         yield Edge(event.execution, DependenceKind.DECIDES)
-    if responsible is not event.execution:  # the event came from provided code
-        yield Edge(responsible, DependenceKind.BEHIND)
-        yield from find_handler_edges(graph, responsible.cause)
+    if student_execution is not event.execution:  # the event came from provided code
+        yield Edge(student_execution, DependenceKind.BEHIND)
+        yield from find_handler_edges(graph, student_execution.cause)
     if event.cause is None:
         return
     if sender := graph.find_responsible_execution(graph.find_send(event.cause)):
@@ -129,8 +129,12 @@ def _find_deferred_handling(graph: DependenceGraph, receipt: Cause) -> list[Exec
     for execution in graph.get_executions(receipt):
         for write in execution.writes:
             if not write.is_attribute and (writer := _find_next_writer(graph.history, write)):
-                later = [other for other in writer.call.executions if other.number >= writer.number]
-                return [other for other in later[:MAX_ALTERNATIVES] if other.cause is writer.cause]
+                successors = [
+                    other for other in writer.call.executions if other.number >= writer.number
+                ]
+                return [
+                    other for other in successors[:MAX_ALTERNATIVES] if other.cause is writer.cause
+                ]
     return []
 
 
@@ -163,8 +167,8 @@ def find_event_criterion(graph: DependenceGraph, subject: Subject) -> SlicingCri
         _, _, _, failure = event.event
         criterion.edges += _find_exception_edges(graph, event, failure.place)
     elif event.kind in ("end", "crash"):
-        if latest := graph.find_last_executions(event.device, event.clock):
-            criterion.edges.append(Edge(latest[0], DependenceKind.DECIDES))
+        if last_executions := graph.find_last_executions(event.device, event.clock):
+            criterion.edges.append(Edge(last_executions[0], DependenceKind.DECIDES))
     elif event.kind in MESSAGE_KINDS:
         send = history.sends.get(history.find_original(event.envelope[SERIAL]))
         criterion.edges += _find_origin_edges(graph, send)
@@ -177,13 +181,13 @@ def _find_exception_edges(
     graph: DependenceGraph, failure: TracedEvent, location: SourceLocation | None
 ) -> list[Edge]:
     """Point to the execution that raised an exception at `location`, or else to the last one."""
-    latest = graph.find_last_executions(failure.device, failure.clock)
+    last_executions = graph.find_last_executions(failure.device, failure.clock)
     if location is not None:
         # The exception may also come from code that ran outside any device, as for a check.
         candidates = graph.find_last_executions(None, len(graph.history.executions))
         if failure.device is not None:
-            candidates = latest + candidates
+            candidates = last_executions + candidates
         for execution in candidates:
             if location.line in execution.statement.lines:
                 return [Edge(execution, DependenceKind.DECIDES)]
-    return [Edge(latest[0], DependenceKind.HANDLES)] if latest else []
+    return [Edge(last_executions[0], DependenceKind.HANDLES)] if last_executions else []

@@ -35,8 +35,8 @@ def is_in_constructor(execution: Execution) -> bool:
 
 def find_recent_action_edges(graph: DependenceGraph, device: int | None, clock: int) -> list[Edge]:
     """Return edges to the last statements before `clock` in which a device wrote or sent."""
-    latest = graph.find_last_executions(device, clock)
-    actions = [execution for execution in latest if execution.writes or execution.events]
+    last_executions = graph.find_last_executions(device, clock)
+    actions = [execution for execution in last_executions if execution.writes or execution.events]
     return list(rank_edges(actions[:_MAX_RECENT_ACTIONS], DependenceKind.LATELY))
 
 
@@ -75,18 +75,19 @@ def find_blocking_conditions(
 
     If no effects are given, any lasting effect counts.
     """
-    latest_first = reversed(graph.get_executions(cause))
-    candidates = [other for other in latest_first if _is_blocking(graph, other, effects)]
+    executions = reversed(graph.get_executions(cause))
+    candidates = [other for other in executions if _is_blocking(graph, other, effects)]
     conditions = [other for other in candidates if not other.statement.is_dispatch]
     if not conditions and not graph.has_had_effect(cause):
         # A test of the message's class counts only if nothing at all has handled the message.
         return drop_repeated_statements(candidates)
 
-    def unlikeliness(condition: Execution) -> tuple[bool, ...]:
+    def compute_sort_key(condition: Execution) -> tuple[bool, ...]:
+        # False sorts first, so filters come first, loops last, and the keys in question win ties.
         is_filter = condition.statement.kind is StatementKind.FILTER
         return not is_filter, has_iterated(condition), not graph.has_seen_keys(condition)
 
-    return drop_repeated_statements(sorted(conditions, key=unlikeliness))
+    return drop_repeated_statements(sorted(conditions, key=compute_sort_key))
 
 
 def _is_blocking(graph: DependenceGraph, execution: Execution, effects: Collection[str]) -> bool:

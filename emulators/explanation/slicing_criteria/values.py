@@ -30,15 +30,15 @@ def find_value_criterion(
 ) -> SlicingCriterion:
     """Return the criterion for a value of a device, as it is in `step` or else at the goal."""
     clock = graph.history.goal_clock
-    watched = graph.history.values[subject]
-    changes = watched.list_changes_until(clock, step)
+    watched_value = graph.history.values[subject]
+    changes = watched_value.list_changes_until(clock, step)
     criterion = SlicingCriterion(subject, changes=changes)
     if changes:
         criterion.edges += _find_restart_edges(graph, subject.device, changes)
         criterion.edges += _find_writer_edges(changes)
         criterion.edges += _find_last_step_edges(graph, subject, changes[-1])
 
-    effects = collect_write_effects(watched)
+    effects = collect_write_effects(watched_value)
     since = changes[-1].clock if changes else -1
     conditions = graph.find_skipping_conditions(effects, subject.device, since, clock)
     criterion.edges += rank_blocking_conditions(conditions)
@@ -52,10 +52,10 @@ def find_value_criterion(
     return criterion
 
 
-def collect_write_effects(watched: WatchedValue) -> set[str]:
+def collect_write_effects(watched_value: WatchedValue) -> set[str]:
     """Return the `Statement.effects`, such as ".term", by which code could change a value."""
-    names = [key for key in watched.path if isinstance(key, str)]
-    names += attribute_names_in(watched.value)
+    names = [key for key in watched_value.path if isinstance(key, str)]
+    names += attribute_names_in(watched_value.value)
     return {f".{name.lstrip('_')}" for name in names}
 
 
@@ -110,12 +110,14 @@ def _is_never_updated(changes: Sequence[ValueChange]) -> bool:
     """Return whether a value is missing or initial, or no line of the program has changed it."""
     if not changes:
         return True
-    last = changes[-1]
-    if last.is_untraced:
+    last_change = changes[-1]
+    if last_change.is_untraced:
         return False
     if all(change.execution is None for change in changes):
         return True
-    return last.old is ABSENT and (last.execution is None or is_in_constructor(last.execution))
+    writer = last_change.execution
+    is_first_value = last_change.old is ABSENT
+    return is_first_value and (writer is None or is_in_constructor(writer))
 
 
 def _find_ineffective_write_edges(
@@ -127,8 +129,10 @@ def _find_ineffective_write_edges(
     """
     subject = criterion.subject
     changers = {change.execution for change in criterion.changes}
-    latest = graph.find_last_executions(subject.device, graph.history.goal_clock)
-    writers = [other for other in latest if other not in changers and _writes_to(other, effects)]
+    last_executions = graph.find_last_executions(subject.device, graph.history.goal_clock)
+    writers = [
+        other for other in last_executions if other not in changers and _writes_to(other, effects)
+    ]
     if not writers:
         return
     yield from rank_edges(writers[:MAX_ALTERNATIVES], DependenceKind.LEAVES)

@@ -34,8 +34,8 @@ class Gaps:
 
         That is so if its statement ran again, or if one of its variables was assigned again.
         """
-        untraced = self._collect_untraced(later.cause.device, earlier.number, later.number)
-        return any(_supersedes(statement, earlier.statement) for statement in untraced)
+        gap_statements = self._collect_untraced(later.cause.device, earlier.number, later.number)
+        return any(_supersedes(statement, earlier.statement) for statement in gap_statements)
 
     def drop_superseded(self, earlier: Sequence[Execution], later: Execution) -> list[Execution]:
         """Return the `earlier` executions that no gap before `later` has superseded.
@@ -44,15 +44,15 @@ class Gaps:
         """
         if not self:
             return list(earlier)
-        remaining = []
-        untraced: set[Statement] = set()
+        valid_executions = []
+        gap_statements: set[Statement] = set()
         end = later.number
         for execution in earlier:
-            untraced |= self._collect_untraced(later.cause.device, execution.number, end)
+            gap_statements |= self._collect_untraced(later.cause.device, execution.number, end)
             end = execution.number
-            if not any(_supersedes(statement, execution.statement) for statement in untraced):
-                remaining.append(execution)
-        return remaining
+            if not any(_supersedes(statement, execution.statement) for statement in gap_statements):
+                valid_executions.append(execution)
+        return valid_executions
 
     def is_last_write(self, write: Write, reader: Execution, key: object) -> bool:
         """Return whether a write from before a gap is certainly the one that `reader` sees.
@@ -66,17 +66,17 @@ class Gaps:
         # The snapshots show only a part of what is read, and the rest may have changed.
         changes = {effect for effect in write.execution.statement.effects if _is_change(effect)}
         device = reader.cause.device
-        untraced = self._collect_untraced(device, write.execution.number, reader.number)
-        return all(changes.isdisjoint(statement.effects) for statement in untraced)
+        gap_statements = self._collect_untraced(device, write.execution.number, reader.number)
+        return all(changes.isdisjoint(statement.effects) for statement in gap_statements)
 
     def _collect_untraced(self, device: int | None, start: int, end: int) -> set[Statement]:
         """Return the statements that a device ran in the gaps between two execution numbers."""
         first_gap = bisect_right(self._ends, start)
         end_gap = bisect_right(self._ends, end)
-        untraced: set[Statement] = set()
+        gap_statements: set[Statement] = set()
         for by_device in self._statements[first_gap:end_gap]:
-            untraced.update(by_device.get(device, ()))
-        return untraced
+            gap_statements.update(by_device.get(device, ()))
+        return gap_statements
 
 
 def _supersedes(statement: Statement, earlier: Statement) -> bool:

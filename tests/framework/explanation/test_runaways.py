@@ -39,13 +39,13 @@ class Node(Device):
 def traced(monkeypatch):
     """The number of statements that were traced for each explanation."""
     counts = []
-    chain = queries.chain
+    chain = queries.build_chain
 
     def count_and_chain(history, *arguments):
         counts.append(len(history.executions))
         return chain(history, *arguments)
 
-    monkeypatch.setattr(queries, "chain", count_and_chain)
+    monkeypatch.setattr(queries, "build_chain", count_and_chain)
     return counts
 
 
