@@ -1,212 +1,338 @@
-"""Dynamic dependence graph of a traced run: what each execution of a statement depends on.
+"""The dynamic dependence graph of a traced run: what each execution of a statement depends on.
 
-Beside data and control dependences it has potential ones (Gyimóthy, Beszédes and Forgács 1999):
-from a read to the conditions that have skipped a write of that attribute.
+Besides data and control dependences, it has *potential* ones (Gyimóthy, Beszédes and Forgács 1999).
+These lead from a read to the conditions that have skipped a write of the same attribute or
+variable. It also has weak edges to neighboring statements, because a line that is missing from the
+program has no dependences of its own.
 """
 
 from __future__ import annotations
 
 import ast
 from bisect import bisect_left
-from collections.abc import Iterator
-from itertools import islice
-from operator import attrgetter
+from collections.abc import Iterator, Sequence
 
 from emulators.events.snapshots import OPAQUE
 from emulators.explanation.dependence_kinds import DependenceKind, Edge, rank_edges
-from emulators.explanation.execution_traits import (
-    find_restart_write,
+from emulators.explanation.execution_traits import find_restart_write
+from emulators.explanation.history_search import (
+    MAX_LOOK_BACK,
+    STABLE,
+    HistorySearch,
+    list_preceding,
+    sort_latest_first,
 )
-from emulators.explanation.history_search import STABLE, HistorySearch
 from emulators.explanation.tracing.calls import TracedCall
-from emulators.explanation.tracing.executions import (
-    MESSAGE,
-    Execution,
-    Write,
-)
+from emulators.explanation.tracing.executions import MESSAGE, Cause, Execution, Write
 from emulators.explanation.tracing.statements import Statement, StatementKind
 
-_number = attrgetter("number")
-_FAR_BACK = 400
-"""Executions that a search for the last one of some kind looks at."""
 FRAMEWORK_ATTRIBUTES = frozenset(
     {"medium", "index", "number_of_devices", "id", "source", "destination"}
 )
-_LATE = 40
-_MOST_OF_KIND = 4
+"""The attributes that the framework sets, so that no line of the program is responsible."""
+
+# How many edges of one kind lead away from an execution.
+_MAX_ASSIGNMENTS = 4
+_MAX_WRITERS = 5
+_MAX_SKIPPED_ASSIGNMENTS = 3
+_MAX_SKIPPED_WRITES = 4
+_MAX_SENDERS = 3
+_MAX_RESULTS = 2
+_MAX_NEIGHBORS = 8
+
+_MAX_WRITE_LOOK_BACK = 40
+_MAX_RETURN_LOOK_BACK = 20
+_BEFORE_RUN = -1
+"""A clock that is earlier than all executions."""
 
 
 class DependenceGraph(HistorySearch):
-    """The dependences in a history, which are found when they are asked for."""
+    """The dependences between the executions of a history. They are computed on demand."""
 
     def find_dependences(self, execution: Execution) -> Iterator[Edge]:
-        """Return what an execution depends on, and the executions beside it."""
-        whole = execution
-        while whole.parent is not None:
-            whole = whole.parent
-        if whole is not execution:
-            yield Edge(whole, DependenceKind.FILTER)
-        call = execution.call
-        place = bisect_left(call.executions, whole.number, key=_number)
-        earlier = call.executions[max(0, place - _FAR_BACK) : place][::-1]
-        earlier = self.history.gaps.drop_superseded(earlier, execution)
-        yield from self._of_variables(execution, earlier)
-        yield from self._of_attributes(execution)
-        yield from self._of_control(execution, earlier)
-        yield from self._of_inner(execution)
-        messages = (
-            self.find_responsible_execution(self.find_send(cause))
-            for cause in execution.messages[:-_MOST_OF_KIND:-1]
-        )
-        yield from rank_edges(filter(None, messages), DependenceKind.SENDER)
-        yield from rank_edges(self._origins_at_sender(execution), DependenceKind.SAME_VALUE)
-        sides = {
-            DependenceKind.BEFORE: earlier[:8],
-            DependenceKind.AFTER: call.executions[place + 1 : place + 9],
-        }
-        for link, side in sides.items() if not execution.statement.function.is_body else ():
-            yield from rank_edges((other for other in side if other.cause is execution.cause), link)
+        """Yield the edges to everything that an execution depends on, and to its neighbors."""
+        outermost = execution.outermost
+        if outermost is not execution:
+            yield Edge(outermost, DependenceKind.FILTER)
 
-    def _origins_at_sender(self, execution: Execution) -> Iterator[Execution]:
-        """Yield where a sender has stored the value that an execution copies out of its message."""
+        preceding = list_preceding(execution.call.executions, outermost.number)
+        preceding = self.history.gaps.drop_superseded(preceding, execution)
+
+        yield from self._find_variable_edges(execution, preceding)
+        yield from self._find_attribute_edges(execution)
+        yield from rank_edges(_find_controls(execution, preceding), DependenceKind.CONTROL)
+        yield from self._find_entry_edges(execution)
+        yield from rank_edges(self._find_filters(execution), DependenceKind.FILTER)
+        yield from _find_callee_edges(execution)
+        yield from rank_edges(self._find_senders(execution), DependenceKind.SENDER)
+        yield from rank_edges(self._find_origins_of_copies(execution), DependenceKind.SAME_VALUE)
+        yield from _find_neighbor_edges(execution, preceding)
+
+    # -- variables
+
+    def _find_variable_edges(
+        self, execution: Execution, preceding: list[Execution]
+    ) -> Iterator[Edge]:
+        """Yield the edges for the variables that an execution reads.
+
+        `preceding` are the executions before it in the same call, the latest first.
+        """
+        statement = execution.statement
+        for name in statement.read_names:
+            if statement.kind is StatementKind.FILTER and name in statement.bound_names:
+                continue  # it is a variable of the comprehension itself
+            if assignments := self._find_assignments(execution, name, preceding):
+                yield from rank_edges(assignments, DependenceKind.VARIABLE)
+            elif edge := self._find_nonlocal_source(execution, name):
+                yield edge
+            conditions = self._find_skipped_assignments(name, preceding)
+            yield from rank_edges(conditions, DependenceKind.SKIPPED_HERE)
+
+    def _find_assignments(
+        self, execution: Execution, name: str, preceding: list[Execution]
+    ) -> list[Execution]:
+        """Return the executions in the same call that gave a variable its value, the latest first.
+
+        Usually that is only the last assignment. If that is an update like ``total += 1``, the
+        assignments by other statements count too, if they are too old to be in `preceding`.
+        """
+        latest = _find_first_assignment(name, preceding)
+        assignments = [latest] if latest else []
+        if latest and name not in latest.statement.read_names:
+            return assignments
+        if len(execution.call.executions) <= MAX_LOOK_BACK and not self.history.gaps:
+            return assignments  # `preceding` has all that came before in this call
+
+        assignments += self._find_distant_assignments(execution, name, preceding)
+        if not assignments or self.history.gaps.is_superseded(assignments[0], execution):
+            return []
+        is_update = name in assignments[0].statement.read_names
+        limit = _MAX_ASSIGNMENTS if is_update else 1
+        return assignments[:limit]
+
+    def _find_distant_assignments(
+        self, execution: Execution, name: str, preceding: list[Execution]
+    ) -> list[Execution]:
+        """Return the last assignment to a variable by each statement that is not in `preceding`.
+
+        Only assignments in the same call as `execution`, and before it, count.
+        """
+        call = execution.call
+        device = execution.cause.device
+        recent_statements = {other.statement for other in preceding}
+        assignments = []
+        for statement in call.function.statements:
+            if name not in statement.bound_names or statement in recent_statements:
+                continue
+            for assignment in self._list_recent_executions(statement, device, execution.number):
+                if assignment.call is call:
+                    assignments.append(assignment)
+                    break
+        return sort_latest_first(assignments)
+
+    def _find_nonlocal_source(self, execution: Execution, name: str) -> Edge | None:
+        """Return the edge for a variable that is a parameter, or is from an enclosing scope."""
+        call = execution.call
+        if name in call.function.parameters:
+            if name == "self" or call.caller is None or not _is_real_caller(call.caller):
+                return None
+            return Edge(call.caller, DependenceKind.ARGUMENT)
+
+        assignment = self._find_enclosing_assignment(execution, name)
+        if assignment is None:
+            return None
+        if assignment.statement.function.is_body:
+            return Edge(assignment, DependenceKind.CONSTANT)
+        return Edge(assignment, DependenceKind.VARIABLE)
+
+    def _find_enclosing_assignment(self, execution: Execution, name: str) -> Execution | None:
+        """Return the last assignment to a variable in an enclosing function, class or file."""
+        call = execution.call.enclosing_call
+        while call is not None:
+            preceding = list_preceding(call.executions, execution.number)
+            assignment = _find_first_assignment(name, preceding)
+            if assignment is not None:
+                is_superseded = self.history.gaps.is_superseded(assignment, execution)
+                return None if is_superseded else assignment
+            call = call.enclosing_call
+        return self.find_constant(name)
+
+    def _find_skipped_assignments(self, name: str, preceding: list[Execution]) -> list[Execution]:
+        """Return the conditions that have skipped assigning a variable since it was last assigned.
+
+        `preceding` and the result have the latest execution first. Each statement appears once.
+        """
+        assignment = _find_first_assignment(name, preceding)
+        if assignment is None:
+            return []
+        since_assignment = preceding[: preceding.index(assignment)]
+        conditions: dict[Statement, Execution] = {}
+        for execution in reversed(since_assignment):
+            if f"={name}" in self.find_skipped_effects(execution):
+                conditions[execution.statement] = execution
+        return list(reversed(conditions.values()))[:_MAX_SKIPPED_ASSIGNMENTS]
+
+    # -- attributes and items
+
+    def _find_attribute_edges(self, execution: Execution) -> Iterator[Edge]:
+        """Yield the edges for the attributes and items that an execution reads."""
+        device = execution.cause.device
+        last_write_clocks: dict[str, int] = {}
+        attribute = ""
+        for name, write in execution.reads:
+            # The read of an item has no name. It counts for the attribute that was read before it.
+            attribute = name.lstrip("_") or attribute
+            if name and attribute in FRAMEWORK_ATTRIBUTES:
+                continue
+            yield from self._find_read_edges(name, write, device)
+            clock = _BEFORE_RUN if write is None else write.execution.number
+            last_write_clocks[attribute] = max(clock, last_write_clocks.get(attribute, _BEFORE_RUN))
+
+        for attribute, clock in last_write_clocks.items():
+            conditions = self.find_skipping_conditions(
+                [f".{attribute}"], device, since=clock, before=execution.number
+            )
+            yield from rank_edges(conditions[:_MAX_SKIPPED_WRITES], DependenceKind.SKIPPED)
+
+    def _find_read_edges(
+        self, name: str, write: Write | None, device: int | None
+    ) -> Iterator[Edge]:
+        """Yield the edges for one read by a device, given the last write to what it reads.
+
+        `name` is that of the attribute, or "" for an item.
+        """
+        if write is None:
+            constant = self.find_constant(name, device) if name else None
+            if constant is not None:
+                yield Edge(constant, DependenceKind.CONSTANT)
+            return
+        if find_restart_write(write) is not None:
+            declaration = self.find_constant(STABLE, device)
+            if declaration is not None:
+                yield Edge(declaration, DependenceKind.LOST)
+        yield from _list_writer_edges(write)
+
+    # -- control
+
+    def _find_entry_edges(self, execution: Execution) -> Iterator[Edge]:
+        """Yield the edge to what made a function run: its caller, a sender, or a timer's start."""
+        cause = execution.cause
+        caller = execution.call.caller
+        if caller is not None and _is_real_caller(caller):
+            yield Edge(caller, DependenceKind.CALLER)
+        elif cause.kind == MESSAGE and (sender := self._find_sender(cause)):
+            # The sender of a message that the statement itself reads has rank 0.
+            yield Edge(sender, DependenceKind.SENDER, rank=1)
+        elif cause.origin is not None:
+            yield Edge(cause.origin, DependenceKind.TIMER)
+
+    def _find_filters(self, execution: Execution) -> list[Execution]:
+        """Return the last failed condition of an execution's comprehensions, and the very last."""
+        children = execution.children or []
+        filters = self._prefer_keys([child for child in children if isinstance(child, Execution)])
+        if not filters:
+            return []
+        last_filter = filters[-1]
+        failed_filters = [condition for condition in filters if not condition.outcome]
+        if failed_filters and failed_filters[-1] is not last_filter:
+            return [failed_filters[-1], last_filter]
+        return [last_filter]
+
+    # -- messages
+
+    def _find_sender(self, message: Cause) -> Execution | None:
+        """Return the execution that is responsible for the sending of a received message."""
+        return self.find_responsible_execution(self.find_send(message))
+
+    def _find_senders(self, execution: Execution) -> Iterator[Execution]:
+        """Yield the senders of the last few messages that an execution reads, the latest first."""
+        for message in reversed(execution.messages[-_MAX_SENDERS:]):
+            if sender := self._find_sender(message):
+                yield sender
+
+    def _find_origins_of_copies(self, execution: Execution) -> Iterator[Execution]:
+        """Yield the sender's writes of the values that an execution copies out of a message."""
         if not execution.writes or not execution.messages:
             return
         send = self.find_send(execution.messages[-1])
         if send is None or send.execution is None:
             return
-        copied = [write.new for write in execution.writes if write.new is not OPAQUE]
-        for _, write in send.execution.reads:
-            if write is not None and write.new in copied:
-                yield write.execution
-
-    def _of_variables(self, execution: Execution, earlier: list[Execution]) -> Iterator[Edge]:
-        call, statement = execution.call, execution.statement
-        for name in statement.read_names:
-            if statement.kind is StatementKind.FILTER and name in statement.bound_names:
-                continue
-            binder = next((other for other in earlier if _binds(other, name)), None)
-            if binders := self._binders(execution, name, binder, earlier):
-                yield from rank_edges(binders, DependenceKind.VARIABLE)
-            elif name in call.function.parameters:
-                if call.caller is not None and name != "self" and _can_call(call.caller):
-                    yield Edge(call.caller, DependenceKind.ARGUMENT)
-            elif outer := self._outer_binder(execution, name):
-                yield Edge(
-                    outer,
-                    DependenceKind.CONSTANT
-                    if outer.statement.function.is_body
-                    else DependenceKind.VARIABLE,
-                )
-            since = earlier[: earlier.index(binder)] if binder in earlier else ()
-            skipping = {
-                other.statement: other
-                for other in reversed(since)
-                if f"={name}" in self.find_skipped_effects(other)
-            }
-            yield from rank_edges(
-                [*skipping.values()][:-_MOST_OF_KIND:-1], DependenceKind.SKIPPED_HERE
-            )
-
-    def _binders(
-        self, execution: Execution, name: str, nearest: Execution | None, earlier: list[Execution]
-    ) -> list[Execution]:
-        """Return the last execution that has bound a variable, which may be the `nearest` one.
-
-        If that has only updated the variable, also return the other statements that have bound it
-        too long ago to be among the `earlier` executions.
-        """
-        call, device = execution.call, execution.cause.device
-        binders = [nearest] if nearest else []
-        has_distant_past = len(call.executions) > _FAR_BACK or self.history.gaps
-        if not has_distant_past or (nearest and name not in nearest.statement.read_names):
-            return binders
-        recent = {other.statement for other in earlier}
-        distant: list[Execution] = []
-        for statement in call.function.statements:
-            if name in statement.bound_names and statement not in recent:
-                executions = self.executions_of(statement, device, execution.number)
-                distant += islice((other for other in executions if other.call is call), 1)
-        binders += sorted(distant, key=_number, reverse=True)
-        if not binders or self.history.gaps.is_superseded(binders[0], execution):
-            return []
-        is_update = name in binders[0].statement.read_names
-        return binders[:_MOST_OF_KIND] if is_update else binders[:1]
-
-    def _outer_binder(self, execution: Execution, name: str) -> Execution | None:
-        outer, before = execution.call.parent, execution.number
-        while outer is not None:
-            end = bisect_left(outer.executions, before, key=_number)
-            for other in reversed(outer.executions[max(0, end - _FAR_BACK) : end]):
-                if _binds(other, name):
-                    return None if self.history.gaps.is_superseded(other, execution) else other
-            outer = outer.parent
-        return self.find_constant(name)
-
-    def _of_attributes(self, execution: Execution) -> Iterator[Edge]:
-        since: dict[str, int] = {}
-        last, device = "", execution.cause.device
-        for name, write in execution.reads:
-            last = name.lstrip("_") or last
-            if name and last in FRAMEWORK_ATTRIBUTES:
-                continue
-            if write is None and name and (constant := self.find_constant(name, device)):
-                yield Edge(constant, DependenceKind.CONSTANT)
-            if find_restart_write(write) and (declared := self.find_constant(STABLE, device)):
-                yield Edge(declared, DependenceKind.LOST)
-            since[last] = max(since.get(last, -1), -1 if write is None else write.execution.number)
-            yield from _writers(write)
-        for name, number in since.items():
-            conditions = self.find_skipping_conditions(
-                [f".{name}"], execution.cause.device, number, execution.number
-            )
-            yield from rank_edges(conditions[:_MOST_OF_KIND], DependenceKind.SKIPPED)
-
-    def _of_control(self, execution: Execution, earlier: list[Execution]) -> Iterator[Edge]:
-        controls = execution.statement.controls
-        found: list[Execution] = []
-        for other in earlier if controls else ():
-            if other.statement in controls and all(
-                other.statement is not known.statement for known in found
-            ):
-                found.append(other)
-                if other.statement is controls[0]:  # what lies before it is of another turn
-                    break
-        yield from rank_edges(found, DependenceKind.CONTROL)
-        cause, caller = execution.cause, execution.call.caller
-        if caller is not None and _can_call(caller):
-            yield Edge(caller, DependenceKind.CALLER)
-        elif cause.kind == MESSAGE and (
-            sender := self.find_responsible_execution(self.find_send(cause))
-        ):
-            yield Edge(sender, DependenceKind.SENDER, 1)
-        elif cause.origin is not None:
-            yield Edge(cause.origin, DependenceKind.TIMER)
-
-    def _of_inner(self, execution: Execution) -> Iterator[Edge]:
-        inner = execution.children or []
-        filters = [part for part in inner if isinstance(part, Execution)]
-        chosen = self.preferred(filters)
-        failed = [part for part in chosen if not part.outcome]
-        yield from rank_edges([*dict.fromkeys([*failed[-1:], *chosen[-1:]])], DependenceKind.FILTER)
-        calls = [
-            part for part in inner[-_FAR_BACK:] if isinstance(part, TracedCall) and part.executions
-        ]
-        latest = {call.function: call for call in calls}
-        for call in latest.values():
-            if execution.statement.uses_result:
-                results = [
-                    part
-                    for part in call.executions[-20:]
-                    if part.statement.kind is StatementKind.RETURN
-                ]
-                yield from rank_edges(
-                    results[:-3:-1] or call.executions[-1:], DependenceKind.RESULT
-                )
-            yield from rank_edges(call.executions[:8], DependenceKind.CALLEE)
+        written_values = [write.new for write in execution.writes if write.new is not OPAQUE]
+        for _, senders_write in send.execution.reads:
+            if senders_write is not None and senders_write.new in written_values:
+                yield senders_write.execution
 
 
-def _can_call(caller: Execution) -> bool:
-    """Return False for a constant's definition that only appears to have made a call.
+def _find_first_assignment(name: str, executions: Sequence[Execution]) -> Execution | None:
+    """Return the first execution in a list that assigns a variable, also by means of ``:=``."""
+    for execution in executions:
+        if name in execution.statement.bound_names:
+            return execution
+        if any(key == name for key, _ in execution.values):
+            return execution
+    return None
+
+
+def _find_controls(execution: Execution, preceding: Sequence[Execution]) -> list[Execution]:
+    """Return the last execution of each statement that decides whether this execution runs.
+
+    `preceding` are the executions before it in the same call, the latest first.
+    """
+    controls = execution.statement.controls
+    last_executions: dict[Statement, Execution] = {}
+    for candidate in preceding:
+        if candidate.statement in controls:
+            last_executions.setdefault(candidate.statement, candidate)
+            if candidate.statement is controls[0]:  # anything earlier is from another iteration
+                break
+    return list(last_executions.values())
+
+
+def _find_callee_edges(execution: Execution) -> Iterator[Edge]:
+    """Yield the edges into the last call that an execution has made of each function."""
+    children = execution.children or []
+    last_calls = {
+        child.function: child
+        for child in children[-MAX_LOOK_BACK:]
+        if isinstance(child, TracedCall) and child.executions
+    }
+    for call in last_calls.values():
+        if execution.statement.uses_result:
+            yield from rank_edges(_find_results(call), DependenceKind.RESULT)
+        yield from rank_edges(call.executions[:_MAX_NEIGHBORS], DependenceKind.CALLEE)
+
+
+def _find_results(call: TracedCall) -> list[Execution]:
+    """Return a call's last returns and yields, the latest first, or else its last execution."""
+    results = [
+        execution
+        for execution in reversed(call.executions[-_MAX_RETURN_LOOK_BACK:])
+        if execution.statement.kind is StatementKind.RETURN
+    ]
+    if not results:
+        return [call.executions[-1]]
+    return results[:_MAX_RESULTS]
+
+
+def _find_neighbor_edges(execution: Execution, preceding: Sequence[Execution]) -> Iterator[Edge]:
+    """Yield the edges to the executions around one, in the same call and for the same cause.
+
+    `preceding` are the executions before it in that call, the latest first.
+    """
+    if execution.statement.function.is_body:
+        return
+    executions = execution.call.executions
+    index = bisect_left(executions, execution.outermost.number, key=lambda other: other.number)
+    following = executions[index + 1 : index + 1 + _MAX_NEIGHBORS]
+
+    before = [other for other in preceding[:_MAX_NEIGHBORS] if other.cause is execution.cause]
+    after = [other for other in following if other.cause is execution.cause]
+    yield from rank_edges(before, DependenceKind.BEFORE)
+    yield from rank_edges(after, DependenceKind.AFTER)
+
+
+def _is_real_caller(caller: Execution) -> bool:
+    """Return False for the definition of a constant that only appears to have made a call.
 
     Definitions of classes and functions are not traced. So the calls of their decorators and of
     `__init_subclass__` are attributed to whichever statement precedes them in the file.
@@ -214,40 +340,63 @@ def _can_call(caller: Execution) -> bool:
     statement = caller.statement
     if not statement.function.is_body:
         return True
-    return any(isinstance(node, ast.Call) for root in statement.nodes for node in ast.walk(root))
+    return any(_contains_call(node) for node in statement.nodes)
 
 
-def _binds(execution: Execution, name: str) -> bool:
-    return name in execution.statement.bound_names or any(
-        part == name for part, _ in execution.values
-    )
+def _contains_call(root: ast.AST) -> bool:
+    return any(isinstance(node, ast.Call) for node in ast.walk(root))
 
 
-def _writers(last: Write | None) -> Iterator[Edge]:
-    """Return the executions behind the last writes of something, each statement once."""
-    found: dict[tuple[DependenceKind, Statement], Edge] = {}
-    for write in _recent_and_rare_writes(last):
-        if len(found) > _MOST_OF_KIND:
+def _list_writer_edges(last_write: Write) -> list[Edge]:
+    """Return edges to the last writers of an attribute or collection.
+
+    A statement has at most one edge of each kind.
+    """
+    edges: dict[tuple[DependenceKind, Statement], Edge] = {}
+    change_count = 0
+    for write in _iter_recent_and_rare_writes(last_write):
+        kind = _classify_write(write)
+        key = (kind, write.execution.statement)
+        if key in edges:
+            continue
+        edges[key] = Edge(write.execution, kind, rank=change_count)
+        if kind is DependenceKind.ATTRIBUTE:
+            change_count += 1
+        if len(edges) == _MAX_WRITERS:
             break
-        writer = write.execution
-        link = DependenceKind.ATTRIBUTE if write.has_changed else DependenceKind.SAME_VALUE
-        link = DependenceKind.FIRST_VALUE if writer.statement.function.name == "__init__" else link
-        rank = sum(kind is DependenceKind.ATTRIBUTE for kind, _ in found)
-        found.setdefault((link, writer.statement), Edge(writer, link, rank))
-    return iter(found.values())
+    return list(edges.values())
 
 
-def _recent_and_rare_writes(write: Write | None) -> Iterator[Write]:
-    """Yield the last writes of something, and then the last change by each other statement."""
-    for _ in range(_LATE):
-        if write is None:
-            return
+def _classify_write(write: Write) -> DependenceKind:
+    """Return the kind of the edge that leads from a read to this write."""
+    if _is_in_constructor(write):
+        return DependenceKind.FIRST_VALUE
+    if write.has_changed:
+        return DependenceKind.ATTRIBUTE
+    return DependenceKind.SAME_VALUE
+
+
+def _is_in_constructor(write: Write) -> bool:
+    return write.execution.statement.function.name == "__init__"
+
+
+def _iter_recent_and_rare_writes(last_write: Write) -> Iterator[Write]:
+    """Yield the recent writes to an attribute or collection, and then older ones, latest first.
+
+    Of the older writes, only the last one by each statement counts, and only if it is a change.
+    """
+    write = last_write
+    for _ in range(_MAX_WRITE_LOOK_BACK):
         yield write
+        if write.previous is None:
+            return
         write = write.previous
-    if write is None or write.older is None:
+
+    if write.earlier_writes is None:
         return
-    older = sorted(write.older.by_statement.values(), key=lambda other: -other.execution.number)
-    for other in older:
-        is_setup = other.execution.statement.function.name == "__init__"
-        if other.execution.number <= write.execution.number and other.has_changed and not is_setup:
+    indexed_writes = list(write.earlier_writes.by_statement.values())
+    indexed_writes.sort(key=lambda other: other.execution.number, reverse=True)
+    for other in indexed_writes:
+        is_older = other.execution.number <= write.execution.number
+        if is_older and other.has_changed and not _is_in_constructor(other):
             yield other

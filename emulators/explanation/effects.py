@@ -1,6 +1,7 @@
-"""What the code that a condition skips could have done, including the functions that it calls.
+"""Works out what the code that a condition skips could have done, including through its calls.
 
-Effects are named as in `statements.effects_of`. Calls are resolved by name alone.
+`tracing.statements` describes how effects are written. Calls are resolved by name alone, so a call
+has the effects of all functions with that name.
 """
 
 from __future__ import annotations
@@ -14,12 +15,12 @@ from emulators.inspection.source import cached_source_lines, syntax_tree_or_empt
 
 
 def parse_functions(file: str) -> list[SourceFunction]:
-    """Return the functions of a file that is not traced, without their statements."""
+    """Return the functions of a file that is not traced. They have effects, but no statements."""
     source = cached_source_lines(file)
-    nodes = ast.walk(syntax_tree_or_empty("".join(source)))
+    tree = syntax_tree_or_empty("".join(source))
     return [
-        SourceFunction(node.name, file, source, node, [])
-        for node in nodes
+        SourceFunction(node.name, file, source, node, statements=[])
+        for node in ast.walk(tree)
         if isinstance(node, ast.FunctionDef)
     ]
 
@@ -28,32 +29,36 @@ class EffectAnalysis:
     """The possible effects of the code in some files, each given as the list of its functions."""
 
     def __init__(self, files: Iterable[Sequence[SourceFunction]]) -> None:
-        self._of_call: dict[str, set[str]] = defaultdict(set)
-        self._closures: dict[frozenset[str], frozenset[str]] = {}
+        self._effects_by_call: dict[str, set[str]] = defaultdict(set)
+        self._closures: dict[frozenset[str], frozenset[str]] = {}  # a cache of `_follow_calls`
         for functions in files:
             for function in functions:
-                self._add(function)
+                self._add_function(function)
 
-    def _add(self, function: SourceFunction) -> None:
+    def _add_function(self, function: SourceFunction) -> None:
+        """Record the direct effects of calling a function, or of calling a class by its name."""
         if not function.is_body:
             # A function's local variables mean nothing to its caller.
-            visible = (effect for effect in function.effects if not effect.startswith("="))
-            self._of_call[f"{function.name}()"].update(visible)
-        elif function.class_name:  # to construct an object is also to construct its bases
-            self._of_call[f"{function.class_name}()"].update(f"{base}()" for base in function.bases)
+            effects = [effect for effect in function.effects if not effect.startswith("=")]
+            self._effects_by_call[f"{function.name}()"].update(effects)
+        elif function.class_name:
+            # Constructing an object also counts as constructing each of its bases.
+            effects = [f"{base}()" for base in function.bases]
+            self._effects_by_call[f"{function.class_name}()"].update(effects)
 
     def find_skipped(self, statement: Statement, outcome: bool) -> frozenset[str]:
         """Return the effects of the code that a condition skips when it has this outcome."""
-        direct = statement.skips.get(outcome, frozenset())
-        if direct not in self._closures:
-            self._closures[direct] = self._with_callees(direct)
-        return self._closures[direct]
+        direct_effects = statement.skipped_effects.get(outcome, frozenset())
+        if direct_effects not in self._closures:
+            self._closures[direct_effects] = self._follow_calls(direct_effects)
+        return self._closures[direct_effects]
 
-    def _with_callees(self, direct: frozenset[str]) -> frozenset[str]:
-        effects = set(direct)
-        pending = list(direct)
-        while pending:
-            further = self._of_call.get(pending.pop(), set()) - effects
-            effects |= further
-            pending.extend(further)
+    def _follow_calls(self, direct_effects: frozenset[str]) -> frozenset[str]:
+        """Return some effects together with those of all the functions that they lead to."""
+        effects = set(direct_effects)
+        worklist = list(direct_effects)
+        while worklist:
+            callee_effects = self._effects_by_call.get(worklist.pop(), set())
+            worklist.extend(callee_effects - effects)
+            effects |= callee_effects
         return frozenset(effects)

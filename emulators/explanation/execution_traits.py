@@ -1,81 +1,98 @@
-"""What can be told about a single execution."""
+"""Small questions about one execution or write, which need no search through the whole history."""
 
 from __future__ import annotations
 
 import ast
 from bisect import bisect_left
-from operator import attrgetter
 
 from emulators.events.snapshots import OPAQUE
-from emulators.explanation.tracing.executions import (
-    BATCH,
-    OUTSIDE,
-    Execution,
-    Write,
-)
+from emulators.explanation.tracing.executions import BATCH, OUTSIDE, Execution, Write
 from emulators.explanation.tracing.statements import StatementKind
 
-_number = attrgetter("number")
-_LATE = 40
+_MAX_ITERATION_LENGTH = 40
+"""How many executions back the start of an iteration is looked for."""
 
 
 def is_idle(execution: Execution) -> bool:
-    """Return whether an execution only takes messages, waits, or asks if there is one."""
-    if (
-        execution.writes
-        or execution.events
-        or execution.children
-        or execution.cause.kind == OUTSIDE
-    ):
+    """Return whether an execution only takes messages, waits, or checks if there is a message."""
+    has_done_work = execution.writes or execution.events or execution.children
+    if has_done_work or execution.cause.kind == OUTSIDE:
         return False
-    names = {name.lstrip("_") for name, _ in execution.reads}
     if execution.statement.kind is StatementKind.TEST:
-        if names or isinstance(execution.statement.nodes[0], ast.Attribute):
-            return False
-        values = [value for _, value in execution.values]
-        return values[0] in (None, OPAQUE) if values else execution.statement.is_endless
-    return names == {"medium"} or (execution.cause.kind == BATCH and not names)
+        return _is_idle_condition(execution)
+
+    attributes = {name.lstrip("_") for name, _ in execution.reads}
+    if not attributes:
+        return execution.cause.kind == BATCH
+    return attributes == {"medium"}
+
+
+def _is_idle_condition(execution: Execution) -> bool:
+    """Return whether a condition is like ``while True`` or ``if message is None``."""
+    statement = execution.statement
+    if execution.reads or isinstance(statement.nodes[0], ast.Attribute):
+        return False
+    if not execution.values:
+        return statement.is_endless
+    _, first_value = execution.values[0]
+    return first_value in (None, OPAQUE)  # the snapshot of a received message is opaque
 
 
 def may_have_effect(execution: Execution) -> bool:
-    """Return whether an execution writes, sends, calls untraced code, or sets a variable."""
+    """Return whether an execution may have a lasting effect.
+
+    That is an event, a write that changes something, a call of untraced code, or an assignment to
+    a variable that outlives the handling of the execution's cause.
+    """
+    if execution.events:
+        return True
+    if execution.writes:
+        return any(write.has_changed for write in execution.writes)
+
     statement = execution.statement
-    if execution.writes or execution.events:
-        return bool(execution.events) or any(write.has_changed for write in execution.writes)
     if statement.kind is not StatementKind.PLAIN or not statement.nodes or is_idle(execution):
         return False
     if statement.bound_names:
-        is_older = execution.call.executions[0].cause is not execution.cause
-        return is_older and execution.bound_values != (OPAQUE,)
-    calls = {effect for effect in statement.effects if effect.endswith("()")} - {"print()"}
-    return bool(calls) and not execution.children
+        call_predates_cause = execution.call.executions[0].cause is not execution.cause
+        only_stores_message = execution.bound_values == (OPAQUE,)
+        return call_predates_cause and not only_stores_message
+    if execution.children:  # the functions that it calls are traced, and speak for themselves
+        return False
+    return any(effect.endswith("()") and effect != "print()" for effect in statement.effects)
 
 
 def has_iterated(execution: Execution) -> bool:
-    """Return whether an execution is a loop that has run its body."""
+    """Return whether an execution is the head of a loop that has run its body at least once."""
     return execution.statement.kind is StatementKind.LOOP and bool(execution.outcome)
 
 
 def find_iteration(execution: Execution) -> Execution | None:
-    """Return the beginning of the turn of the ``for`` loop in which an execution lies."""
-    loop, done = execution.statement.loop, execution.call.executions
+    """Return the execution that began the ``for`` iteration in which this one lies, if any."""
+    loop = execution.statement.loop
     if loop is None or execution.statement.kind is StatementKind.LOOP:
         return None
-    end = bisect_left(done, execution.number, key=_number) + 1
-    turns = (
-        other
-        for other in reversed(done[max(0, end - _LATE) : end])
-        if other.statement.kind is StatementKind.ITEM
-    )
-    return next(
-        (turn for turn in turns if turn.statement.loop == loop and not turn.statement.nodes), None
-    )
+
+    executions = execution.call.executions
+    end = bisect_left(executions, execution.number, key=lambda other: other.number) + 1
+    start = max(0, end - _MAX_ITERATION_LENGTH)
+    for candidate in reversed(executions[start:end]):
+        statement = candidate.statement
+        # A `case` has the same kind, but it has a pattern as its node.
+        is_iteration = statement.kind is StatementKind.ITEM and not statement.nodes
+        if is_iteration and statement.loop == loop:
+            return candidate
+    return None
 
 
 def find_restart_write(write: Write | None) -> Write | None:
-    """Return the write of a restart that a value still goes back to, as after ``self.n += 1``."""
+    """Return the write by which a restart has reset a value, if the value still stems from it.
+
+    That is `write` itself, or the write before it if `write` is an update like ``self.n += 1``.
+    """
     if write is None or write.restart:
         return write
-    before = write.previous
-    is_update = any(read is before for _, read in write.execution.reads)
-    return before if before is not None and before.restart and is_update else None
+    previous = write.previous
+    if previous is None or not previous.restart:
+        return None
+    is_update = any(source is previous for _, source in write.execution.reads)
+    return previous if is_update else None

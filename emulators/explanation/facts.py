@@ -31,28 +31,39 @@ SIGNS: dict[type, str] = {
     ast.In: "in",
     ast.NotIn: "not in",
 }
-OPPOSITES = {"==": "!=", "is": "is not", "in": "not in", "<": ">=", ">": "<="}
-OPPOSITES |= {opposite: sign for sign, opposite in OPPOSITES.items()}
-_EQUALITIES = ("==", "!=", "is", "is not")
-_ORDERINGS = ("<", "<=", ">", ">=")
-_INEQUALITIES = ("<", ">", "!=", "is not")
+OPPOSITES = {
+    "<": ">=",
+    "<=": ">",
+    ">": "<=",
+    ">=": "<",
+    "==": "!=",
+    "!=": "==",
+    "is": "is not",
+    "is not": "is",
+    "in": "not in",
+    "not in": "in",
+}
+_EQUALITY_SIGNS = ("==", "!=", "is", "is not")
+_ORDERING_SIGNS = ("<", "<=", ">", ">=")
+_DIFFERENCE_SIGNS = ("<", ">", "!=", "is not")
+"""The relations that cannot hold between a value and itself."""
 _MAX_VALUE_LENGTH = 24
-_SELF = re.compile(r"(?<![\w.])self\.")
+_SELF_PREFIX = re.compile(r"(?<![\w.])self\.")
 
 
 class Fact(NamedTuple):
-    """A true `claim` about the `node` of a condition, as in ``votes < 3`` or ``token is None``.
-
-    `left` and `right` are the snapshots of its two sides, and `sign` is the relation between them.
-    `values` is the claim with these in place of the names, if that adds anything.
-    """
+    """Something that was true when a condition was evaluated."""
 
     node: ast.expr
+    """The part of the condition that the fact is about."""
     claim: str
+    """The fact as code, such as ``votes < 3`` or ``token is None``."""
     left: Any = OPAQUE
+    """The snapshot of the claim's left side."""
     sign: str = "is"
     right: Any = OPAQUE
     values: str = ""
+    """The claim with values in place of the names, if that adds anything."""
 
     def __str__(self) -> str:
         return f"{self.claim} ({self.values})" if self.values else self.claim
@@ -63,126 +74,177 @@ def find_deciding_operands(
 ) -> Iterator[tuple[ast.expr, bool]]:
     """Yield the operands of ``and``, ``or`` and ``not`` that decided a condition, with their truth.
 
-    Nothing is yielded for an operation that a literal among its operands may have decided. Without
-    `is_evaluated`, an operation that may have been short-circuited is yielded as a whole.
+    `is_evaluated` tells whether an operand was evaluated. If it is None, an operation that may have
+    been short-circuited is yielded as a whole.
     """
     if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
         yield from find_deciding_operands(test.operand, not outcome, is_evaluated)
-    elif not isinstance(test, ast.BoolOp):
+        return
+    if not isinstance(test, ast.BoolOp):
         yield test, outcome
-    elif isinstance(test.op, ast.And) == outcome:  # it took every operand
-        for operand in test.values:
-            if not isinstance(operand, ast.Constant):
-                yield from find_deciding_operands(operand, outcome, is_evaluated)
+        return
+
+    operands = [operand for operand in test.values if not isinstance(operand, ast.Constant)]
+    # A true `and` and a false `or` depend on all of their operands.
+    needs_all_operands = outcome if isinstance(test.op, ast.And) else not outcome
+    if needs_all_operands:
+        for operand in operands:
+            yield from find_deciding_operands(operand, outcome, is_evaluated)
     elif is_evaluated is None:
         yield test, outcome
-    elif not any(isinstance(operand, ast.Constant) for operand in test.values):
-        evaluated = [operand for operand in test.values if is_evaluated(operand)]
-        if evaluated:
-            yield from find_deciding_operands(evaluated[-1], outcome, is_evaluated)
+    elif len(operands) == len(
+        test.values
+    ):  # else a literal, which leaves no trace, may have decided
+        evaluated_operands = [operand for operand in operands if is_evaluated(operand)]
+        if evaluated_operands:
+            yield from find_deciding_operands(evaluated_operands[-1], outcome, is_evaluated)
 
 
 def find_facts(execution: Execution) -> list[Fact]:
-    """Return the facts that decided the condition of an execution, in the order of evaluation."""
+    """Return the facts that decided an execution of a condition, in the order of evaluation."""
     test = execution.statement.nodes[0]
     if execution.outcome is None or not isinstance(test, ast.expr):
         return []
-    condition = _Condition(execution)
-    # A long comprehension leaves no room for the values of the operands after it.
+
+    condition = _EvaluatedCondition(execution)
+    # After a long comprehension, the values of later operands are not recorded any more.
     has_all_values = len(execution.values) < MAX_RECORDED
     is_evaluated = condition.is_evaluated if has_all_values else None
-    parts = find_deciding_operands(test, bool(execution.outcome), is_evaluated)
-    facts = (condition.fact(part, is_true) for part, is_true in parts)
-    return list({fact.claim: fact for fact in facts}.values())
+
+    facts_by_claim = {}
+    for operand, is_true in find_deciding_operands(test, bool(execution.outcome), is_evaluated):
+        fact = condition.make_fact(operand, is_true)
+        facts_by_claim[fact.claim] = fact
+    return list(facts_by_claim.values())
 
 
-class _Condition:
-    """One execution of a condition, with the values of its parts."""
+class _EvaluatedCondition:
+    """One execution of a condition, with the values that its parts had."""
 
     def __init__(self, execution: Execution) -> None:
         parts = execution.statement.parts
-        self._variables = execution.statement.function.variables
-        self._values = {
-            parts[int(number)]: value for number, value in execution.values if number in parts
-        }
+        self._local_variables = execution.statement.function.variables
+        self._values: dict[ast.expr, Any] = {}
+        for key, value in execution.values:
+            if isinstance(key, int) and key in parts:
+                self._values[parts[key]] = value
 
     def is_evaluated(self, node: ast.expr) -> bool:
+        """Return whether an expression was evaluated, which shows in a value for a part of it."""
         return any(part in self._values for part in ast.walk(node))
 
-    def fact(self, node: ast.expr, is_true: bool) -> Fact:
-        """Return what is known from the truth of one of the `find_deciding_operands`."""
-        if isinstance(node, ast.Compare) and len(node.ops) == 1:
-            return self._comparison(node, is_true)
+    def make_fact(self, node: ast.expr, is_true: bool) -> Fact:
+        """Return the fact that follows from an operand of the condition being true or false."""
         if isinstance(node, ast.Compare):
-            return Fact(node, _source(node) if is_true else f"not ({_source(node)})")
-        value = is_true if called_name(node) in ("all", "any") else self._value(node)
-        if is_true and node in self._values and (value is OPAQUE or isinstance(value, Record)):
-            # The tracer takes no snapshot of a message that it saw arrive, but of an older one.
-            return Fact(node, f"{_operand(node)} is not None", value, "is not", None)
+            if len(node.ops) == 1:
+                return self._make_comparison_fact(node, is_true)
+            code = _format_code(node)
+            return Fact(node, code if is_true else f"not ({code})")
+
+        code = _format_operand(node)
+        value = is_true if called_name(node) in ("all", "any") else self._get_value(node)
+        # A message that the tracer saw arrive is opaque, but an older message is a record.
+        is_object = node in self._values and (value is OPAQUE or isinstance(value, Record))
+        if is_true and is_object:
+            return Fact(node, f"{code} is not None", left=value, sign="is not", right=None)
         if value is OPAQUE:
-            return Fact(node, _operand(node) if is_true else f"not {_operand(node)}")
-        return Fact(node, f"{_operand(node)} is {_format(value)}", value)
+            return Fact(node, code if is_true else f"not {code}")
+        return _make_value_fact(node, code, value)
 
-    def _comparison(self, node: ast.Compare, is_true: bool) -> Fact:
-        left_node, right_node = node.left, node.comparators[0]
-        left, right = self._value(left_node), self._value(right_node)
+    def _make_comparison_fact(self, node: ast.Compare, is_true: bool) -> Fact:
+        """Return the fact that follows from a comparison of two operands being true or false."""
+        left_node = node.left
+        right_node = node.comparators[0]
+        left = self._get_value(left_node)
+        right = self._get_value(right_node)
         sign = SIGNS[type(node.ops[0])]
-        if sign in _EQUALITIES and self._is_symbol(right_node) and _is_simple(left):
-            # `state is WANTED` says more than `state != State.HELD`.
-            return Fact(node, f"{_source(left_node)} is {_format(left)}", left)
+        if sign in _EQUALITY_SIGNS and self._is_symbol(right_node) and _is_simple(left):
+            # "state is WANTED" says more than "state != State.HELD".
+            return _make_value_fact(node, _format_code(left_node), left)
 
-        # Sets and the program's own classes may be ordered only partially.
-        has_opposite = sign not in _ORDERINGS or (_is_ordered(left) and _is_ordered(right))
-        if not is_true and has_opposite:
-            sign = OPPOSITES[sign]
-        claim = f"{_operand(left_node)} {sign} {_operand(right_node)}"
-        left_text, right_text = format_pair(left, right, _MAX_VALUE_LENGTH)
-        values = f"{left_text} {sign} {right_text}"
-        if not is_true and not has_opposite:
-            claim, values = f"not {claim}", f"not {values}"
-        elif sign in _INEQUALITIES and left_text == right_text:
-            values = ""  # they differ in a part that the snapshots lack
-        if left is OPAQUE or right is OPAQUE or right is None or values == claim:
+        prefix = ""
+        if not is_true:
+            if _has_opposite(left, sign, right):
+                sign = OPPOSITES[sign]
+            else:
+                prefix = "not "
+        claim = f"{prefix}{_format_operand(left_node)} {sign} {_format_operand(right_node)}"
+        values = _format_compared_values(left, sign, right, prefix)
+        if values == claim:
             values = ""
         return Fact(node, claim, left, sign, right, values)
 
-    def _value(self, node: ast.expr) -> Any:
-        return node.value if isinstance(node, ast.Constant) else self._values.get(node, OPAQUE)
+    def _get_value(self, node: ast.expr) -> Any:
+        """Return the snapshot of an expression's value, or `OPAQUE` if none was recorded."""
+        if isinstance(node, ast.Constant):
+            return node.value
+        return self._values.get(node, OPAQUE)
 
     def _is_symbol(self, node: ast.expr) -> bool:
         """Return whether an expression is a constant other than a number, such as `State.HELD`."""
         names = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)}
-        value = self._value(node)
-        is_number = type(value) in (int, float)
-        return names.isdisjoint(self._variables) and _is_simple(value) and not is_number
+        if not names.isdisjoint(self._local_variables):
+            return False
+        value = self._get_value(node)
+        return _is_simple(value) and type(value) not in (int, float)
+
+
+def _make_value_fact(node: ast.expr, code: str, snapshot: Any) -> Fact:
+    """Return the fact that the expression `code` has a value, as in ``state is WANTED``."""
+    return Fact(node, f"{code} is {format_value(snapshot, _MAX_VALUE_LENGTH)}", left=snapshot)
+
+
+def _format_compared_values(left: Any, sign: str, right: Any, prefix: str) -> str:
+    """Return a comparison of two snapshots, such as ``3 >= 2``, or "" if it would not help.
+
+    `prefix` is "not " if the comparison is negated, and otherwise empty.
+    """
+    if left is OPAQUE or right is OPAQUE or right is None:
+        return ""
+    left_text, right_text = format_pair(left, right, _MAX_VALUE_LENGTH)
+    if not prefix and sign in _DIFFERENCE_SIGNS and left_text == right_text:
+        return ""  # the values differ in a part that the snapshots lack
+    return f"{prefix}{left_text} {sign} {right_text}"
 
 
 def _is_simple(snapshot: Any) -> bool:
+    """Return whether a snapshot is a scalar, or a complete word such as the name of an enum."""
     return type(snapshot) in IMMUTABLE_TYPES or (isinstance(snapshot, Word) and snapshot.is_whole)
 
 
-def _is_ordered(snapshot: Any) -> bool:
+def _has_opposite(left: Any, sign: str, right: Any) -> bool:
+    """Return whether a false comparison of two snapshots implies the one with the opposite sign.
+
+    It does not for ``<`` and the like on sets, or on objects that may be only partially ordered.
+    """
+    if sign not in _ORDERING_SIGNS:
+        return True
+    return _is_totally_ordered(left) and _is_totally_ordered(right)
+
+
+def _is_totally_ordered(snapshot: Any) -> bool:
     """Return whether a value has a total order, so that ``not a < b`` means ``a >= b``."""
     if isinstance(snapshot, Collection):
-        return snapshot.kind in (tuple, list) and all(map(_is_ordered, snapshot.items))
+        is_sequence = snapshot.kind in (tuple, list)
+        return is_sequence and all(_is_totally_ordered(item) for item in snapshot.items)
     return type(snapshot) in (int, float, bool, str, bytes)
 
 
-def _format(snapshot: Any) -> str:
-    return format_value(snapshot, _MAX_VALUE_LENGTH)
+def _format_operand(node: ast.expr) -> str:
+    """Return the code of an expression, in parentheses if it would need them as an operand."""
+    code = _format_code(node)
+    if isinstance(node, (ast.BoolOp, ast.Compare, ast.IfExp)):
+        return f"({code})"
+    return code
 
 
-def _operand(node: ast.expr) -> str:
-    needs_brackets = isinstance(node, (ast.BoolOp, ast.Compare, ast.IfExp))
-    return f"({_source(node)})" if needs_brackets else _source(node)
-
-
-def _source(node: ast.expr) -> str:
-    """Return the code of an expression, without ``self.``."""
-    text = ast.unparse(node)
+def _format_code(node: ast.expr) -> str:
+    """Return the code of an expression, without any ``self.``."""
+    code = ast.unparse(node)
+    # `unparse` writes `all((x for x in xs))`, with a pair of parentheses too many.
     for part in ast.walk(node):
         match part:
             case ast.Call(args=[ast.GeneratorExp() as generator], keywords=[]):
-                argument = ast.unparse(generator)  # `unparse` doubles its brackets in a call
-                text = text.replace(f"({argument})", argument)
-    return _SELF.sub("", text)
+                argument = ast.unparse(generator)
+                code = code.replace(f"({argument})", argument)
+    return _SELF_PREFIX.sub("", code)

@@ -1,14 +1,15 @@
-"""Finds executions in a history."""
+"""Searches the history of a finished run for executions: by statement, cause, effect or event.
+
+A history can have hundreds of thousands of executions, so most searches look back only a limited
+distance. `dependences` builds the dependence graph from these searches.
+"""
 
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cache
-from itertools import islice, takewhile
-from operator import attrgetter
-from typing import Any
+from typing import Any, TypeVar
 
 from emulators.events.snapshots import scalars_in
 from emulators.explanation.effects import EffectAnalysis
@@ -18,74 +19,95 @@ from emulators.explanation.execution_traits import (
     is_idle,
     may_have_effect,
 )
-from emulators.explanation.tracing.executions import (
-    Cause,
-    Execution,
-)
-from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.executions import Cause, Execution
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory, get_original_serial
 from emulators.explanation.tracing.statements import Statement, StatementKind
 
+_Numbered = TypeVar("_Numbered", Execution, TracedEvent)
+
 IsProvided = Callable[[Statement], bool]
+"""Tells whether a statement was provided by the course, and not written by the student."""
+
 STABLE = "stable"
-_MOST_HOPS = 12
-_number = attrgetter("number")
-_LATE = 40
-_FAR_BACK = 400
+"""The class attribute that lists which attributes of a device survive a restart."""
+MAX_LOOK_BACK = 400
+"""How many executions or events a search goes back."""
+_MAX_CONDITION_LOOK_BACK = 40
+"""How many executions of one condition are searched for one that has skipped something."""
+_MAX_MESSAGE_HOPS = 12
 
 
 class HistorySearch:
-    """The dependences in a history, which are found when they are asked for.
+    """Finds executions in the history of a finished run.
 
-    Of several executions of one condition, one is preferred that has seen all `keys`.
+    `keys` are the keys of the item that the question is about, such as 3 for ``table[3]``. Among
+    the executions of a condition, those that have seen these keys are preferred.
     """
 
-    def __init__(self, history: TraceHistory, keys: Collection[Any], is_given: IsProvided) -> None:
-        self.history, self._keys, self.is_provided = history, set(keys), is_given
-        history.make_index()
-        self._of_statement, self._of_cause = history.by_statement, history.by_cause
-        self._conditions = [*dict.fromkeys(key for key, _ in self._of_statement if key.branches)]
+    def __init__(
+        self, history: TraceHistory, keys: Collection[Any], is_provided: IsProvided
+    ) -> None:
+        history.build_index()
+        self.history = history
+        self.is_provided = is_provided
+        self._keys = set(keys)
         self._effects = EffectAnalysis(history.functions.values())
-        self.has_had_effect = cache(self._has_had_effect)
-        self._skipping = cache(self._conditions_that_skip)
-        self._constants: dict[str, dict[str, Execution]] = defaultdict(dict)
-        for (statement, _), executions in self._of_statement.items():
-            for name in statement.bound_names if statement.function.is_body else ():
-                self._constants[name][statement.function.class_name] = executions[-1]
+        self._constants = _index_constants(history)
+        statements = dict.fromkeys(statement for statement, _ in history.by_statement)
+        self._conditions = [statement for statement in statements if statement.branches]
 
-    # -- looking things up
+        # These caches belong to the instance, so that they are freed together with the history.
+        self.has_had_effect = cache(self._has_had_effect)
+        self._get_skipping_outcomes = cache(self._find_skipping_outcomes)
+
+    # -- by cause and by statement
 
     def get_executions(self, cause: Cause) -> list[Execution]:
-        """Return the executions that a cause has led to."""
-        return self._of_cause.get(cause, [])
+        """Return the executions that a cause has led to, in order."""
+        return self.history.by_cause.get(cause, [])
 
     def _has_had_effect(self, cause: Cause) -> bool:
-        """Return whether a device may have changed or sent something for a cause."""
-        has_sent = bool(self.history.get_sent_serials(cause))
-        return has_sent or cause.is_merged or any(map(may_have_effect, self.get_executions(cause)))
+        """Return whether a device may have changed or sent something while it handled a cause."""
+        if cause.is_merged or self.history.get_sent_serials(cause):
+            return True
+        return any(may_have_effect(execution) for execution in self.get_executions(cause))
 
-    def executions_of(
-        self, statement: Statement, device: int | None, before: int
-    ) -> Iterator[Execution]:
-        """Return the last executions of a statement by a device, backwards from a number."""
-        executions = self._of_statement.get((statement, device), [])
-        end = bisect_left(executions, before, key=_number)
-        return reversed(executions[max(0, end - _FAR_BACK) : end])
+    def _list_recent_executions(
+        self, statement: Statement, device: int | None, before: int, limit: int = MAX_LOOK_BACK
+    ) -> list[Execution]:
+        """Return a device's last executions of a statement before a clock, the latest first."""
+        executions = self.history.by_statement.get((statement, device), [])
+        return list_preceding(executions, before, limit)
 
     def find_last_executions(self, device: int | None, before: int) -> list[Execution]:
-        """Return the last execution of each statement by a device, the latest first."""
-        own = (statement for statement, index in self._of_statement if index == device)
-        found = (next(self.executions_of(statement, device, before), None) for statement in own)
-        return sorted(filter(None, found), key=_number, reverse=True)
+        """Return a device's last execution of each statement before a clock, the latest first."""
+        executions = []
+        for statement, executing_device in self.history.by_statement:
+            if executing_device == device:
+                executions += self._list_recent_executions(statement, device, before, limit=1)
+        return sort_latest_first(executions)
 
     def find_constant(self, name: str, device: int | None = None) -> Execution | None:
-        """Return the execution that has defined a constant: of a device's class, or else any."""
-        defined, run = self._constants.get(name, {}), self.history.run
-        kinds = type(run.ports[device].device).__mro__ if run and device in run.ports else ()
-        own = (defined[kind.__name__] for kind in kinds if kind.__name__ in defined)
-        return next(own, None) or (next(iter(defined.values()), None) if name != STABLE else None)
+        """Return the execution that has defined a name in the body of a class or a file.
+
+        A definition in the class of `device`, or in one of its bases, is preferred to any other.
+        """
+        definitions = self._constants.get(name)
+        if not definitions:
+            return None
+        run = self.history.run
+        if run is not None and device in run.ports:
+            for device_class in type(run.ports[device].device).__mro__:
+                if device_class.__name__ in definitions:
+                    return definitions[device_class.__name__]
+        if name == STABLE:  # that of another class says nothing about this device
+            return None
+        return next(iter(definitions.values()))
+
+    # -- conditions that have skipped something
 
     def find_skipped_effects(self, execution: Execution) -> frozenset[str]:
-        """Return what the code could have done that a condition has skipped."""
+        """Return the effects of the code that an execution of a condition has skipped."""
         if execution.outcome is None:
             return frozenset()
         return self._effects.find_skipped(execution.statement, bool(execution.outcome))
@@ -93,81 +115,143 @@ class HistorySearch:
     def find_skipping_conditions(
         self, effects: Collection[str], device: int | None, since: int, before: int
     ) -> list[Execution]:
-        """Return the conditions that have skipped one of some effects, the latest first."""
-        found = []
-        for statement, outcomes in self._skipping(frozenset(effects)):
-            lately = self.executions_of(statement, device, before)
-            late = islice(takewhile(lambda execution: execution.number > since, lately), _LATE)
-            fitting = (
-                execution
-                for execution in late
-                if execution.outcome is not None
-                and bool(execution.outcome) in outcomes
-                and not is_idle(execution)
+        """Return a device's conditions that have skipped any of `effects` between two clocks.
+
+        The result has one execution for each statement, the latest first. Loops that have run
+        their body come last, because they only may have left something out.
+        """
+        conditions = []
+        for statement, outcomes in self._get_skipping_outcomes(frozenset(effects)).items():
+            recent_executions = self._list_recent_executions(
+                statement, device, before, limit=_MAX_CONDITION_LOOK_BACK
             )
-            found += self.preferred([*islice(fitting, _LATE if self._keys else 1)])[:1]
-        return sorted(found, key=lambda execution: (has_iterated(execution), -execution.number))
+            candidates = [
+                execution
+                for execution in recent_executions
+                if execution.number > since and _has_decided(execution, outcomes)
+            ]
+            if candidates:
+                conditions.append(self._prefer_keys(candidates)[0])
+        return sorted(
+            conditions, key=lambda condition: (has_iterated(condition), -condition.number)
+        )
 
-    def _conditions_that_skip(self, effects: frozenset[str]) -> list[tuple[Statement, set[bool]]]:
-        """Return the conditions that can skip one of some effects, with the outcomes that do."""
-        found = []
-        for statement in self._conditions:
-            outcomes = {
-                outcome
-                for outcome in statement.skips
-                if self._effects.find_skipped(statement, outcome) & effects
-            }
-            if outcomes and not statement.is_dispatch:
-                found.append((statement, outcomes))
-        return found
+    def _find_skipping_outcomes(self, effects: frozenset[str]) -> dict[Statement, set[bool]]:
+        """Return the conditions that can skip any of `effects`, each with the outcomes that do."""
+        outcomes: dict[Statement, set[bool]] = {}
+        for condition in self._conditions:
+            if condition.is_dispatch:
+                continue
+            for outcome in condition.branches:
+                if not effects.isdisjoint(self._effects.find_skipped(condition, outcome)):
+                    outcomes.setdefault(condition, set()).add(outcome)
+        return outcomes
 
-    def preferred(self, executions: Sequence[Execution]) -> list[Execution]:
-        """Return those of some executions that have seen the keys, or else all."""
-        return [*filter(self.has_seen_keys, executions)] or [*executions]
+    # -- the keys in question
+
+    def _prefer_keys(self, executions: list[Execution]) -> list[Execution]:
+        """Return the executions that have seen the keys in question, or all of them if none has."""
+        matches = [execution for execution in executions if self.has_seen_keys(execution)]
+        return matches or executions
 
     def has_seen_keys(self, execution: Execution) -> bool:
-        """Return whether an execution has seen the keys; a filter has one as its first variable."""
+        """Return whether an execution has worked on the keys that the question is about.
+
+        In a comprehension or a loop over numbers, the first loop variable decides. Elsewhere, all
+        keys must be among the values that the execution has read.
+        """
         if not self._keys:
             return False
         if execution.statement.kind is StatementKind.FILTER:
-            return not self._keys.isdisjoint(scalars_in(execution.bound_values[:1]))
-        if (turn := find_iteration(execution)) is not None and type(
-            next(iter(turn.bound_values), None)
-        ) is int:
-            return turn.bound_values[0] in self._keys
-        values = (value for _, value in execution.values if type(value) in (int, str))
-        return self._keys <= {*values}
+            if not execution.bound_values:
+                return False
+            return not self._keys.isdisjoint(scalars_in(execution.bound_values[0]))
 
-    def find_responsible_execution(self, happening: TracedEvent | None) -> Execution | None:
-        """Return the student's execution behind an event.
+        iteration = find_iteration(execution)
+        if iteration is not None and iteration.bound_values:
+            loop_value = iteration.bound_values[0]
+            if type(loop_value) is int:
+                return loop_value in self._keys
 
-        For one of given code, that is the last before it: in its step, or back along the messages.
-        """
-        nearest = happening.execution if happening else None
-        for _ in range(_MOST_HOPS):
-            if happening is None or happening.cause is None:
-                break
-            if happening.execution and not self.is_provided(happening.execution.statement):
-                return happening.execution
-            cause, clock = happening.cause, happening.clock
-            for execution in reversed(self.get_executions(cause)[-_FAR_BACK:]):
-                if execution.number < clock and not self.is_provided(execution.statement):
-                    return execution
-            happening = self.find_send(cause if cause.event else self._last_receipt(happening))
-        return nearest
+        values = {value for _, value in execution.values if type(value) in (int, str)}
+        return self._keys <= values
 
-    def _last_receipt(self, happening: TracedEvent) -> Cause | None:
-        """Return the last message that a device has received before one of its events."""
-        happenings = self.history.traced_events
-        end = bisect_left(happenings, happening.number, key=_number)
-        for other in reversed(happenings[max(0, end - _FAR_BACK) : end]):
-            if other.event[0] == "receive" and other.event[2] == happening.event[2]:
-                return other.cause
-        return None
+    # -- events
 
     def find_send(self, cause: Cause | None) -> TracedEvent | None:
-        """Return the send of the message that is a cause."""
-        if cause is None or cause.event is None:
+        """Return the send of a received message, or None if the cause is not a traced message."""
+        if cause is None or cause.envelope is None:
             return None
-        envelope = cause.event[3]
-        return self.history.sends.get(getattr(envelope, "original", envelope[1]))
+        return self.history.sends.get(get_original_serial(cause.envelope))
+
+    def find_responsible_execution(self, event: TracedEvent | None) -> Execution | None:
+        """Return the execution in the student's own code that has led to an event.
+
+        If provided code has produced the event, the search goes back through the handling of the
+        same cause, and then along the messages. If that fails, the provided execution is returned.
+        """
+        if event is None:
+            return None
+        fallback = event.execution
+        for _ in range(_MAX_MESSAGE_HOPS):
+            if event is None or event.cause is None:
+                break
+            if execution := self._find_student_execution(event, event.cause):
+                return execution
+            receipt = event.cause if event.cause.event else self._find_previous_receipt(event)
+            event = self.find_send(receipt)
+        return fallback
+
+    def _find_student_execution(self, event: TracedEvent, cause: Cause) -> Execution | None:
+        """Return the last execution of the student's code for `cause`, up to an event."""
+        if event.execution is not None and not self.is_provided(event.execution.statement):
+            return event.execution
+        for execution in reversed(self.get_executions(cause)[-MAX_LOOK_BACK:]):
+            if execution.number < event.clock and not self.is_provided(execution.statement):
+                return execution
+        return None
+
+    def _find_previous_receipt(self, event: TracedEvent) -> Cause | None:
+        """Return the last message that the device of an event received before that event."""
+        for earlier_event in list_preceding(self.history.traced_events, event.number):
+            if earlier_event.kind == "receive" and earlier_event.device == event.device:
+                return earlier_event.cause
+        return None
+
+
+def list_preceding(
+    items: Sequence[_Numbered], number: int, limit: int = MAX_LOOK_BACK
+) -> list[_Numbered]:
+    """Return up to `limit` executions or events whose number is below `number`, the latest first.
+
+    `items` must be sorted by their numbers.
+    """
+    end = bisect_left(items, number, key=lambda item: item.number)
+    start = max(0, end - limit)
+    return list(reversed(items[start:end]))
+
+
+def sort_latest_first(executions: Iterable[Execution]) -> list[Execution]:
+    """Return executions in reverse order of time."""
+    return sorted(executions, key=lambda execution: execution.number, reverse=True)
+
+
+def _index_constants(history: TraceHistory) -> dict[str, dict[str, Execution]]:
+    """Return the executions that assign a name in the body of a class or a file.
+
+    The result is keyed by that name, and then by the name of the class, which is "" for a file.
+    """
+    constants: dict[str, dict[str, Execution]] = {}
+    for (statement, _), executions in history.by_statement.items():
+        function = statement.function
+        if function.is_body:
+            for name in statement.bound_names:
+                constants.setdefault(name, {})[function.class_name] = executions[-1]
+    return constants
+
+
+def _has_decided(condition: Execution, outcomes: Collection[bool]) -> bool:
+    """Return whether a condition had one of `outcomes`, and did more than wait for a message."""
+    if condition.outcome is None:
+        return False
+    return bool(condition.outcome) in outcomes and not is_idle(condition)

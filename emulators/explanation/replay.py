@@ -1,12 +1,15 @@
-"""Replay with a tracer: silent, without input, and never an exception for whoever asks."""
+"""Repeats a run with a tracer.
+
+A replay prints nothing and reads no input. If it fails, or differs from the original run, the
+caller gets a `Why` that says so instead of an exception: an explanation is only ever an extra.
+"""
 
 from __future__ import annotations
 
-import contextlib
 import io
 import sys
 from collections.abc import Callable, Iterator, Sequence
-from functools import partial
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
 from emulators.base.errors import Unresponsive, describe
@@ -19,7 +22,7 @@ from emulators.kernel.coroutines import Killed
 from emulators.properties.subjects import Subject
 from emulators.runs.config import RunConfig
 from emulators.runs.device_names import read_device_names
-from emulators.runs.prepared_run import Run, prepared
+from emulators.runs.prepared_run import prepared
 from emulators.runs.program import substitute_syntax_tree
 from emulators.runs.recording_reader import read_recording
 from emulators.simulation.garbage_collection import rare_garbage_collection
@@ -27,112 +30,138 @@ from emulators.stand_ins.loader import ProgramCode, compile_program_file
 from emulators.stand_ins.output_capture import listening_to_output, suppress_output
 
 Repetition = Callable[[Tracer], object]
-"""Does a run once more with a tracer: as an observer, with its `program`, and after `watch`."""
+"""A function that repeats a run with a tracer. It must load the tracer's `program`, add the tracer
+as an observer, and call its `watch`."""
+
 DIVERGENCE_REASON = "the program does something else when the run is repeated"
-_OBJECTS = 5_000_000
-"""New objects before a collection of garbage: all of the history is in use."""
+_ALLOCATIONS_BETWEEN_COLLECTIONS = 5_000_000
+"""The whole history stays in use, so collecting garbage more often would only cost time."""
 
 
 class Untraceable(Exception):
-    """Raised if a replay cannot answer a question; the text says why."""
+    """Raised if a replay cannot answer a question. The message gives the reason."""
 
 
 class CutShort(Untraceable):
-    """Raised if a replay was cut before it had the answer."""
+    """Raised if a replay was cut for being too long before it had the answer."""
 
     def __init__(self, tracer: Tracer) -> None:
-        statements = round(tracer.progress, -3) or tracer.progress
+        statements = round(tracer.progress, -3)  # to thousands
+        if statements == 0:
+            statements = tracer.progress
         super().__init__(f"it executes more than {statements:,} statements before it gets there")
 
 
 def make_repetition(
     config: RunConfig, recording: Path | None, about: Sequence[Subject]
 ) -> Repetition:
-    """Return what repeats the run of a configuration, or of a recording."""
+    """Return a function that repeats the run of a configuration, or of a recording, with a tracer.
+
+    `about` are the subjects of the question that the replay is to answer.
+    """
 
     def repeat(tracer: Tracer) -> None:
-        with contextlib.ExitStack() as stack:
-            recorded = None
+        with ExitStack() as stack:
+            recorded_run = None
             if recording is not None:
-                recorded = stack.enter_context(
-                    contextlib.closing(read_recording(recording, config.exercises))
-                )
-            run = stack.enter_context(
-                prepared(
-                    config,
-                    observers=[tracer],
-                    quiet=True,
-                    replay=recorded,
-                    program=tracer.program,
-                    source_lines=False,
-                )
+                recorded_run = read_recording(recording, config.exercises)
+                stack.enter_context(closing(recorded_run))
+            run_context = prepared(
+                config,
+                observers=[tracer],
+                quiet=True,
+                replay=recorded_run,
+                program=tracer.program,
+                source_lines=False,
             )
+            run = stack.enter_context(run_context)
             tracer.watch(run.emulator)
-            if run.go_in_series().departure and not (tracer.is_cut or tracer.has_stopped):
+            result = run.go_in_series()
+
+            # A run that the tracer has ended early departs from its recording, too.
+            if result.departure and not (tracer.is_cut or tracer.has_stopped):
                 raise Untraceable(DIVERGENCE_REASON)
-            _print_results(run, about)
+            if any(_may_concern_results(subject) for subject in about):
+                run.emulator.print_result()
 
     return repeat
 
 
-def _print_results(run: Run, about: Sequence[Subject]) -> None:
-    """Print the results after a run, if a subject may be about that."""
-    if any(subject.path[:1] in (("fail",), ("print_result",)) for subject in about):
-        run.emulator.print_result()
+def _may_concern_results(subject: Subject) -> bool:
+    """Return whether a subject may be about `print_result`, which is called after the run."""
+    return bool(subject.path) and subject.path[0] in ("fail", "print_result")
 
 
 def trace(
     tracer: Tracer, repeat: Repetition, program: ProgramCode | None, config: RunConfig | None = None
 ) -> None:
-    """Repeat a run with a tracer. Raises `Untraceable` if it cannot be that of the `program`."""
-    for path, code in (program or {}).items():
+    """Repeat a run with a tracer, without output or input.
+
+    `program` is the code of the original run, if that is known. Raises `Untraceable` if its files
+    have been edited since, or if it asks for input.
+    """
+    if program is not None:
+        _check_not_edited(program, config)
+
+    with listening_to_output(tracer.on_output), suppress_output(), _empty_stdin() as stdin:
+        try:
+            repeat(tracer)
+        except Untraceable:
+            raise
+        except (Exception, Killed):
+            # After the end of the run, an error comes from a check, and the history is complete.
+            if not (tracer.is_cut or tracer.is_closed):
+                raise
+    if stdin.was_read:
+        raise Untraceable("the program asks for input")
+
+    if config is not None and tracer.run is not None:
+        picture = config.declared_lecture.picture
+        with suppress_output(), tracer.paused():
+            names = read_device_names(tracer.run, picture=picture)
+        tracer.describer = EventDescriber(names, picture.sentences)
+
+
+def _check_not_edited(program: ProgramCode, config: RunConfig | None) -> None:
+    """Raise `Untraceable` if a file of a program no longer compiles to the same code."""
+    for path, code in program.items():
         if path.suffix != ".py" or is_library_file(str(path)):
             continue
         tree = substitute_syntax_tree(config, path) if config else None
         if compile_program_file(path, tree) != code:
             raise Untraceable(f"{path.name} has been edited since the run started")
-    with listening_to_output(tracer.on_output), suppress_output(), _without_input() as keyboard:
-        try:
-            repeat(tracer)
-        except (Untraceable, KeyboardInterrupt):
-            raise
-        except (Exception, Killed):
-            if not (tracer.is_cut or tracer.is_closed):  # else it is of a judgement
-                raise
-    if keyboard.was_read:
-        raise Untraceable("the program asks for input")
-    if config is not None and tracer.run is not None:
-        picture = config.declared_lecture.picture
-        with suppress_output():
-            names = tracer.untraced(partial(read_device_names, picture=picture), tracer.run)
-        tracer.describer = EventDescriber(names, picture.sentences)
 
 
-class _NoInput(io.StringIO):
-    """Standard input without a line, which notes that a program wants one."""
+class _EmptyInput(io.StringIO):
+    """A standard input that is always at its end, and remembers whether it was read."""
 
     was_read = False
 
     def readline(self, size: int = -1, /) -> str:  # type: ignore[override]
-        """Return the end of the input."""
+        """Record the attempt to read, and signal the end of the input."""
         self.was_read = True
         return ""
 
 
-@contextlib.contextmanager
-def _without_input() -> Iterator[_NoInput]:
-    before, keyboard = sys.stdin, _NoInput()
-    sys.stdin = keyboard
+@contextmanager
+def _empty_stdin() -> Iterator[_EmptyInput]:
+    """Within this context, `sys.stdin` is empty, so a program cannot block on the keyboard."""
+    original_stdin = sys.stdin
+    empty_input = _EmptyInput()
+    sys.stdin = empty_input
     try:
-        yield keyboard
+        yield empty_input
     finally:
-        sys.stdin = before
+        sys.stdin = original_stdin
 
 
-def with_tracer(about: Sequence[Subject], answer: Callable[[Tracer], Why]) -> Why:
-    """Return an answer that needs a new tracer, or else why there is none."""
+def answer_with_tracer(about: Sequence[Subject], answer: Callable[[Tracer], Why]) -> Why:
+    """Call `answer` with a new tracer for some subjects, and free its history afterward.
+
+    If `answer` fails, the result is a `Why` whose `problem` gives the reason.
+    """
     tracer = Tracer(about)
-    with rare_garbage_collection(_OBJECTS):
+    with rare_garbage_collection(_ALLOCATIONS_BETWEEN_COLLECTIONS):
         try:
             return answer(tracer)
         except Untraceable as error:
@@ -141,4 +170,5 @@ def with_tracer(about: Sequence[Subject], answer: Callable[[Tracer], Why]) -> Wh
             reason = describe(error)
         finally:
             tracer.forget()
-    return attach_device_names(Why(problem=f"The run could not be traced: {reason}."), tracer.names)
+    why = Why(problem=f"The run could not be traced: {reason}.")
+    return attach_device_names(why, tracer.names)

@@ -1,8 +1,13 @@
-"""Arranges an explanation in order of time: its steps, and the selected lines under each."""
+"""Arranges an explanation in order of time: its steps, and the selected lines under each step.
+
+Most steps tell what a device does for one cause, such as a received message. A cause with many
+lines is split into several steps. *Special* steps, those for omissions and faults, are drafted
+elsewhere, and are only put into their place here.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
 from emulators.base.device_names import capitalize_first
@@ -29,22 +34,37 @@ from emulators.explanation.tracing.positions import TracePosition, locate_cause,
 from emulators.explanation.tracing.statements import StatementKind
 
 _MAX_PRINTED_PER_STEP = 3
-_MAX_EFFECTS = 2
+_MAX_EFFECTS_PER_STEP = 2
+_CONSTRUCTOR_NAMES = ("__init__", "__new__", "create_device")
+_BEFORE_RUN = TracePosition(clock=-1, is_execution=False, number=0)
 
 
 @dataclass(eq=False)
 class _Entry:
-    """A step with the executions under it. Without a `draft`, they are constants of the program."""
+    """A step with the executions under it."""
 
     position: TracePosition
     draft: StepDraft | None
+    """None for the entry with the program's constants, which stand above the first step."""
     executions: list[Execution] = field(default_factory=list)
+    is_special: bool = False
+
+
+@dataclass
+class _CausePart:
+    """The share of one step in what a device does for a cause."""
+
+    cause: Cause
+    executions: list[Execution]
+    effects: list[StepEffect]
+    is_first: bool
 
 
 class TimelineBuilder:
     """Builds the steps and lines of an explanation from the parts that were chosen for it.
 
-    `effects` has what each cause has done to the subjects. `marked` executions get the marker.
+    `effects` says what each cause has done to the subjects of the question. The lines of the
+    `marked` executions are highlighted.
     """
 
     def __init__(
@@ -55,267 +75,352 @@ class TimelineBuilder:
     ) -> None:
         self._history = history
         self._effects = effects
-        self._marked = marked
+        self._marked_executions = marked
 
     def draft_steps(
-        self, selected: Sequence[Execution], causes: Sequence[Cause], special: Sequence[StepDraft]
+        self,
+        selection: Sequence[Execution],
+        causes: Sequence[Cause],
+        special_steps: Sequence[StepDraft],
     ) -> list[StepDraft]:
-        """Return the steps for some executions and `causes`, together with the `special` ones."""
-        return [entry.draft for entry in self._entries(selected, causes, special) if entry.draft]
+        """Return the drafts of the steps that `build` would return for the same arguments."""
+        entries = self._arrange(selection, causes, special_steps)
+        return [entry.draft for entry in entries if entry.draft is not None]
 
     def build(
-        self, selected: Sequence[Execution], causes: Sequence[Cause], special: Sequence[StepDraft]
+        self,
+        selection: Sequence[Execution],
+        causes: Sequence[Cause],
+        special_steps: Sequence[StepDraft],
     ) -> tuple[tuple[WhyStep, ...], tuple[WhyLine, ...]]:
-        """Return the steps and the lines, in order of time."""
-        entries = self._entries(selected, causes, special)
+        """Return the steps and the lines of an explanation, both in order of time.
+
+        `selection` has the executions to show. `causes` get a step even if they have no line.
+        """
+        entries = self._arrange(selection, causes, special_steps)
+        output_by_entry = self._assign_output(entries)
         steps: list[WhyStep] = []
         lines: list[WhyLine] = []
-        printed = self._printed_under(entries)
         for entry in entries:
-            first = len(lines)
-            lines += list_lines(self._history, entry.executions, self._marked)
+            first_index = len(lines)
+            lines += list_lines(self._history, entry.executions, self._marked_executions)
             if entry.draft is not None:
-                indices = tuple(range(first, len(lines)))
-                steps.append(self._finish(entry.draft, indices, printed.get(entry, [])))
+                line_indices = tuple(range(first_index, len(lines)))
+                output = output_by_entry.get(entry, [])
+                steps.append(self._finish_step(entry.draft, line_indices, output))
         return tuple(steps), tuple(lines)
+
+    def _locate(self, execution: Execution) -> TracePosition:
+        return locate_execution(self._history, execution)
 
     # -- which execution goes under which step
 
-    def _entries(
-        self, selected: Sequence[Execution], causes: Sequence[Cause], special: Sequence[StepDraft]
+    def _arrange(
+        self,
+        selection: Sequence[Execution],
+        causes: Sequence[Cause],
+        special_steps: Sequence[StepDraft],
     ) -> list[_Entry]:
-        """Put each execution under a step, and return the steps in order of time.
+        """Put each selected execution under a step, and return the steps in order of time.
 
-        An execution goes under the earliest special step that claims it, if that has room.
+        An execution goes under the earliest special step that claims it, if that has space left.
         Otherwise it goes under its cause, unless it only defines a constant of the program.
         """
-        history = self._history
-        constants = _Entry(TracePosition(-1, False, 0), None)
-        of_special = {draft: _Entry(draft.position, draft) for draft in special}
-        of_cause: dict[Cause, list[Execution]] = {cause: [] for cause in causes}
-        of_cause.update({draft.cause: [] for draft in special if draft.cause})
+        special_entries: dict[StepDraft, _Entry] = {}
+        first_steps: dict[Cause, StepDraft] = {}
+        for draft in special_steps:
+            if draft.cause is None:
+                special_entries[draft] = _Entry(draft.position, draft, is_special=True)
+            else:  # it takes the place of the first step for that cause
+                first_steps[draft.cause] = draft
 
-        for execution in sorted(selected, key=lambda other: locate_execution(history, other)):
-            owner = self._claiming_step(execution, special, selected)
-            if owner is not None and _has_room(of_special[owner].executions, execution):
-                of_special[owner].executions.append(execution)
+        constants = _Entry(_BEFORE_RUN, draft=None)
+        by_cause: dict[Cause, list[Execution]] = {cause: [] for cause in [*causes, *first_steps]}
+        for execution in sorted(selection, key=self._locate):
+            claimant = self._find_claiming_step(execution, special_entries, selection)
+            if claimant is not None and _fits(special_entries[claimant].executions, execution):
+                special_entries[claimant].executions.append(execution)
             elif execution.statement.function.is_body:
                 constants.executions.append(execution)
             else:
-                of_cause.setdefault(execution.cause, []).append(execution)
+                by_cause.setdefault(execution.cause, []).append(execution)
 
-        # A special step that has a cause is told as the first step of that cause.
-        openings = {draft.cause: draft for draft in special}
-        causeless = [constants]
-        causeless += [entry for draft, entry in of_special.items() if draft.cause is None]
-        entries = list(causeless)
-        for cause, executions in of_cause.items():
-            entries += self._entries_of(cause, executions, openings.get(cause), causeless, selected)
+        entries = [constants, *special_entries.values()]
+        interruptions = [entry.position for entry in entries if entry.executions]
+        for cause, executions in by_cause.items():
+            parts = self._split_cause(cause, executions, interruptions, selection)
+            entries += self._make_entries(parts, first_steps.get(cause))
         # If a receipt and a special step begin with the same line, the receipt comes first.
-        return sorted(entries, key=lambda entry: (entry.position, entry in of_special.values()))
+        return sorted(entries, key=lambda entry: (entry.position, entry.is_special))
 
-    def _claiming_step(
-        self, execution: Execution, special: Sequence[StepDraft], selected: Sequence[Execution]
+    def _find_claiming_step(
+        self, execution: Execution, drafts: Iterable[StepDraft], selection: Sequence[Execution]
     ) -> StepDraft | None:
-        """Return the earliest of the special steps under which an execution may stand."""
+        """Return the earliest of the special steps under which an execution may be shown."""
         candidates = [
             draft
-            for draft in special
-            if _belongs_to(execution, draft) and not self._is_overtaken(execution, draft, selected)
+            for draft in drafts
+            if _is_evidence(execution, draft)
+            and not self._is_separated(execution, draft, selection)
         ]
         return min(candidates, key=lambda draft: draft.position, default=None)
 
-    def _is_overtaken(
-        self, execution: Execution, draft: StepDraft, selected: Sequence[Execution]
+    def _is_separated(
+        self, execution: Execution, draft: StepDraft, selection: Sequence[Execution]
     ) -> bool:
-        """Return whether another line of a device comes between an execution and its step."""
-        statement = execution.statement
-        if (
-            statement.kind is StatementKind.LOOP or statement.function.is_body
-        ):  # they span the other lines
-            return False
-        start = locate_execution(self._history, execution)
-        return any(
-            start < locate_execution(self._history, other) < draft.position
-            for other in selected
-            if other.cause.device == draft.device and not _belongs_to(other, draft)
-        )
+        """Return whether another selected line of the device runs between an execution and a step.
 
-    def _entries_of(
+        Showing the execution under that step would then put the lines out of order.
+        """
+        statement = execution.statement
+        if statement.kind is StatementKind.LOOP or statement.function.is_body:
+            return False  # a loop or a constant is still in force when the other lines run
+        start = self._locate(execution)
+        for other in selection:
+            is_unrelated = other.cause.device == draft.device and not _is_evidence(other, draft)
+            if is_unrelated and start < self._locate(other) < draft.position:
+                return True
+        return False
+
+    def _split_cause(
         self,
         cause: Cause,
         executions: list[Execution],
-        opening: StepDraft | None,
-        specials: Sequence[_Entry],
-        shown: Sequence[Execution],
-    ) -> list[_Entry]:
-        """Return the steps of one cause. It takes several if it has many lines."""
-        interruptions = [entry.position for entry in specials if entry.executions]
+        interruptions: list[TracePosition],
+        selection: Sequence[Execution],
+    ) -> list[_CausePart]:
+        """Divide the selected executions for a cause, and its effects, among one or more steps.
+
+        `interruptions` are the positions of the special steps that have lines.
+        """
         other_lines = [
-            locate_execution(self._history, other)
-            for other in shown
+            self._locate(other)
+            for other in selection
             if other.cause is not cause and other.statement.kind is not StatementKind.LOOP
         ]
-        parts = list(self._split(executions, [*interruptions, *other_lines])) or [[]]
+        groups = self._group_executions(executions, interruptions + other_lines)
+
         if executions and cause.kind == MESSAGE:
-            start = locate_cause(self._history, cause)
-            end = locate_execution(self._history, executions[0])
-            if any(start <= other < end for other in interruptions):
-                parts.insert(0, [])  # the receipt, then the other step, and then these lines
-        effects = self._effects_to_tell(cause, shown)
+            receipt_position = locate_cause(self._history, cause)
+            first_line_position = self._locate(executions[0])
+            if any(receipt_position <= other < first_line_position for other in interruptions):
+                groups.insert(0, [])  # the receipt, then the special step, and then the lines
+        return _distribute_effects(cause, groups, self._list_effects(cause, selection))
 
-        entries = []
-        for index, part in enumerate(parts):
-            is_last = index == len(parts) - 1
-            limit = None if is_last else parts[index + 1][0].number
-            own = [effect for effect in effects if limit is None or effect.clock <= limit]
-            effects = effects[len(own) :]
-            draft: StepDraft | None
-            if index == 0 and opening is not None:
-                draft = replace(opening, effect=_join(own))
-            else:
-                draft = self._draft(cause, part, own, is_opening=index == 0)
-            if draft is not None:
-                entries.append(_Entry(draft.position, draft, part))
-        return entries
-
-    def _split(
+    def _group_executions(
         self, executions: list[Execution], interruptions: Sequence[TracePosition]
-    ) -> Iterator[list[Execution]]:
-        """Yield runs of executions that fit under one step, and that no other step interrupts."""
-        part: list[Execution] = []
-        for index, execution in enumerate(executions):
-            if part and not self._continues(part, executions[index:], interruptions):
-                yield part
-                part = []
-            part.append(execution)
-        if part:
-            yield part
+    ) -> list[list[Execution]]:
+        """Split executions into groups that fit under one step, and that nothing interrupts.
 
-    def _continues(
-        self, part: list[Execution], rest: list[Execution], interruptions: Sequence[TracePosition]
+        There is always at least one group, which is empty if there are no executions.
+        """
+        groups: list[list[Execution]] = [[]]
+        for index, execution in enumerate(executions):
+            group = groups[-1]
+            if not group or self._can_extend(group, executions[index:], interruptions):
+                group.append(execution)
+            else:
+                groups.append([execution])
+        return groups
+
+    def _can_extend(
+        self, group: list[Execution], rest: list[Execution], interruptions: Sequence[TracePosition]
     ) -> bool:
-        previous = part[-1]
+        """Return whether the first execution in `rest` belongs under the same step as `group`."""
+        previous = group[-1]
         execution = rest[0]
-        if execution.parent is previous and _has_room(part, execution):
+        if not _fits(group, execution):
+            return False
+        if execution.parent is previous:  # a comprehension and its condition stay together
             return True
-        start = locate_execution(self._history, previous)
-        end = locate_execution(self._history, execution)
-        if not _has_room(part, execution) or any(start < other < end for other in interruptions):
+
+        start = self._locate(previous)
+        end = self._locate(execution)
+        if any(start < position < end for position in interruptions):
             return False
-        if _root_call(execution) is not _root_call(previous):  # as a constructor and `run`
+        if _get_root_call(execution) is not _get_root_call(previous):  # as `__init__` and `run`
             return False
-        # If the lines need two steps anyway, the second one begins with a new function.
-        is_new_function = execution.call is not previous.call
-        needs_two = _count_lines([*part, *rest]) > MAX_LINES_PER_STEP
-        return not (is_new_function and needs_two and _count_lines(rest) <= MAX_LINES_PER_STEP)
+
+        # If the lines need two steps anyway, the second one should begin with another function.
+        enters_other_call = execution.call is not previous.call
+        needs_second_step = _count_lines(group + rest) > MAX_LINES_PER_STEP
+        rest_fits_one_step = _count_lines(rest) <= MAX_LINES_PER_STEP
+        return not (enters_other_call and needs_second_step and rest_fits_one_step)
+
+    def _make_entries(self, parts: list[_CausePart], first_step: StepDraft | None) -> list[_Entry]:
+        """Return the steps for the parts of a cause. A `first_step` replaces the usual first one."""
+        entries = []
+        for part in parts:
+            if part.is_first and first_step is not None:
+                draft = replace(first_step, effect=_join_effects(part.effects))
+            elif part.executions or part.effects or part.cause.kind in (MESSAGE, TIMER):
+                draft = self._draft_step(part)
+            else:
+                continue  # there is nothing to tell
+            entries.append(_Entry(draft.position, draft, part.executions))
+        return entries
 
     # -- the words of a step
 
-    def _effects_to_tell(self, cause: Cause, shown: Sequence[Execution]) -> list[StepEffect]:
-        """Return the effects of a cause, apart from the events that a line under it shows."""
-        history = self._history
+    def _list_effects(self, cause: Cause, selection: Sequence[Execution]) -> list[StepEffect]:
+        """Return the effects to mention for a cause: those that no selected line already shows.
+
+        A cause without any effect on the subjects mentions what it has sent instead.
+        """
         effects = self._effects.get(cause, [])
-        sent = history.get_sent_serials(cause)
-        has_line_that_sends = any(other.cause is cause and other.events for other in shown)
-        if not effects and sent and not has_line_that_sends:
-            first = describe_event_effect(history, history.sends[sent[0]])
-            count = "" if history.gaps else f"{len(sent) - 1:,} "
-            more = f" (and {count}more)" if len(sent) > 1 else ""
-            effects = [first._replace(text=first.text + more)]
-        return [effect for effect in effects if not _is_told_by_line(effect, shown)]
+        shows_an_event = any(other.cause is cause and other.events for other in selection)
+        if not effects and not shows_an_event and self._history.get_sent_serials(cause):
+            effects = [self._summarize_sends(cause)]
+        return [effect for effect in effects if not _is_shown_by_line(effect, selection)]
 
-    def _draft(
-        self, cause: Cause, part: list[Execution], effects: list[StepEffect], is_opening: bool
-    ) -> StepDraft | None:
+    def _summarize_sends(self, cause: Cause) -> StepEffect:
+        """Return the first send for a cause as an effect, with the number of further sends."""
         history = self._history
-        if not part and not effects and cause.kind not in (MESSAGE, TIMER):
-            return None
-        if part and (not is_opening or cause.kind != MESSAGE):
-            position = locate_execution(history, part[0])
+        first_serial, *other_serials = history.get_sent_serials(cause)
+        effect = describe_event_effect(history, history.sends[first_serial])
+        if not other_serials:
+            return effect
+        if history.gaps:  # some sends may not have been traced
+            return effect._replace(text=f"{effect.text} (and more)")
+        return effect._replace(text=f"{effect.text} (and {len(other_serials):,} more)")
+
+    def _draft_step(self, part: _CausePart) -> StepDraft:
+        """Return the step for one part of what a device does for a cause."""
+        cause = part.cause
+        is_receipt = part.is_first and cause.kind == MESSAGE
+        if is_receipt or not part.executions:
+            position = locate_cause(self._history, cause)
         else:
-            position = locate_cause(history, cause)
-        step = cause.first_step if is_opening else part[0].step
-        device = part[0].call.owner if part and cause.device is None else cause.device
+            position = self._locate(part.executions[0])
+        step = cause.first_step if part.is_first else part.executions[0].step
+        device = cause.device
+        if device is None and part.executions:  # a check may have called a method of a device
+            device = part.executions[0].call.owner
 
-        # Events become a part of the sentence, and only changes of values stand beside it.
-        actions = [effect.text for effect in effects if _is_action(effect)][-_MAX_EFFECTS:]
-        changes = [effect for effect in effects if not _is_action(effect)]
-        if actions and (not is_opening or cause.kind == RESUME):
-            name = format_actor(device, history.names)
-            text = f"{self._lead_in(cause, is_opening)}, {name} {' and '.join(actions)}"
-        else:
-            text = self._describe(cause, part, is_opening)
-            if actions and cause.kind == TIMER:
-                text += f". It {' and '.join(actions)}"
-            elif actions:
-                text += f", and {' and '.join(actions)}"
-        return StepDraft(position, f"{text}.", device, step, cause, effect=_join(changes))
+        # Actions become a part of the sentence, and only changes of values stand beside it.
+        actions = [effect for effect in part.effects if _is_action(effect)]
+        changes = [effect for effect in part.effects if not _is_action(effect)]
+        sentence = self._compose_sentence(part, device, _join_effects(actions, " and "))
+        return StepDraft(position, sentence, device, step, cause, effect=_join_effects(changes))
 
-    def _lead_in(self, cause: Cause, is_opening: bool) -> str:
-        return describe_time(self._history, cause.time, cause.number) if is_opening else "Then"
+    def _compose_sentence(self, part: _CausePart, device: int | None, actions: str) -> str:
+        """Return the text of a step. `actions` is what the device does, such as "sends …", or ""."""
+        if not actions:
+            return f"{self._describe_part(part)}."
+        if not part.is_first or part.cause.kind == RESUME:
+            actor = format_actor(device, self._history.names)
+            return f"{self._describe_start(part)}, {actor} {actions}."
+        if part.cause.kind == TIMER:
+            return f"{self._describe_part(part)}. It {actions}."
+        return f"{self._describe_part(part)}, and {actions}."
 
-    def _describe(self, cause: Cause, part: list[Execution], is_opening: bool) -> str:
-        """Return why a device runs the executions of a step, without a full stop."""
+    def _describe_start(self, part: _CausePart) -> str:
+        """Return the words that begin a step, such as "In round 2", or "Then" for a later part."""
+        if not part.is_first:
+            return "Then"
+        return describe_time(self._history, part.cause.time, part.cause.number)
+
+    def _describe_part(self, part: _CausePart) -> str:
+        """Return why a device runs the executions of a step, as a sentence without a period."""
         history = self._history
-        if not part:
+        cause = part.cause
+        if not part.executions:
             return describe_cause(history, cause)
-        root = _root_call(part[0])
-        name = format_actor(root.owner, history.names)
-        if _is_constructing(part[0]) and is_opening:
-            if root.owner is None:
-                return "At the start"
-            crashes = find_events(history, root.owner, "crash")
-            if any(crash.clock <= part[0].number for crash in crashes):
-                return f"{capitalize_first(name)} is created anew, for its restart"
-            return f"{capitalize_first(name)} is created"
+
+        first_execution = part.executions[0]
+        root_call = _get_root_call(first_execution)
+        actor = format_actor(root_call.owner, history.names)
+        if part.is_first and root_call.function.name in _CONSTRUCTOR_NAMES:
+            return self._describe_construction(root_call.owner, first_execution.number)
         if cause.kind == OUTSIDE:
-            owner = "" if root.owner is None else f" on {name}"
-            return f"The check calls {root.function.display_function.name}(){owner}"
-        if is_opening and cause.kind != RESUME:
+            target = "" if root_call.owner is None else f" on {actor}"
+            return f"The check calls {root_call.function.display_function.name}(){target}"
+        if part.is_first and cause.kind != RESUME:
             return describe_cause(history, cause)
-        function = part[0].statement.function.display_function.name
-        return f"{self._lead_in(cause, is_opening)}, {name} continues in {function}()"
+        function_name = first_execution.statement.function.display_function.name
+        return f"{self._describe_start(part)}, {actor} continues in {function_name}()"
 
-    def _finish(self, draft: StepDraft, lines: tuple[int, ...], printed: list[str]) -> WhyStep:
+    def _describe_construction(self, device: int | None, clock: int) -> str:
+        """Return that a device is created at a clock, as a sentence without a period."""
+        if device is None:
+            return "At the start"
+        name = capitalize_first(format_actor(device, self._history.names))
+        crashes = find_events(self._history, device, "crash")
+        if any(crash.clock <= clock for crash in crashes):
+            return f"{name} is created anew, for its restart"
+        return f"{name} is created"
+
+    def _finish_step(
+        self, draft: StepDraft, line_indices: tuple[int, ...], output: list[str]
+    ) -> WhyStep:
+        """Turn a draft into a step, with its lines and with what the program printed in it."""
+        if len(output) > _MAX_PRINTED_PER_STEP:
+            output = [*output[: _MAX_PRINTED_PER_STEP - 1], "… and more"]
         envelope = draft.cause.envelope if draft.cause else None
-        if len(printed) > _MAX_PRINTED_PER_STEP:
-            printed = [*printed[: _MAX_PRINTED_PER_STEP - 1], "… and more"]
         return WhyStep(
-            replace_unprintable(draft.text),
-            replace_unprintable(draft.effect),
-            min(draft.step, self._history.steps + 1),
-            draft.device,
-            envelope[SERIAL] if envelope else 0,
-            draft.is_fault,
-            lines,
-            tuple(printed),
+            text=replace_unprintable(draft.text),
+            effect=replace_unprintable(draft.effect),
+            step=min(draft.step, self._history.steps + 1),
+            device=draft.device,
+            message=envelope[SERIAL] if envelope else 0,
+            is_fault=draft.is_fault,
+            lines=line_indices,
+            printed=tuple(output),
         )
 
-    def _printed_under(self, entries: Sequence[_Entry]) -> dict[_Entry, list[str]]:
-        """Give each line that was printed for a shown cause to the step of that cause before it."""
-        of_cause: dict[Cause, list[_Entry]] = {}
+    # -- what the program has printed
+
+    def _assign_output(self, entries: Sequence[_Entry]) -> dict[_Entry, list[str]]:
+        """Return the lines that the program printed, by the step under which they are shown.
+
+        A line goes under the last step for its cause that began before it, or else under the first.
+        """
+        entries_by_cause: dict[Cause, list[_Entry]] = {}
         for entry in entries:
-            if entry.draft is None or entry.draft.is_fault:
-                continue
-            causes = [entry.draft.cause, *(other.cause for other in entry.draft.evidence)]
-            for cause in dict.fromkeys(filter(None, causes)):
-                if cause.kind != OUTSIDE:
-                    of_cause.setdefault(cause, []).append(entry)
+            for cause in _find_output_causes(entry.draft):
+                entries_by_cause.setdefault(cause, []).append(entry)
 
-        printed: dict[_Entry, list[str]] = {}
-        for line in self._history.printed.under(*of_cause):
-            position = locate_execution(self._history, line.execution)
-            first, *later = of_cause[line.cause]
-            begun = [entry for entry in later if entry.position <= position]
-            printed.setdefault(begun[-1] if begun else first, []).append(line.text)
-        return printed
+        output: dict[_Entry, list[str]] = {}
+        for line in self._history.printed.find_lines(entries_by_cause):
+            position = self._locate(line.execution)
+            candidates = entries_by_cause[line.cause]
+            earlier_entries = [entry for entry in candidates if entry.position <= position]
+            owner = earlier_entries[-1] if earlier_entries else candidates[0]
+            output.setdefault(owner, []).append(line.text)
+        return output
 
 
-def _belongs_to(execution: Execution, draft: StepDraft) -> bool:
-    """Return whether a step without a cause of its own has an execution among its evidence."""
+def _find_output_causes(draft: StepDraft | None) -> set[Cause]:
+    """Return the causes whose printed lines may be shown under a step."""
+    if draft is None or draft.is_fault:
+        return set()
+    causes = {execution.cause for execution in draft.evidence}
     if draft.cause is not None:
-        return False
+        causes.add(draft.cause)
+    return {cause for cause in causes if cause.kind != OUTSIDE}
+
+
+def _distribute_effects(
+    cause: Cause, groups: list[list[Execution]], effects: list[StepEffect]
+) -> list[_CausePart]:
+    """Pair each group of a cause's executions with the effects that precede the next group.
+
+    Both `groups` and `effects` are in order of time.
+    """
+    parts = []
+    remaining_effects = effects
+    for index, group in enumerate(groups):
+        group_effects = remaining_effects
+        if index + 1 < len(groups):
+            next_start = groups[index + 1][0].number
+            group_effects = [effect for effect in remaining_effects if effect.clock <= next_start]
+        remaining_effects = remaining_effects[len(group_effects) :]
+        parts.append(_CausePart(cause, group, group_effects, is_first=index == 0))
+    return parts
+
+
+def _is_evidence(execution: Execution, draft: StepDraft) -> bool:
+    """Return whether an execution is in a step's evidence, or is called by one that is."""
     if execution in draft.evidence:
         return True
     return any(
@@ -324,36 +429,39 @@ def _belongs_to(execution: Execution, draft: StepDraft) -> bool:
     )
 
 
-def _root_call(execution: Execution) -> TracedCall:
-    *_, outermost = execution.iter_call_stack()
-    return outermost.call
+def _get_root_call(execution: Execution) -> TracedCall:
+    """Return the outermost traced call that has led to an execution, such as that of `run`."""
+    *_, outermost_caller = execution.iter_call_stack()
+    return outermost_caller.call
 
 
-def _is_constructing(execution: Execution) -> bool:
-    return _root_call(execution).function.name in ("__init__", "__new__", "create_device")
+def _count_lines(executions: Iterable[Execution]) -> int:
+    """Return how many different lines of code it takes to show some executions."""
+    lines: set[int] = set()
+    for execution in executions:
+        lines.update(list_code_lines(execution.statement))
+    return len(lines)
 
 
-def _count_lines(executions: Sequence[Execution]) -> int:
-    return len({line for execution in executions for line in list_code_lines(execution.statement)})
-
-
-def _has_room(executions: Sequence[Execution], execution: Execution) -> bool:
+def _fits(executions: Sequence[Execution], execution: Execution) -> bool:
+    """Return whether a step that shows `executions` has enough space for one more."""
     return _count_lines([*executions, execution]) <= MAX_LINES_PER_STEP
 
 
-def _is_told_by_line(effect: StepEffect, shown: Sequence[Execution]) -> bool:
-    """Return whether the values beside a line already have an effect: a send, or a whole write."""
-    if effect.execution not in shown:
+def _is_shown_by_line(effect: StepEffect, selection: Sequence[Execution]) -> bool:
+    """Return whether the values beside a selected line already tell of an effect."""
+    if effect.execution is None or effect.execution not in selection:
         return False
-    if effect.traced_event is not None:
-        return effect.traced_event.kind in ("send", "undeliverable")
-    return effect.execution is not None and effect.text in describe_result(effect.execution)
+    if effect.event is not None:
+        return effect.event.kind in ("send", "undeliverable")
+    return effect.text in describe_result(effect.execution)
 
 
 def _is_action(effect: StepEffect) -> bool:
     """Return whether the text of an effect can follow the name of its device, as "sends …" can."""
-    return effect.traced_event is not None and not effect.text.startswith("its ")
+    return effect.event is not None and not effect.text.startswith("its ")
 
 
-def _join(effects: Sequence[StepEffect]) -> str:
-    return "; ".join(effect.text for effect in effects[-_MAX_EFFECTS:])
+def _join_effects(effects: Sequence[StepEffect], separator: str = "; ") -> str:
+    """Join the texts of the last few effects."""
+    return separator.join(effect.text for effect in effects[-_MAX_EFFECTS_PER_STEP:])

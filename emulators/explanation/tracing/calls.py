@@ -1,4 +1,14 @@
-"""The hooks that instrumented code calls."""
+"""The hooks through which an instrumented program reports its statements, reads and writes.
+
+Each call of a traced function has a `TracedCall` in a hidden variable, and the rewritten code calls
+its methods. ``self.total += price`` becomes roughly this:
+
+    call.begin_statement(7)
+    call.update_attribute(self, "total", 0).total += call.record_value(1, price)
+
+A hook that is part of an expression returns its argument, so the program does the operation itself.
+A message is recognized by the identity of its object. All of this is the tracer's hot path.
+"""
 
 from __future__ import annotations
 
@@ -10,361 +20,506 @@ from emulators.explanation.tracing.executions import (
     MAX_RECORDED,
     Cause,
     Execution,
-    OlderWrites,
     Write,
+    WriteIndex,
     snapshot_target,
 )
 from emulators.explanation.tracing.statements import SourceFunction, Statement, StatementKind
-from emulators.explanation.tracing.threads import ALL_LINES, Scope, TracedThread, find_message_scope
+from emulators.explanation.tracing.threads import (
+    ALL_LINES,
+    MessageScope,
+    TracedThread,
+    find_message_scope,
+)
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.Medium import Timer
 
-_MUTABLE = (*CONTAINERS, Timer)
+_MUTABLE_TYPES = (*CONTAINERS, Timer)
+"""The types for which writes to their contents are recorded."""
+_SNAPSHOT_WIDTH = 6
+_SNAPSHOT_DEPTH = 1
+_MAX_WRITES_SEARCHED = 40
 
 
-class Tracing(Protocol):
-    """What the hooks need of the tracer."""
+class TracerInterface(Protocol):
+    """The part of `Tracer` that the hooks use. That class documents the attributes."""
 
     executions: list[Execution]
-    limit: int
     attributes: dict[tuple[int, str], Write]
     collections: dict[int, Write]
-    received: dict[int, Cause]
-
+    receipts_by_object: dict[int, Cause]
+    last_gap_end: int
     is_awake: bool
-    last_gap: int
+    limit: int
     on_limit: Callable[[], None]
     on_message_change: Callable[[Cause | None, Execution | None], None] | None
 
     def is_last_write(self, write: Write, reader: Execution, key: object) -> bool:
-        """Return whether a write from before the `last_gap` is what an execution reads now."""
+        """Return whether a write from before a gap is certainly what `reader` reads now."""
 
-    def resume(self, thread: TracedThread) -> Cause:
-        """Give a thread that goes on after a wait its new cause."""
+    def resume_thread(self, thread: TracedThread) -> Cause:
+        """Give a thread that continues after a wait a new cause, and return that cause."""
 
-    def join(self, thread: TracedThread) -> Cause:
-        """Let all messages that a thread has just received be its cause."""
+    def merge_batch(self, thread: TracedThread) -> Cause:
+        """Make all messages that a thread has just received its cause, and return that cause."""
 
 
 class TracedCall:
-    """One call of a function. Instrumented code calls the methods of its `TracedCall` as hooks.
-
-    `caller` has made it, and `outer` is the call in which the function was defined. `look` is told
-    of each execution that may have changed something.
-    """
+    """One call of a function of the program. Instrumented code calls its methods as hooks."""
 
     __slots__ = (
-        *("_tracer", "_loops", "_statements", "_unsettled", "arguments", "caller", "depth"),
-        *("executions", "function", "_gaps", "key", "look", "now", "parent", "owner", "thread"),
+        "_gap_count",
+        "_loop_heads",
+        "_pending_writes",
+        "_statements",
+        "_tracer",
+        "arguments",
+        "caller",
+        "check_watched_values",
+        "current_execution",
+        "depth",
+        "enclosing_call",
+        "executions",
+        "function",
+        "last_key",
+        "owner",
+        "thread",
     )
+
+    last_key: Any
+    """The key that an item hook was last given. The program takes it from here, so that it
+    evaluates the expression for the key only once."""
 
     def __init__(
         self,
-        tracer: Tracing,
+        tracer: TracerInterface,
         function: SourceFunction,
         thread: TracedThread,
-        outer: TracedCall | None,
+        enclosing_call: TracedCall | None,
     ) -> None:
-        self._tracer, self._statements = tracer, function.statements
-        self.function, self.thread, self.parent = function, thread, outer
+        self.function = function
+        self.thread = thread
+        self.enclosing_call = enclosing_call
+        """The call in which the function was defined, and whose variables it can read."""
         self.caller: Execution | None = None
         self.depth = 0
         self.arguments: tuple[Any, ...] = ()
-        self.now: Any = None
-        self.executions: list[Execution] = []
         self.owner: int | None = None
-        self.look: Callable[[Execution | None], None] | None = None
-        self._unsettled: tuple[Write, ...] = ()
-        self._loops: dict[Statement, Execution] | None = None
-        self._gaps = thread.gaps
+        """The index of the device for which the function runs."""
+        self.executions: list[Execution] = []
+        self.current_execution: Any = None
+        """An `Execution` from the first statement on, so most hooks need not check for None."""
+        self.check_watched_values: Callable[[Execution | None], None] | None = None
+        """Called after each execution that may have changed something."""
+        self._tracer = tracer
+        self._statements = function.statements
+        self._pending_writes: tuple[Write, ...] = ()  # their new values are not known yet
+        self._loop_heads: dict[Statement, Execution] | None = None
+        self._gap_count = thread.gap_count
 
     # -- statements
 
-    def at(self, number: int) -> None:
-        """Begin the execution of a statement."""
-        tracer, thread, statement = self._tracer, self.thread, self._statements[number]
-        if self._unsettled or self.look or self._gaps != thread.gaps:
-            self.settle()
-        executions, cause = tracer.executions, thread.cause
-        if not cause.number:
-            cause = tracer.resume(thread)
-        elif (
-            (scope := thread.scope) and scope.call is self and statement.lines[0] not in scope.lines
-        ):
-            self._put_down(None)
-            cause = tracer.join(thread)
+    def begin_statement(self, number: int) -> None:
+        """Finish the previous statement, and begin to execute the statement with this number.
+
+        This is the hot path: it runs for every statement of a traced program.
+        """
+        tracer = self._tracer
+        thread = self.thread
+        statement = self._statements[number]
+        if self._pending_writes or self.check_watched_values or self._gap_count != thread.gap_count:
+            self.finish_statement()
+
+        cause = thread.cause
+        scope = thread.scope
+        if cause.number == 0:  # the thread has been waiting
+            cause = tracer.resume_thread(thread)
+        elif scope is not None and scope.call is self and statement.lines[0] not in scope.lines:
+            self._end_message(running_execution=None)
+            cause = tracer.merge_batch(thread)
+
+        executions = tracer.executions
         count = len(executions)
         if count >= tracer.limit:
             tracer.on_limit()
-        now = Execution(count, statement, self, cause, cause.step, [], [], thread.current_message)
-        self.now = now
-        executions.append(now)
-        self.executions.append(now)
-        thread.top = self
+        # The two lists are for its values and its reads. Keyword arguments would be slower.
+        execution = Execution(
+            count, statement, self, cause, cause.step, [], [], thread.current_message
+        )
+        self.current_execution = execution
+        executions.append(execution)
+        self.executions.append(execution)
+        thread.top_call = self
 
-    def settle(self) -> None:
-        """Note what the execution at hand has written."""
+    def finish_statement(self) -> None:
+        """Record the values that the current execution has written, now that it has ended."""
         if not self._tracer.is_awake:
             self.lose_track()
             return
-        if self._gaps != self.thread.gaps:
-            self._gaps = self.thread.gaps
+
+        if self._gap_count != self.thread.gap_count:
+            # Untraced code has run since the statement began, so the values need not come from it.
+            self._gap_count = self.thread.gap_count
             self.lose_track()
-            if self.look:
-                self.look(None)
+            if self.check_watched_values:
+                self.check_watched_values(None)
             return
-        for write in self._unsettled:
+
+        for write in self._pending_writes:
             write.new = write.current_value()
-        self._unsettled = ()
-        if self.look and self.now is not None and self.now.statement.may_write:
-            self.look(self.now)
+        self._pending_writes = ()
+        execution = self.current_execution
+        if self.check_watched_values and execution is not None and execution.statement.may_write:
+            self.check_watched_values(execution)
 
     def lose_track(self) -> None:
-        """Leave open what can no longer be known: the values written, and the turns of loops."""
-        self._unsettled = ()
-        # There is no present execution if the history was freed while this call was waiting.
-        if self._loops and self.now is not None:
-            for head, loop in self._loops.items():
-                if self.now is loop or self.now.statement.lines[0] in (head.loop or ()):
-                    loop.outcome = None
-        self._loops = None
+        """Give up what a gap in the trace makes unknown: written values, and counts of loops."""
+        self._pending_writes = ()
+        execution = self.current_execution
+        # There is no current execution if the history was freed while this call was waiting.
+        if self._loop_heads and execution is not None:
+            line = execution.statement.lines[0]
+            for head in self._loop_heads.values():
+                loop_lines = head.statement.loop
+                is_inside_loop = loop_lines is not None and line in loop_lines
+                if execution is head or is_inside_loop:
+                    head.outcome = None
+        self._loop_heads = None
 
-    def leave(self) -> None:
-        """End the call. If it has waited, its caller goes on for another cause."""
-        self.settle()
-        thread, caller = self.thread, self.caller
-        thread.top = caller.call if caller else None
-        if thread.scope and thread.scope.call is self:
-            self._put_down(caller)
-            self._tracer.join(thread)
-        is_later = caller is not None and caller.cause.number < thread.cause.number
-        if caller and is_later and caller.statement.uses_result and not caller.statement.repeats:
-            caller.cause, caller.step = thread.cause, thread.cause.step
+    def leave_function(self) -> None:
+        """End the call, and continue with the execution that made it."""
+        self.finish_statement()
+        thread = self.thread
+        caller = self.caller
+        thread.top_call = caller.call if caller else None
+        if thread.scope is not None and thread.scope.call is self:
+            self._end_message(running_execution=caller)
+            self._tracer.merge_batch(thread)
 
-    def decided(self, outcome: bool) -> bool:
-        """Note the outcome of a condition."""
-        self.now.outcome = outcome
+        # If the function has waited, a caller that uses its result does so for the new cause.
+        if caller is None or caller.cause.number >= thread.cause.number:
+            return
+        if caller.statement.uses_result and not caller.statement.has_comprehension:
+            caller.cause = thread.cause
+            caller.step = thread.cause.step
+
+    def record_outcome(self, outcome: bool) -> bool:
+        """Record whether the current condition is true, and return that."""
+        self.current_execution.outcome = outcome
         return outcome
 
-    def bound(self, values: tuple[Any, ...]) -> None:
-        """Note the values of the variables that the execution has bound."""
-        self.now.bound_values = tuple(map(self._taken, values))
+    def record_bound_values(self, values: tuple[Any, ...]) -> None:
+        """Record the values of the variables that the current statement has assigned."""
+        self.current_execution.bound_values = tuple(map(self._take_snapshot, values))
 
-    def named(self, name: str, value: Any) -> Any:
-        """Note the value that ``:=`` binds."""
-        self.now.values.append((name, self._taken(value)))
+    def record_named_value(self, name: str, value: Any) -> Any:
+        """Record the value that ``:=`` assigns to a variable, and return the value."""
+        self.current_execution.values.append((name, self._take_snapshot(value)))
         return value
 
-    def loop(self, number: int) -> None:
-        """Begin a ``for`` or a ``match``."""
-        self.at(number)
-        self.now.outcome = 0
-        if self._loops is None:
-            self._loops = {}
-        self._loops[self.now.statement] = self.now
+    # -- loops and comprehensions
 
-    def turn(self, number: int, values: tuple[Any, ...]) -> None:
-        """Begin a turn of a loop, or a case."""
-        self.at(number)
-        self.bound(values)
-        statement = self.now.statement.controls[0]
-        head = statement if statement.kind is StatementKind.LOOP else statement.controls[0]
-        if self._loops and head in self._loops:  # or the tracer slept when the loop began
-            loop = self._loops[head]
-            loop.outcome = (loop.outcome or 0) + 1
+    def begin_loop(self, number: int) -> None:
+        """Begin to execute the head of a ``for`` or a ``match``, and count its iterations."""
+        self.begin_statement(number)
+        head = self.current_execution
+        head.outcome = 0
+        if self._loop_heads is None:
+            self._loop_heads = {}
+        self._loop_heads[head.statement] = head
 
-    def end_turn(self, first_line: int) -> None:
-        """End a turn of the loop that begins at a line, and so the work on that turn's message."""
+    def begin_iteration(self, number: int, values: tuple[Any, ...]) -> None:
+        """Begin an iteration of a ``for``, or a ``case``, whose variables have these values."""
+        self.begin_statement(number)
+        self.record_bound_values(values)
+
+        loop = self.current_execution.statement.controls[0]
+        if loop.kind is not StatementKind.LOOP:  # it is the guard of a `case`
+            loop = loop.controls[0]
+        # The head is unknown if the tracer slept when the loop began.
+        if self._loop_heads and loop in self._loop_heads:
+            head = self._loop_heads[loop]
+            head.outcome = (head.outcome or 0) + 1
+
+    def end_iteration(self, first_line: int) -> None:
+        """End an iteration of the loop that starts in a line, and with it the current message."""
         scope = self.thread.scope
         if scope is not None and scope.call is self and scope.lines[0] == first_line:
-            self.settle()
-            self._put_down(None)
+            self.finish_statement()
+            self._end_message(running_execution=None)
 
-    def _put_down(self, running: Execution | None) -> None:
-        """End the work on the message in hand. An execution may still be `running`."""
-        if self.thread.current_message is not None:
-            self.thread.current_message = None
-            if self._tracer.on_message_change is not None:
-                self._tracer.on_message_change(None, running)
+    def begin_filter(self, number: int, values: tuple[Any, ...]) -> None:
+        """Begin to execute a condition of a comprehension, whose variables have these values."""
+        parent = self.current_execution
 
-    def filter(self, number: int, values: tuple[Any, ...]) -> None:
-        """Begin a condition of a comprehension."""
-        outer, unsettled, look = self.now, self._unsettled, self.look
-        self._unsettled, self.look = (), None
-        self.at(number)
-        self._unsettled, self.look, self.now.parent = unsettled, look, outer
-        self.executions.pop()
-        self.bound(values)
-        add_child(outer, self.now)
+        # The statement around the comprehension is still running. Hide its unfinished work, which
+        # `begin_statement` would otherwise finish.
+        pending_writes = self._pending_writes
+        check_watched_values = self.check_watched_values
+        self._pending_writes = ()
+        self.check_watched_values = None
+        self.begin_statement(number)
+        self._pending_writes = pending_writes
+        self.check_watched_values = check_watched_values
 
-    def filtered(self, outcome: bool) -> bool:
-        """Note the outcome of a comprehension's condition, and go on with its statement."""
-        self.now.outcome = outcome
-        self.now = self.now.parent or self.now
+        # The condition is listed among the children of its parent, and not in the call.
+        condition = self.executions.pop()
+        condition.parent = parent
+        self.record_bound_values(values)
+        parent.add_child(condition)
+
+    def end_filter(self, outcome: bool) -> bool:
+        """Record and return the outcome of a comprehension's condition, and resume its parent."""
+        condition = self.current_execution
+        condition.outcome = outcome
+        if condition.parent is not None:
+            self.current_execution = condition.parent
         return outcome
+
+    # -- messages
+
+    def touch_message(self, message: Cause, is_use: bool = True) -> None:
+        """Record that the program touches a message, which may make it the current one.
+
+        `is_use` is false if the program only moves the message, for example into a variable.
+        """
+        execution = self.current_execution
+        if (
+            execution is not None
+            and message not in execution.messages
+            and len(execution.messages) < MAX_RECORDED
+        ):
+            execution.messages += (message,)
+        if self._should_begin_message(message):
+            self._begin_message(message)
+        if is_use:
+            message.is_used = True
+
+    def _should_begin_message(self, message: Cause) -> bool:
+        """Return whether touching a message makes it current, or gives it a new scope."""
+        thread = self.thread
+        scope = thread.scope
+        if thread.current_message is message:
+            return scope is not None and not scope.is_firm and scope.call is self
+
+        is_busy = thread.current_message is not None and scope is not None and scope.is_firm
+        if is_busy and message.is_used:  # an earlier message, as in a hold-back queue
+            return False
+        return message in thread.batch
+
+    def _begin_message(self, message: Cause) -> None:
+        """Make a message the current one, or renew its scope if it is current already."""
+        thread = self.thread
+        was_current = thread.current_message is message
+
+        # A function gets its arguments before its first statement begins.
+        running_execution = self.current_execution or self.caller
+        if running_execution is None:
+            thread.begin_message(message, MessageScope(self, ALL_LINES, is_firm=True))
+        else:
+            thread.begin_message(message, find_message_scope(message, running_execution))
+            if running_execution.statement.has_comprehension and len(thread.batch) > 1:
+                message.is_merged = True
+
+        if not was_current:
+            self._attribute_execution_to(message)
+            if self._tracer.on_message_change is not None:
+                self._tracer.on_message_change(message, running_execution)
+
+    def _attribute_execution_to(self, message: Cause) -> None:
+        """Make a message the cause of the current execution, if that is about no other message."""
+        execution = self.current_execution
+        if execution is None or len(execution.messages) != 1:
+            return
+        if execution.statement.has_comprehension and execution.parent is None:
+            return  # later iterations may read further messages
+        execution.cause = message
+        execution.current_message = message
+        execution.step = message.step
+
+    def _end_message(self, running_execution: Execution | None) -> None:
+        """End the handling of the current message, during an execution or between two."""
+        if self.thread.current_message is None:
+            return
+        self.thread.current_message = None
+        if self._tracer.on_message_change is not None:
+            self._tracer.on_message_change(None, running_execution)
 
     # -- reads
 
-    def value(self, part: int, value: Any) -> Any:
-        """Note the value of a part of the statement."""
-        values = self.now.values
+    def record_value(self, part: int, value: Any) -> Any:
+        """Record and return the value of the expression with this key in `Statement.parts`."""
+        values = self.current_execution.values
         if len(values) < MAX_RECORDED:
-            values.append((part, value if type(value) in IMMUTABLE_TYPES else self._taken(value)))
+            if type(value) in IMMUTABLE_TYPES:  # the hot path, which saves a call
+                values.append((part, value))
+            else:
+                values.append((part, self._take_snapshot(value)))
         return value
 
-    def _taken(self, value: Any) -> Any:
-        """Return the snapshot of a value that is used as a whole."""
+    def _take_snapshot(self, value: Any) -> Any:
+        """Return the snapshot of a value, and record that the program uses it as a whole."""
         if type(value) in IMMUTABLE_TYPES:
             return value
-        tracer, identity = self._tracer, id(value)
-        if identity in tracer.received:
-            self.handles(tracer.received[identity], is_use=False)
+        tracer = self._tracer
+        identity = id(value)
+        if identity in tracer.receipts_by_object:
+            self.touch_message(tracer.receipts_by_object[identity], is_use=False)
             return OPAQUE
-        if identity in tracer.collections and len(self.now.reads) < MAX_RECORDED:
-            self._read("", tracer.collections[identity], None)
-        return snapshot(value, 6, 1)
+        if identity in tracer.collections and len(self.current_execution.reads) < MAX_RECORDED:
+            self._record_read("", tracer.collections[identity], key=None)
+        return snapshot(value, _SNAPSHOT_WIDTH, _SNAPSHOT_DEPTH)
 
-    def handles(self, cause: Cause, is_use: bool = True) -> None:
-        """Note that the program touches a message. Unless that `is_use`, it only moves it."""
-        now = self.now
-        if now is not None and cause not in now.messages and len(now.messages) < MAX_RECORDED:
-            now.messages += (cause,)
-        if self._begins_work_on(cause):
-            self._take_up(cause)
-        cause.is_used |= is_use
-
-    def _begins_work_on(self, cause: Cause) -> bool:
-        """Return whether touching a message puts it in hand, or keeps it there for longer."""
-        thread, scope = self.thread, self.thread.scope
-        if thread.current_message is cause:
-            return scope is not None and not scope.is_firm and scope.call is self
-        is_busy = thread.current_message is not None and scope is not None and scope.is_firm
-        return not (is_busy and cause.is_used) and cause in thread.batch
-
-    def _take_up(self, cause: Cause) -> None:
-        now, thread = self.now, self.thread
-        is_new = thread.current_message is not cause
-        running = now or self.caller  # a function gets its arguments before its first statement
-        if running is None:
-            thread.take_up(cause, Scope(self, ALL_LINES, is_firm=True))
-        else:
-            thread.take_up(cause, find_message_scope(cause, running))
-            cause.is_merged |= running.statement.repeats and len(thread.batch) > 1
-        if not is_new:
-            return
-        is_comprehension = now is not None and now.statement.repeats and now.parent is None
-        if now is not None and len(now.messages) == 1 and not is_comprehension:
-            now.cause = now.current_message = cause
-            now.step = cause.step
-        if self._tracer.on_message_change is not None:
-            self._tracer.on_message_change(cause, running)
-
-    def get(self, owner: Any, name: str) -> Any:
-        """Note that an attribute is read."""
-        tracer, identity, reads = self._tracer, id(owner), self.now.reads
-        if identity in tracer.received:
-            self.handles(tracer.received[identity])
+    def read_attribute(self, owner: Any, name: str) -> Any:
+        """Record that the program is about to read ``owner.name``, and return `owner`."""
+        tracer = self._tracer
+        identity = id(owner)
+        reads = self.current_execution.reads
+        if identity in tracer.receipts_by_object:
+            self.touch_message(tracer.receipts_by_object[identity])
         elif len(reads) < MAX_RECORDED:
             write = tracer.attributes.get((identity, name))
-            if write is None:  # the hot path
+            if write is None:  # the hot path, which saves a call
                 reads.append((name, None))
             else:
-                self._read(name, write, name)
+                self._record_read(name, write, key=name)
         return owner
 
-    def _read(self, name: str, write: Write | None, key: object) -> None:
-        """Note a read with its last write, unless a gap in the history may hide a later one."""
+    def read_item(self, owner: Any, key: Any) -> Any:
+        """Record that the program is about to read ``owner[key]``, and return `owner`.
+
+        A key of None stands for any part of the collection.
+        """
+        self.last_key = key
         tracer = self._tracer
-        is_before_gap = write is not None and write.execution.number < tracer.last_gap
-        if write is not None and is_before_gap and not tracer.is_last_write(write, self.now, key):
-            write = None
-        self.now.reads.append((name, write))
-
-    def item(self, owner: Any, key: Any) -> Any:
-        """Note that an item is read, or with None any; the program takes its `key` from here."""
-        self.key = key
-        tracer, identity = self._tracer, id(owner)
-        if (write := tracer.collections.get(identity)) is not None:
-            if len(self.now.reads) >= MAX_RECORDED:
-                return owner
-            if _is_key(owner, key):
-                self._read("", _last_write_of_item(write, key), key)
+        identity = id(owner)
+        last_write = tracer.collections.get(identity)
+        if last_write is None:
+            if identity in tracer.receipts_by_object:
+                self.touch_message(tracer.receipts_by_object[identity])
+        elif len(self.current_execution.reads) < MAX_RECORDED:
+            if _is_trackable_key(owner, key):
+                self._record_read("", _find_write_of_item(last_write, key), key)
             else:
-                self._read("", write, None)
-        elif identity in tracer.received:
-            self.handles(tracer.received[identity])
+                self._record_read("", last_write, key=None)
         return owner
+
+    def _record_read(self, name: str, write: Write | None, key: object) -> None:
+        """Record a read with its last write, unless a gap in the trace may hide a later write.
+
+        `name` is "" unless an attribute is read. `key` is None if a whole collection is read.
+        """
+        tracer = self._tracer
+        execution = self.current_execution
+        if (
+            write is not None
+            and write.execution.number < tracer.last_gap_end
+            and not tracer.is_last_write(write, execution, key)
+        ):
+            write = None
+        execution.reads.append((name, write))
 
     # -- writes
 
-    def put(self, owner: Any, name: str, target: int) -> Any:
-        """Note that an attribute is about to be written."""
-        attributes, place = self._tracer.attributes, (id(owner), name)
-        old = snapshot_target(owner, name, True)
-        attributes[place] = self._note(
-            Write(self.now, owner, name, True, attributes.get(place), target, old)
+    def write_attribute(self, owner: Any, name: str, target: int) -> Any:
+        """Record that the program is about to write ``owner.name``, and return `owner`.
+
+        `target` is the key in `Statement.parts` of the expression for `owner`.
+        """
+        last_writes = self._tracer.attributes
+        location = (id(owner), name)
+        write = Write(
+            self.current_execution,
+            owner,
+            key=name,
+            is_attribute=True,
+            previous=last_writes.get(location),
+            target=target,
+            old=snapshot_target(owner, name, is_attribute=True),
         )
+        self._record_write(write)
+        last_writes[location] = write
         return owner
 
-    def put_item(self, owner: Any, key: Any, target: int) -> Any:
-        """Note that an item is about to be written, or with None the whole collection."""
-        self.key = key
-        if issubclass(type(owner), _MUTABLE):
-            collections, key = self._tracer.collections, key if _is_key(owner, key) else None
-            write = Write(
-                self.now,
-                owner,
-                key,
-                False,
-                collections.get(id(owner)),
-                target,
-                snapshot_target(owner, key, False),
-            )
-            collections[id(owner)] = self._note(write)
+    def write_item(self, owner: Any, key: Any, target: int) -> Any:
+        """Record that the program is about to write ``owner[key]``, and return `owner`.
+
+        A key of None stands for any part of the collection. `target` is the key in
+        `Statement.parts` of the expression for `owner`.
+        """
+        self.last_key = key
+        if not issubclass(type(owner), _MUTABLE_TYPES):
+            return owner
+
+        last_writes = self._tracer.collections
+        tracked_key = key if _is_trackable_key(owner, key) else None
+        write = Write(
+            self.current_execution,
+            owner,
+            key=tracked_key,
+            is_attribute=False,
+            previous=last_writes.get(id(owner)),
+            target=target,
+            old=snapshot_target(owner, tracked_key, is_attribute=False),
+        )
+        self._record_write(write)
+        last_writes[id(owner)] = write
         return owner
 
-    def update(self, owner: Any, name: str, target: int) -> Any:
-        """Note that an attribute is read, and about to be written."""
-        return self.put(self.get(owner, name), name, target)
+    def update_attribute(self, owner: Any, name: str, target: int) -> Any:
+        """Record a read and then a write, as in ``owner.name += 1``, and return `owner`."""
+        self.read_attribute(owner, name)
+        return self.write_attribute(owner, name, target)
 
     def update_item(self, owner: Any, key: Any, target: int) -> Any:
-        """Note that an item is read, and about to be written."""
-        return self.put_item(self.item(owner, key), key, target)
+        """Record a read and then a write, as in ``owner[key] += 1``, and return `owner`."""
+        self.read_item(owner, key)
+        return self.write_item(owner, key, target)
 
-    def _note(self, write: Write) -> Write:
-        if (before := write.previous) is not None:
-            older = write.older = before.older or OlderWrites()
-            older.by_statement[before.execution.statement] = before
-            older.by_key[before.key] = before
-        if len(self.now.writes) < MAX_RECORDED:
-            self.now.writes += (write,)
-            self._unsettled += (write,)
-        return write
+    def _record_write(self, write: Write) -> None:
+        """Add a write to the current execution, and its predecessor to the index of writes."""
+        previous = write.previous
+        if previous is not None:
+            index = previous.earlier_writes
+            if index is None:
+                index = WriteIndex()
+            index.by_statement[previous.execution.statement] = previous
+            index.by_key[previous.key] = previous
+            write.earlier_writes = index
+
+        execution = self.current_execution
+        if len(execution.writes) < MAX_RECORDED:
+            execution.writes += (write,)
+            self._pending_writes += (write,)
 
 
-def _last_write_of_item(last: Write, key: Any) -> Write | None:
-    """Return the last write to a dictionary that may have changed the item with some key."""
-    write: Write | None = last
-    for _ in range(MAX_RECORDED):
+def _find_write_of_item(last_write: Write, key: Any) -> Write | None:
+    """Return the last write that may have changed one item of a dictionary.
+
+    `last_write` is the last write to any part of that dictionary.
+    """
+    write: Write | None = last_write
+    for _ in range(_MAX_WRITES_SEARCHED):
         if write is None or write.key is None or write.key == key:
             return write
         write = write.previous
-    distant = last.older.by_key.get(key) if last.older else None
-    if distant is not None and distant.new == distant.current_value():
-        return distant
+
+    # The index ignores later writes to the whole dictionary, so check that the value still holds.
+    if last_write.earlier_writes is not None:
+        indexed_write = last_write.earlier_writes.by_key.get(key)
+        if indexed_write is not None and indexed_write.new == indexed_write.current_value():
+            return indexed_write
     return write
 
 
-def add_child(execution: Execution, inner: TracedCall | Execution) -> None:
-    """Add a call or a condition to the execution of which it is a part."""
-    if execution.children is None:
-        execution.children = []
-    execution.children.append(inner)
+def _is_trackable_key(owner: Any, key: Any) -> bool:
+    """Return whether a key always names the same item, and is safe for the tracer to compare.
 
-
-def _is_key(owner: Any, key: Any) -> bool:
-    """Return whether a value names one item of a collection, for good, and is plain to compare."""
+    An index into a list is not, because items move. Nor is an object of the program, because
+    comparing it could run the program's code.
+    """
     if key is None or not issubclass(type(owner), dict):
         return False
-    parts = key if type(key) is tuple else (key,)
-    return all(type(part) in IMMUTABLE_TYPES for part in parts)
+    if type(key) is tuple:
+        return all(type(part) in IMMUTABLE_TYPES for part in key)
+    return type(key) in IMMUTABLE_TYPES

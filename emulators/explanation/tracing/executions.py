@@ -1,8 +1,7 @@
-"""What a traced program does: calls, executions of statements, and writes, with their hooks.
+"""The records that make up a trace: executions of statements, their causes, and their writes.
 
-A message is recognized by the identity of its object. A device has a message *in hand* while it
-works on that one alone: from the moment it receives or uses the message until the end of that turn
-of its loop. Whatever follows the loop belongs to all messages that it has received together.
+A trace has up to several hundred thousand of them, so they are `msgspec` structs, which are quick
+to create. They are compared by identity. The hooks in `calls` fill them in.
 """
 
 from __future__ import annotations
@@ -21,46 +20,54 @@ from emulators.inspection.attributes import variables_of
 if TYPE_CHECKING:
     from emulators.explanation.tracing.calls import TracedCall
 
-START, MESSAGE, BATCH, TIMER, RESUME, OUTSIDE = (
-    "start",
-    "message",
-    "batch",
-    "timer",
-    "resume",
-    "outside",
-)
+# The kinds of causes.
+START = "start"
+"""The device is constructed, or begins to run."""
+MESSAGE = "message"
+"""The device has received a message."""
+BATCH = "batch"
+"""The device works on several messages that it has received together."""
+TIMER = "timer"
+"""A timer has fired."""
+RESUME = "resume"
+"""A wait has ended without a message, or a thread has started."""
+OUTSIDE = "outside"
+"""The code runs outside every device, as when a check calls it."""
+
 MAX_RECORDED = 40
-"""Values and reads that are kept of one execution: a comprehension has ever more."""
+"""The limit for the values, reads, writes and messages of one execution. Without it, a
+comprehension would add more with every iteration."""
 
 
 class Cause(msgspec.Struct, eq=False):
-    """Why a device runs: its start, a message, several, a timer, or the end of a wait.
-
-    `OUTSIDE` is a call by a check. `number` orders causes and events. Its steps of the run are
-    those from `first_step` to `step` so far. `origin` has set the timer, or started the thread.
-
-    `message` is the object that the program has received, in the execution `taken_by`. It `is_used`
-    once the program has read a field or passed it to a function, and `is_merged` if a comprehension
-    has read it among others.
-    """
+    """The reason why a device runs, such as a message or a timer."""
 
     kind: str
     device: int | None
     number: int
+    """Causes and events are numbered together, from 1. The placeholder of a waiting thread is 0."""
     step: int
+    """The latest step of the run that belongs to this cause."""
     first_step: int
     time: int
     event: RawEvent | None = None
+    """For a message, the event of its receipt."""
     origin: Execution | None = None
+    """The execution that set the timer or started the thread."""
     batch: list[Cause] = []
+    """For a batch, the causes of its messages."""
     message: object = None
+    """The message object that the program has received."""
     taken_by: Execution | None = None
+    """The execution that took the message out of the inbox."""
     is_used: bool = False
+    """Whether the program has read a field of the message, or passed it to a function."""
     is_merged: bool = False
+    """Whether its handling cannot be told from that of other messages, as in a comprehension."""
 
     @property
     def envelope(self) -> RawEnvelope | None:
-        """The message whose receipt is this cause, if it is one."""
+        """The envelope of the received message, or None if this cause is not a message."""
         if self.event is None:
             return None
         envelope: RawEnvelope
@@ -69,81 +76,104 @@ class Cause(msgspec.Struct, eq=False):
 
 
 class Execution(msgspec.Struct, eq=False):
-    """One execution of a statement; `number` orders them all.
-
-    `values` are pairs of a part of the statement and its snapshot, `bound` those of the variables
-    that it binds. `reads` are pairs of an attribute's name and its last write, and `messages` the
-    causes whose messages it has read. `outcome` is that of a condition, or the turns of a loop.
-    `inner` has the calls that it makes, and the conditions of its comprehensions.
-    `current_message` is the
-    one message that it works on, if any.
-    """
+    """One execution of a statement."""
 
     number: int
+    """Its index among all executions of the history."""
     statement: Statement
     call: TracedCall
     cause: Cause
     step: int
     values: list[tuple[int | str, Any]]
+    """Pairs of a key and a snapshot. The key is from `Statement.parts`, or a name before ``:=``."""
     reads: list[tuple[str, Write | None]]
+    """Pairs of an attribute's name and its last write. The name is "" for a collection or item."""
     current_message: Cause | None = None
+    """The single message that the device is handling, if there is one."""
     outcome: int | None = None
+    """The truth of a condition, or the number of iterations of a loop."""
     bound_values: tuple[Any, ...] = ()
+    """The snapshots of the variables in `Statement.bound_names`."""
     messages: tuple[Cause, ...] = ()
+    """The messages that it has received or read."""
     writes: tuple[Write, ...] = ()
     events: tuple[RawEvent, ...] = ()
     children: list[TracedCall | Execution] | None = None
+    """The calls that it has made, and the conditions of its comprehensions."""
     parent: Execution | None = None
+    """For a condition of a comprehension, the execution that contains the comprehension."""
+
+    @property
+    def outermost(self) -> Execution:
+        """The execution of the whole statement: this one, unless it is inside a comprehension."""
+        execution = self
+        while execution.parent is not None:
+            execution = execution.parent
+        return execution
 
     def iter_call_stack(self) -> Iterator[Execution]:
-        """Yield the whole statement of this execution, and then those that have called it."""
+        """Yield the execution of the whole statement, then its caller, that one's caller, etc."""
         execution: Execution | None = self
         while execution is not None:
-            while execution.parent is not None:
-                execution = execution.parent
+            execution = execution.outermost
             yield execution
             execution = execution.call.caller
 
+    def add_child(self, child: TracedCall | Execution) -> None:
+        """Add a call, or a condition of a comprehension, that is a part of this execution."""
+        if self.children is None:  # most executions never need the list
+            self.children = []
+        self.children.append(child)
 
-class OlderWrites(msgspec.Struct, eq=False):
-    """An index of the writes to one attribute or collection, for those that lie far back."""
+
+class WriteIndex(msgspec.Struct, eq=False):
+    """An index of the earlier writes to one attribute or collection.
+
+    It finds the writes that lie too far back to be reached through `Write.previous`.
+    """
 
     by_statement: dict[Statement, Write] = {}
+    """The last write by each statement."""
     by_key: dict[Any, Write] = {}
+    """The last write to each item."""
 
 
 class Write(msgspec.Struct, eq=False):
-    """A write to an attribute or an item of an object; with the key None, to all of a collection.
-
-    `target` is the part of the statement that names the object.
-    `before` is the previous write to that attribute, or to that collection. `restart` is the number
-    of the one in which a constructor has made this write, and so the `old` value was lost.
-    `older` is shared by all writes that `before` links, and has the last one of each kind.
-    """
+    """A write to an attribute, to an item of a dictionary, or to a collection as a whole."""
 
     execution: Execution
     owner: Any
+    """The object that is changed."""
     key: Any
+    """The name of the attribute, the key of the item, or None for the whole collection."""
     is_attribute: bool
     previous: Write | None
+    """The previous write to the same attribute, or to any part of the same collection."""
     target: int
+    """The key in `Statement.parts` of the expression for the `owner`."""
     old: Any
+    """The snapshot before the write."""
     new: Any = OPAQUE
+    """The snapshot after the write. It is taken when the statement has ended."""
     restart: int = 0
-    older: OlderWrites | None = None
+    """If a constructor has overwritten the `old` value in a restart, the number of that event."""
+    earlier_writes: WriteIndex | None = None
+    """An index that is shared by all the writes that `previous` links."""
 
     def current_value(self) -> Any:
-        """Return the snapshot of what is now in the place that it has written."""
+        """Return a snapshot of what the written attribute, item or collection holds now."""
         return snapshot_target(self.owner, self.key, self.is_attribute)
 
     @property
     def has_changed(self) -> bool:
-        """Whether it may have changed the value: snapshots show only a part of a large one."""
-        return bool(self.old != self.new or not is_whole(self.new))
+        """Whether the write may have changed the value. A partial snapshot cannot rule that out."""
+        return bool(self.old != self.new) or not is_whole(self.new)
 
 
 def snapshot_target(owner: Any, key: Any, is_attribute: bool) -> Any:
-    """Return a snapshot of an attribute, an item, or a whole collection."""
+    """Return a snapshot of an attribute or item of `owner`, or of all of it if `key` is None."""
     if is_attribute:
         return snapshot(variables_of(owner).get(key, ABSENT))
-    return snapshot(owner if key is None else part_of(owner, key))
+    if key is None:
+        return snapshot(owner)
+    return snapshot(part_of(owner, key))

@@ -1,18 +1,20 @@
 """Rewrites the expressions of a traced program, so that hooks report what they read and write.
 
-`instrumentation` builds on this to rewrite statements and whole files.
+`instrumentation` builds on this to rewrite statements and whole files. The hooks are named here as
+strings. Most are methods of `TracedCall`, and the others are methods of the tracer.
 """
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from itertools import count
-from typing import Any
+from typing import Any, TypeVar
 
 from emulators.explanation.tracing.statements import (
     MUTATING_FUNCTIONS,
-    MUTATORS,
+    MUTATING_METHODS,
     SourceFunction,
     Statement,
     StatementKind,
@@ -20,341 +22,450 @@ from emulators.explanation.tracing.statements import (
 from emulators.explanation.tracing.syntax_nodes import (
     LOAD,
     STORE,
-    constant_node,
     copy_node,
-    line_range,
-    name_node,
-    names_bound_by,
-    new_node,
+    get_line_range,
+    list_bound_names,
+    make_attribute,
+    make_call,
+    make_constant,
+    make_name,
+    make_node,
+    make_sequence,
 )
 from emulators.inspection.attributes import mangle_private_name
 from emulators.inspection.frames import hook_variable
 from emulators.inspection.syntax_trees import called_name
 
-TRACER = "__tracer__"
+_Node = TypeVar("_Node", bound=ast.AST)
+_Comprehension = ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
+
+TRACER_VARIABLE = "__tracer__"
 """The built-in name under which instrumented code finds the tracer."""
-_COMPREHENSIONS = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
-_WITH_KEY = {"get": "item", "setdefault": "put_item", "pop": "put_item"}
-
-
-def _is_logical(node: ast.expr) -> bool:
-    return isinstance(node, ast.BoolOp) or isinstance(getattr(node, "op", None), ast.Not)
-
-
-def _accesses_item(node: ast.AST) -> bool:
-    """Return whether a node is ``collection[key]`` or ``collection.get(key)``."""
-    if isinstance(node, ast.Subscript):
-        key = node.slice
-    elif isinstance(node, ast.Call) and getattr(node.func, "attr", "") == "get" and node.args:
-        key = node.args[0]
-    else:
-        return False
-    return not any(isinstance(part, (ast.Slice, ast.Starred)) for part in ast.walk(key))
+_ITEM_METHOD_HOOKS = {"get": "read_item", "setdefault": "write_item", "pop": "write_item"}
+"""The hook for each method whose first argument is the key of an item."""
+_READ_HOOKS = ("read_attribute", "read_item")
 
 
 class ExpressionRewriter:
-    """Adds hooks to expressions, and keeps the tables of functions and statements that they name.
+    """Adds hooks to the expressions of one file, and builds its tables of functions and statements.
 
     Expressions add to those tables too: a lambda is a function, and each condition of a
-    comprehension is a statement.
+    comprehension is a statement. The original syntax tree is never changed.
     """
 
     def __init__(
         self, file: str, source: Sequence[str], tree: ast.Module, counts_ticks: bool
     ) -> None:
         self._counts_ticks = counts_ticks
-        self._function = SourceFunction("the file", file, source, tree, [])
+        self._part_numbers = count()
+
+        # Where in the file the rewriting is.
+        self._function = SourceFunction("the file", file, source, tree, statements=[])
+        self._statement = Statement(StatementKind.PLAIN, self._function, nodes=(), lines=range(0))
+        self._function_depth = 0
+        self._class_name = ""
+        self._loop_lines: range | None = None  # of the innermost loop in the current function
+
         self.functions = [self._function]
-        self._statement = Statement(StatementKind.PLAIN, self._function, (), range(0))
-        self._depth, self._class = 0, ""
-        self._numbers = count()
-        self._loops: dict[SourceFunction, range | None] = {}
+        """The functions of the file. A function's number is its index in this list."""
+
+    # -- the tables
+
+    @contextmanager
+    def _enter_scope(self, name: str, node: ast.AST) -> Iterator[int]:
+        """Within this context, rewrite the body of a function, lambda or class. Yields its number.
+
+        The body of a class has no `TracedCall` of its own. It uses that of the code around it.
+        """
+        outer_function = self._function
+        outer_state = (self._function_depth, self._class_name, self._loop_lines)
+        if isinstance(node, ast.ClassDef):
+            self._class_name = node.name
+        else:
+            self._function_depth += 1
+        self._loop_lines = None
+        self._function = SourceFunction(
+            name,
+            outer_function.file,
+            outer_function.source,
+            node,
+            outer_function.statements,
+            parameters=_list_parameters(node),
+            enclosing_function=outer_function if isinstance(node, ast.Lambda) else None,
+            class_name=self._class_name,
+        )
+        self.functions.append(self._function)
+
+        yield len(self.functions) - 1
+
+        self._function = outer_function
+        self._function_depth, self._class_name, self._loop_lines = outer_state
+
+    def _add_statement(
+        self,
+        kind: StatementKind,
+        nodes: Sequence[ast.AST],
+        lines: range,
+        controls: tuple[Statement, ...] = (),
+    ) -> int:
+        """Add a statement to the table, make it the current one, and return its number."""
+        self._statement = Statement(
+            kind, self._function, nodes, lines, controls, loop=self._loop_lines
+        )
+        self._function.statements.append(self._statement)
+        return len(self._function.statements) - 1
+
+    def _add_part(self, node: ast.expr) -> int:
+        """Register an expression as a part of the current statement, and return its number."""
+        number = next(self._part_numbers)
+        self._statement.parts[number] = node
+        return number
+
+    def _bind_names(self, names: Sequence[str], anchor: ast.AST) -> ast.expr:
+        """Register the variables that the current statement assigns, and return a tuple of them."""
+        self._statement.bound_names = tuple(names)
+        variables = [make_name(name, anchor) for name in names]
+        return make_node(ast.Tuple, anchor, elts=variables, ctx=LOAD)
 
     # -- hooks
 
-    def _hook(self, name: str, at: ast.AST, *arguments: object, owner: str = "") -> ast.expr:
-        given = [
-            part if isinstance(part, ast.expr) else constant_node(part, at) for part in arguments
-        ]
-        return new_node(ast.Call, at, func=self._member(name, at, owner), args=given, keywords=[])
-
-    def _member(self, name: str, at: ast.AST, owner: str = "") -> ast.expr:
-        return new_node(
-            ast.Attribute, at, value=name_node(owner or self._call, at), attr=name, ctx=LOAD
-        )
-
     @property
-    def _call(self) -> str:
-        """The variable that has the `Call` of the function at hand."""
-        if self._depth == 0:
+    def _call_variable(self) -> str:
+        """The name of the hidden variable that holds the `TracedCall` of the current function."""
+        if self._function_depth == 0:
             return f"__call of {self._function.file}__"
-        return hook_variable(self._depth)
+        return hook_variable(self._function_depth)
 
-    def _is_traced(self, at: ast.AST, statement: int | None) -> ast.expr:
-        """Return the test of whether the tracer is awake, which also provides the `Call`.
+    def _make_hook(self, method: str, anchor: ast.AST, *arguments: object) -> ast.expr:
+        """Return code that calls a method of the current `TracedCall`, on the line of `anchor`."""
+        return make_call(make_attribute(self._call_variable, method, anchor), arguments, anchor)
 
-        A function that was entered while the tracer slept gets its `Call` here. `statement` is the
-        number of the one that begins with this test, if any.
+    def _make_last_key(self, anchor: ast.AST) -> ast.expr:
+        """Return code that gets back the key that has just been passed to an item hook."""
+        return make_attribute(self._call_variable, "last_key", anchor)
+
+    def _make_tracing_test(self, anchor: ast.AST, statement_number: int | None) -> ast.expr:
+        """Return code that tests whether to run with hooks: ``tracer.is_awake and call``.
+
+        `statement_number` is that of the statement that begins with this test, if one does.
         """
-        call = name_node(self._call, at)
-        if not self._function.is_body:  # in the body of a class, this would assign an attribute
-            number = self.functions.index(self._function)
-            entered = self._hook("enter", at, self._function.file, number, None, owner=TRACER)
-            target = name_node(self._call, at, STORE)
-            late = new_node(ast.NamedExpr, at, target=target, value=entered)
-            call = new_node(ast.BoolOp, at, op=ast.Or(), values=[call, late])
-        if self._counts_ticks and statement is not None:
-            is_awake = self._hook("begin", at, (self._function.file, statement), owner=TRACER)
+        file = self._function.file
+        if self._counts_ticks and statement_number is not None:
+            is_awake = make_tracer_hook("count_statement", anchor, (file, statement_number))
         else:
-            is_awake = self._is_awake(at)
-        return new_node(ast.BoolOp, at, op=ast.And(), values=[is_awake, call])
+            is_awake = make_attribute(TRACER_VARIABLE, "is_awake", anchor)
 
-    def _untraced(self, node: Any) -> Any:
-        """Return the form of some code that runs while the tracer sleeps.
+        call = make_name(self._call_variable, anchor)
+        # A function that was entered while the tracer slept gets its `TracedCall` only now. In the
+        # body of a class, that assignment would create an attribute.
+        if not self._function.is_body:
+            function_number = self.functions.index(self._function)
+            new_call = make_tracer_hook("enter_function", anchor, file, function_number, None)
+            target = make_name(self._call_variable, anchor, STORE)
+            assignment = make_node(ast.NamedExpr, anchor, target=target, value=new_call)
+            call = make_node(ast.BoolOp, anchor, op=ast.Or(), values=[call, assignment])
+        return make_node(ast.BoolOp, anchor, op=ast.And(), values=[is_awake, call])
 
-        That is the code as it was written, except that the survey of a long run wants to know the
+    # -- code that runs while the tracer sleeps
+
+    def _rewrite_untraced(self, node: Any) -> Any:
+        """Return the form of a node, or of a list of nodes, that runs while the tracer sleeps.
+
+        That is the code as it was written, except that the survey of a long run needs to know the
         keys of the items that it reads and writes.
         """
         if not self._counts_ticks:
             return node
         if isinstance(node, list):
-            return [self._untraced(part) for part in node]
-        if not isinstance(node, ast.AST) or not any(map(_accesses_item, ast.walk(node))):
+            return [self._rewrite_untraced(element) for element in node]
+        if not isinstance(node, ast.AST) or not _contains_item_access(node):
             return node
-        fields = {
-            name: self._untraced(value)
-            for name, value in ast.iter_fields(node)
-            if name != "annotation"
-        }
-        copied: Any = copy_node(node, **fields)
-        if isinstance(node, ast.Subscript) and _accesses_item(node):
+
+        result: Any = copy_node(node)
+        for name, value in ast.iter_fields(node):
+            if name != "annotation":
+                setattr(result, name, self._rewrite_untraced(value))
+        if not _is_item_access(node):
+            return result
+        if isinstance(node, ast.Subscript):
             is_write = not isinstance(node.ctx, ast.Load)
-            copied.slice = self._noted_key(node.value, copied.slice, is_write)
-        elif _accesses_item(node):
-            copied.args[0] = self._noted_key(copied.func.value, copied.args[0], is_write=False)
-        return copied
+            result.slice = self._make_key_hook(node.value, result.slice, is_write)
+        else:  # collection.get(key)
+            result.args[0] = self._make_key_hook(result.func.value, result.args[0], is_write=False)
+        return result
 
-    def _noted_key(self, collection: ast.expr, key: ast.expr, is_write: bool) -> ast.expr:
-        name = getattr(collection, "attr", None) or getattr(collection, "id", "")
-        return self._hook("note_key", key, next(self._numbers), name, is_write, key, owner=TRACER)
-
-    def _is_awake(self, at: ast.AST) -> ast.expr:
-        return self._member("is_awake", at, TRACER)
-
-    def _if_awake(self, hooked: ast.expr, original: ast.expr) -> ast.expr:
-        """Return an expression that runs without its hooks while the tracer sleeps."""
-        test = self._is_awake(original)
-        return new_node(ast.IfExp, original, test=test, body=hooked, orelse=original)
-
-    def _begin(
-        self,
-        kind: StatementKind,
-        nodes: Sequence[ast.AST],
-        lines: range,
-        controls: tuple[Statement, ...],
-    ) -> int:
-        """Add a statement, whose expressions are rewritten next; return its number."""
-        self._statement = Statement(kind, self._function, nodes, lines, controls)
-        self._statement.loop = self._loops.get(self._function)
-        self._function.statements.append(self._statement)
-        return len(self._function.statements) - 1
-
-    def _values_of(self, names: Sequence[str], at: ast.AST) -> ast.expr:
-        self._statement.bound_names = tuple(names)
-        return new_node(ast.Tuple, at, elts=[name_node(name, at) for name in names], ctx=LOAD)
-
-    # -- scopes
-
-    def _scope(self, name: str, node: ast.AST, within: SourceFunction | None = None) -> int:
-        """Begin a function or a class; return its number."""
-        outer, given = self._function, getattr(node, "args", None)
-        listed = (
-            (*given.posonlyargs, *given.args, given.vararg, *given.kwonlyargs, given.kwarg)
-            if given
-            else ()
-        )
-        parameters = tuple(parameter.arg for parameter in listed if parameter)
-        self._function = SourceFunction(
-            name, outer.file, outer.source, node, outer.statements, parameters, within, self._class
-        )
-        self.functions.append(self._function)
-        return len(self.functions) - 1
-
-    def _lambda(self, node: ast.Lambda) -> ast.expr:
-        if any(isinstance(part, (ast.Yield, ast.YieldFrom)) for part in ast.walk(node)):
-            return node
-        outer, outer_call = (self._function, self._statement), name_node(self._call, node)
-        number = self._scope("lambda", node, self._function)
-        self._depth += 1
-        start = self._hook(
-            "at", node, self._begin(StatementKind.RETURN, [node.body], line_range(node.body), ())
-        )
-        result = new_node(ast.BoolOp, node, op=ast.Or(), values=[start, self._noted(node.body)])
-        # The body moves into an inner lambda. That needs the same parameters in the same order,
-        # or `locals`, `eval`, `super` and `:=` would not find them.
-        parameters = [
-            new_node(ast.arg, node, arg=name, annotation=None, type_comment=None)
-            for name in (*self._function.parameters, self._call)
-        ]
-        signature = ast.arguments([], parameters, None, [], [], None, [])
-        body = new_node(ast.Lambda, node, args=signature, body=result)
-        given = [name_node(name, node) for name in self._function.parameters]
-        file = self._function.file
-        (self._function, self._statement), self._depth = outer, self._depth - 1
-        applied = self._hook("apply", node, body, file, number, outer_call, *given, owner=TRACER)
-        return copy_node(node, body=self._if_awake(applied, node.body))
+    def _make_key_hook(self, collection: ast.expr, key: ast.expr, is_write: bool) -> ast.expr:
+        """Return code that evaluates to `key`, and reports it with the name of its collection."""
+        match collection:
+            case ast.Attribute(attr=name) | ast.Name(id=name):
+                collection_name = name
+            case _:
+                collection_name = ""
+        site = next(self._part_numbers)
+        return make_tracer_hook("record_key", key, site, collection_name, is_write, key)
 
     # -- expressions
 
-    def _field(self, value: Any) -> Any:
-        if isinstance(value, list):
-            return [self._field(part) for part in value]
-        if isinstance(value, ast.expr):
-            return self._expression(value)
-        return (
-            copy_node(value, value=self._expression(value.value))
-            if isinstance(value, ast.keyword)
-            else value
-        )
+    def _rewrite_expression(self, node: ast.expr) -> ast.expr:
+        """Return an expression with hooks. Its value is recorded if it is a read or comparison."""
+        match node:
+            case ast.Name() | ast.Attribute() | ast.Subscript() if isinstance(node.ctx, ast.Load):
+                return self._rewrite_and_record(node)
+            case ast.Compare():
+                return self._rewrite_and_record(node)
+        return self._rewrite_inside(node)
 
-    def _expression(self, node: ast.expr) -> ast.expr:
-        """Return an expression with hooks; the value of a variable or a part of one is noted."""
-        if isinstance(node, (ast.Name, ast.Attribute, ast.Subscript)) and isinstance(
-            node.ctx, ast.Load
-        ):
-            return self._noted(node)
-        return self._noted(node) if isinstance(node, ast.Compare) else self._inside(node)
-
-    def _noted(self, node: ast.expr) -> ast.expr:
-        """Return an expression whose value is noted as a part of its statement."""
+    def _rewrite_and_record(self, node: ast.expr) -> ast.expr:
+        """Return an expression with hooks that also records its own value."""
+        rewritten_node = self._rewrite_inside(node)
         if isinstance(node, (ast.Constant, ast.Starred)):
-            return self._inside(node)
-        statement, inside = self._statement, self._inside(node)
-        number = next(self._numbers)
-        statement.parts[number] = node
-        return self._hook("value", node, number, inside)
+            return rewritten_node
+        return self._make_hook("record_value", node, self._add_part(node), rewritten_node)
 
-    def _condition(self, test: ast.expr, start: ast.expr, hook: str) -> ast.expr:
-        truth = new_node(
-            ast.IfExp,
-            test,
-            test=self._atoms(test),
-            body=constant_node(True, test),
-            orelse=constant_node(False, test),
-        )
-        return new_node(
-            ast.BoolOp, test, op=ast.Or(), values=[start, self._hook(hook, test, truth)]
-        )
-
-    def _atoms(self, test: ast.expr) -> ast.expr:
-        """Return a condition in which the value of each operand of and, or and not is noted."""
-        return self._inside(test) if _is_logical(test) else self._noted(test)
-
-    def _with_operands(self, node: Any) -> ast.expr:
-        """Return a comparison or a logical operation whose operands are noted."""
-        if isinstance(node, ast.Compare):
-            left = self._noted(node.left)
-            return copy_node(node, left=left, comparators=[*map(self._noted, node.comparators)])
-        if isinstance(node, ast.BoolOp):
-            return copy_node(node, values=[*map(self._atoms, node.values)])
-        copied: ast.expr = copy_node(node, operand=self._atoms(node.operand))
-        return copied
-
-    def _inside(self, node: ast.expr) -> ast.expr:
-        """Return an expression with hooks in its parts."""
+    def _rewrite_inside(self, node: ast.expr) -> ast.expr:
+        """Return an expression with hooks in its parts. Its own value is not recorded."""
         if isinstance(node, (ast.Name, ast.Constant)):
             return node
         if isinstance(node, ast.Attribute):
-            return self._attribute(node)
+            is_read = isinstance(node.ctx, ast.Load)
+            return self._rewrite_attribute(node, "read_attribute" if is_read else "write_attribute")
         if isinstance(node, ast.Subscript):
-            return self._subscript(node)
+            is_read = isinstance(node.ctx, ast.Load)
+            return self._rewrite_subscript(node, "read_item" if is_read else "write_item")
         if isinstance(node, ast.Call):
-            return self._call_with_hooks(node)
-        if isinstance(node, ast.Compare) or _is_logical(node):
-            return self._with_operands(node)
+            return self._rewrite_call(node)
+        if isinstance(node, ast.Compare) or _is_logical_operation(node):
+            return self._rewrite_operands(node)
         if isinstance(node, ast.Lambda):
-            return self._lambda(node)
-        if isinstance(node, _COMPREHENSIONS):
-            return self._comprehension(node)
+            return self._rewrite_lambda(node)
+        if isinstance(node, _Comprehension):
+            return self._rewrite_comprehension(node)
         if isinstance(node, ast.NamedExpr):
-            return self._hook(
-                "named", node, node.target.id, copy_node(node, value=self._expression(node.value))
-            )
-        return copy_node(
-            node, **{name: self._field(getattr(node, name, None)) for name in node._fields}
+            assignment = copy_node(node, value=self._rewrite_expression(node.value))
+            return self._make_hook("record_named_value", node, node.target.id, assignment)
+        return self._rewrite_fields(node)
+
+    def _rewrite_fields(self, node: _Node) -> _Node:
+        """Return a copy of a node with hooks in all the expressions that it directly contains."""
+        fields = {name: self._rewrite_field(value) for name, value in ast.iter_fields(node)}
+        return copy_node(node, **fields)
+
+    def _rewrite_field(self, value: Any) -> Any:
+        """Return the value of one field of a syntax node, with hooks in its expressions."""
+        if isinstance(value, list):
+            return [self._rewrite_field(element) for element in value]
+        if isinstance(value, ast.expr):
+            return self._rewrite_expression(value)
+        if isinstance(value, ast.keyword):
+            return copy_node(value, value=self._rewrite_expression(value.value))
+        return value
+
+    # -- conditions
+
+    def _rewrite_condition(self, test: ast.expr, start_hook: ast.expr, end_hook: str) -> ast.expr:
+        """Return a condition that first runs `start_hook`, and passes its truth to `end_hook`."""
+        # `True if test else False` asks each operand for its truth only once, as `if` does.
+        truth = make_node(
+            ast.IfExp,
+            test,
+            test=self._rewrite_logical_operand(test),
+            body=make_constant(value=True, anchor=test),
+            orelse=make_constant(value=False, anchor=test),
         )
+        return make_sequence(start_hook, self._make_hook(end_hook, test, truth), test)
 
-    def _access(self, hook: str, node: ast.expr, owner: ast.expr, key: object) -> ast.expr:
-        """Return the hook for a part of an `owner`; that of a write also says which one it is."""
-        inside = self._inside(owner)
-        key = self._expression(key) if isinstance(key, ast.expr) else key
-        if hook in ("get", "item"):
-            return self._hook(hook, node, inside, key)
-        number = next(self._numbers)
-        self._statement.parts[number] = owner
-        return self._hook(hook, node, inside, key, number)
+    def _rewrite_logical_operand(self, node: ast.expr) -> ast.expr:
+        """Return a condition that records the operands of its ``and``, ``or`` and ``not``."""
+        if _is_logical_operation(node):
+            return self._rewrite_operands(node)
+        return self._rewrite_and_record(node)
 
-    def _attribute(self, node: ast.Attribute) -> ast.expr:
-        hook = "get" if isinstance(node.ctx, ast.Load) else "put"
-        return copy_node(
-            node,
-            value=self._access(hook, node, node.value, mangle_private_name(node.attr, self._class)),
-        )
+    def _rewrite_operands(self, node: ast.expr) -> ast.expr:
+        """Return a comparison or a logical operation that records the values of its operands."""
+        if isinstance(node, ast.Compare):
+            left = self._rewrite_and_record(node.left)
+            comparators = [self._rewrite_and_record(operand) for operand in node.comparators]
+            return copy_node(node, left=left, comparators=comparators)
+        if isinstance(node, ast.BoolOp):
+            operands = [self._rewrite_logical_operand(operand) for operand in node.values]
+            return copy_node(node, values=operands)
+        assert isinstance(node, ast.UnaryOp)
+        return copy_node(node, operand=self._rewrite_logical_operand(node.operand))
 
-    def _subscript(self, node: ast.Subscript) -> ast.expr:
-        hook = "item" if isinstance(node.ctx, ast.Load) else "put_item"
-        if any(isinstance(part, (ast.Slice, ast.Starred)) for part in ast.walk(node.slice)):
-            whole = self._access(hook, node, node.value, None)
-            return copy_node(node, value=whole, slice=self._inside(node.slice))
-        owner = self._access(hook, node, node.value, node.slice)
-        return copy_node(node, value=owner, slice=self._member("key", node))
+    # -- attributes, items and calls
 
-    def _call_with_hooks(self, node: ast.Call) -> ast.expr:
-        function, name = node.func, called_name(node)
-        first = next((part for part in node.args[:1] if not isinstance(part, ast.Starred)), None)
-        given: list[ast.expr] = []
+    def _make_access_hook(
+        self, hook: str, anchor: ast.expr, owner: ast.expr, key: ast.expr | str | None
+    ) -> ast.expr:
+        """Return code that reports an access to a part of `owner`, and evaluates to `owner`.
+
+        `key` is the expression for an item's key, the name of an attribute, or None for any part.
+        """
+        rewritten_owner = self._rewrite_inside(owner)
+        rewritten_key = self._rewrite_expression(key) if isinstance(key, ast.expr) else key
+        if hook in _READ_HOOKS:
+            return self._make_hook(hook, anchor, rewritten_owner, rewritten_key)
+        # A write also says which expression it has changed, so that a report can name it.
+        return self._make_hook(hook, anchor, rewritten_owner, rewritten_key, self._add_part(owner))
+
+    def _rewrite_attribute(self, node: ast.Attribute, hook: str) -> ast.expr:
+        """Turn ``owner.name`` into ``hook(owner, "name").name``."""
+        name = mangle_private_name(node.attr, self._class_name)
+        return copy_node(node, value=self._make_access_hook(hook, node, node.value, name))
+
+    def _rewrite_subscript(self, node: ast.Subscript, hook: str) -> ast.expr:
+        """Turn ``owner[key]`` into ``hook(owner, key)[call.last_key]``."""
+        if _contains_slice(node.slice):  # that cannot be passed as an argument
+            owner = self._make_access_hook(hook, node, node.value, key=None)
+            return copy_node(node, value=owner, slice=self._rewrite_inside(node.slice))
+        owner = self._make_access_hook(hook, node, node.value, node.slice)
+        return copy_node(node, value=owner, slice=self._make_last_key(node))
+
+    def _rewrite_call(self, node: ast.Call) -> ast.expr:
+        """Return a call with hooks, which also report the collections that it reads or changes."""
+        name = called_name(node)
+        has_first_argument = bool(node.args) and not isinstance(node.args[0], ast.Starred)
+        function = node.func
+        arguments: list[ast.expr] = []
+
         if not isinstance(function, ast.Attribute):
-            function = self._inside(function)
-        elif name in _WITH_KEY and first:
-            function = copy_node(
-                function, value=self._access(_WITH_KEY[name], node, function.value, first)
-            )
-            given.append(self._member("key", node))
+            function = self._rewrite_inside(function)
+        elif name in _ITEM_METHOD_HOOKS and has_first_argument:
+            hook = _ITEM_METHOD_HOOKS[name]
+            owner = self._make_access_hook(hook, node, function.value, key=node.args[0])
+            function = copy_node(function, value=owner)
+            arguments.append(self._make_last_key(node))
         elif called_name(function.value) != "super":
-            hook = "update_item" if name in MUTATORS else "item"
-            function = copy_node(function, value=self._access(hook, node, function.value, None))
-        if name in MUTATING_FUNCTIONS and first:
-            given.append(self._access("update_item", node, first, None))
-        arguments = [*given, *self._field(node.args[len(given) :])]
-        return copy_node(node, func=function, args=arguments, keywords=self._field(node.keywords))
+            hook = "update_item" if name in MUTATING_METHODS else "read_item"
+            owner = self._make_access_hook(hook, node, function.value, key=None)
+            function = copy_node(function, value=owner)
 
-    def _comprehension(self, node: Any) -> ast.expr:
-        """Return a comprehension in which each condition is a statement of its own."""
-        whole, generators = self._statement, []
-        whole.repeats = True
-        names: list[str] = []
+        if name in MUTATING_FUNCTIONS and has_first_argument:
+            arguments.append(self._make_access_hook("update_item", node, node.args[0], key=None))
+        remaining_arguments = node.args[len(arguments) :]
+        arguments += self._rewrite_field(remaining_arguments)
+        keywords = self._rewrite_field(node.keywords)
+        return copy_node(node, func=function, args=arguments, keywords=keywords)
+
+    # -- lambdas and comprehensions
+
+    def _rewrite_lambda(self, node: ast.Lambda) -> ast.expr:
+        """Return a lambda whose calls are traced like those of a function."""
+        if any(isinstance(part, (ast.Yield, ast.YieldFrom)) for part in ast.walk(node)):
+            return node  # the body of a generator runs only after its call has ended
+
+        enclosing_call = make_name(self._call_variable, node)
+        enclosing_statement = self._statement
+        with self._enter_scope("lambda", node) as number:
+            traced_body = self._make_traced_lambda(node)
+        self._statement = enclosing_statement
+
+        file = self._function.file
+        arguments = [make_name(name, node) for name in _list_parameters(node)]
+        traced_call = make_tracer_hook(
+            "call_lambda", node, traced_body, file, number, enclosing_call, *arguments
+        )
+        return copy_node(node, body=choose_if_awake(traced_call, node.body))
+
+    def _make_traced_lambda(self, node: ast.Lambda) -> ast.expr:
+        """Return a copy of a lambda with hooks, which takes its `TracedCall` as a last argument."""
+        number = self._add_statement(StatementKind.RETURN, [node.body], get_line_range(node.body))
+        start_hook = self._make_hook("begin_statement", node, number)
+        body = make_sequence(start_hook, self._rewrite_and_record(node.body), node)
+
+        # The copy needs the same parameters in the same order. Otherwise `locals`, `eval`, `super`
+        # and `:=` would not find them.
+        parameters = [
+            make_node(ast.arg, node, arg=name, annotation=None, type_comment=None)
+            for name in (*self._function.parameters, self._call_variable)
+        ]
+        signature = ast.arguments(
+            posonlyargs=[], args=parameters, kwonlyargs=[], kw_defaults=[], defaults=[]
+        )
+        return make_node(ast.Lambda, node, args=signature, body=body)
+
+    def _rewrite_comprehension(self, node: _Comprehension) -> ast.expr:
+        """Return a comprehension with hooks, in which each condition is a statement of its own."""
+        self._statement.has_comprehension = True
+        generators = []
+        variables: list[str] = []
         for generator in node.generators:
-            items, tests = self._expression(generator.iter), []
-            names += names_bound_by(generator.target)
-            for test in generator.ifs:
-                number = self._begin(StatementKind.FILTER, [test], line_range(test), ())
-                start = self._hook("filter", test, number, self._values_of(names, test))
-                self._statement.repeats = True
-                tests.append(self._if_awake(self._condition(test, start, "filtered"), test))
-                self._statement = whole
-            generators.append(copy_node(generator, iter=items, ifs=tests))
-        elements = {
-            name: self._element(getattr(node, name))
-            for name in node._fields
-            if name != "generators"
-        }
-        copied: ast.expr = copy_node(node, generators=generators, **elements)
-        return copied
+            iterable = self._rewrite_expression(generator.iter)
+            variables += list_bound_names(generator.target)
+            conditions = [self._rewrite_filter(test, variables) for test in generator.ifs]
+            generators.append(copy_node(generator, iter=iterable, ifs=conditions))
 
-    def _element(self, node: ast.expr | None) -> ast.expr | None:
-        """Return the element of a comprehension, during which the tracer may fall asleep."""
-        if node is None:  # since Python 3.15, a dictionary can unpack others
+        if isinstance(node, ast.DictComp):
+            key = self._rewrite_element(node.key)
+            value = self._rewrite_element(node.value)
+            return copy_node(node, generators=generators, key=key, value=value)
+        return copy_node(node, generators=generators, elt=self._rewrite_element(node.elt))
+
+    def _rewrite_filter(self, test: ast.expr, variables: Sequence[str]) -> ast.expr:
+        """Return a comprehension's condition with hooks. `variables` are bound by its loops."""
+        enclosing_statement = self._statement
+        number = self._add_statement(StatementKind.FILTER, [test], get_line_range(test))
+        self._statement.has_comprehension = True
+        values = self._bind_names(variables, test)
+        start_hook = self._make_hook("begin_filter", test, number, values)
+        condition = self._rewrite_condition(test, start_hook, "end_filter")
+        self._statement = enclosing_statement
+        return choose_if_awake(condition, test)
+
+    def _rewrite_element(self, node: ast.expr | None) -> ast.expr | None:
+        """Return the element of a comprehension with hooks, for as long as the tracer is awake."""
+        if node is None:  # since Python 3.15, `{**table for table in tables}` has no value
             return None
         if isinstance(node, ast.Starred):
-            return copy_node(node, value=self._element(node.value))
-        return self._if_awake(self._expression(node), node)
+            return copy_node(node, value=self._rewrite_element(node.value))
+        return choose_if_awake(self._rewrite_expression(node), node)
+
+
+def make_tracer_hook(method: str, anchor: ast.AST, *arguments: object) -> ast.expr:
+    """Return code that calls a method of the tracer, on the line of `anchor`."""
+    return make_call(make_attribute(TRACER_VARIABLE, method, anchor), arguments, anchor)
+
+
+def choose_if_awake(traced: ast.expr, original: ast.expr) -> ast.expr:
+    """Return the expression ``traced if tracer.is_awake else original``."""
+    is_awake = make_attribute(TRACER_VARIABLE, "is_awake", original)
+    return make_node(ast.IfExp, original, test=is_awake, body=traced, orelse=original)
+
+
+def _list_parameters(node: ast.AST) -> tuple[str, ...]:
+    """Return the names of the parameters of a function or lambda, in order. A class has none."""
+    if not isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)):
+        return ()
+    signature = node.args
+    parameters = [
+        *signature.posonlyargs,
+        *signature.args,
+        signature.vararg,
+        *signature.kwonlyargs,
+        signature.kwarg,
+    ]
+    return tuple(parameter.arg for parameter in parameters if parameter is not None)
+
+
+def _is_logical_operation(node: ast.expr) -> bool:
+    """Return whether a node is an ``and``, an ``or`` or a ``not``."""
+    if isinstance(node, ast.UnaryOp):
+        return isinstance(node.op, ast.Not)
+    return isinstance(node, ast.BoolOp)
+
+
+def _is_item_access(node: ast.AST) -> bool:
+    """Return whether a node is ``collection[key]`` or ``collection.get(key)`` with a single key."""
+    match node:
+        case ast.Subscript(slice=key) | ast.Call(func=ast.Attribute(attr="get"), args=[key, *_]):
+            return not _contains_slice(key)
+    return False
+
+
+def _contains_item_access(node: ast.AST) -> bool:
+    return any(_is_item_access(part) for part in ast.walk(node))
+
+
+def _contains_slice(key: ast.expr) -> bool:
+    """Return whether the key of an item contains a slice or a starred expression."""
+    return any(isinstance(part, (ast.Slice, ast.Starred)) for part in ast.walk(key))

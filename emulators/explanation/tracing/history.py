@@ -1,42 +1,48 @@
-"""History of a traced run: its executions, events and writes, and how to look them up."""
+"""The history of a traced run: its executions, events and writes, and ways to look them up.
+
+A *clock* is a point in a history, measured as the number of executions that have begun before it.
+A *serial* is the number of a message.
+"""
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from typing import Any, NamedTuple
 
 from emulators.base.device_names import Names
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import SERIAL, RawEnvelope
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import RawEvent
+from emulators.events.snapshots import part_of, snapshot
 from emulators.explanation.tracing.calls import TracedCall
 from emulators.explanation.tracing.executions import Cause, Execution, Write
 from emulators.explanation.tracing.gaps import Gaps
 from emulators.explanation.tracing.printed_lines import PrintedLines
 from emulators.explanation.tracing.statements import SourceFunction, Statement
-from emulators.explanation.tracing.watched_values import WatchedValue
+from emulators.explanation.tracing.watched_values import ValueChange, WatchedValue
+from emulators.inspection.attributes import variables_of
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.simulation.simulation import Simulation
 
 
 class TracedEvent(NamedTuple):
-    """An event with its place in the history: `clock` counts the executions before it.
-
-    `execution` has caused it, while its device was handling the `cause`.
-    """
+    """An event of the run, together with its position in the history."""
 
     event: RawEvent
     number: int
+    """Events and causes are numbered together."""
     step: int
     clock: int
     cause: Cause | None
+    """What the event's device was handling. For a receipt, that is the received message."""
     execution: Execution | None
+    """The execution that produced the event, if it was traced."""
 
     @property
     def kind(self) -> str:
-        """The kind of the event."""
+        """The kind of the event, such as "send"."""
         kind, _, _, _ = self.event
         return kind
 
@@ -48,84 +54,79 @@ class TracedEvent(NamedTuple):
 
     @property
     def device(self) -> int | None:
-        """The device at which the event has happened, if any."""
+        """The index of the device at which the event happened, if any."""
         index: int | None
         _, _, index, _ = self.event
         return index
 
     @property
     def envelope(self) -> RawEnvelope:
-        """The message that the event is about. Only the events of messages have one."""
+        """The envelope of the message that the event is about. Not every event has one."""
         envelope: RawEnvelope
         _, _, _, envelope = self.event
         return envelope
 
 
-class TraceHistory:
-    """What a tracer has seen of a run, with the `values` among some subjects.
+def get_original_serial(envelope: RawEnvelope) -> int:
+    """Return the serial of a message or, if it is a duplicate, that of its original."""
+    return getattr(envelope, "original", envelope[SERIAL])
 
-    `sends` and `receipts` are by the numbers of messages, and `received` by the identity of their
-    objects. `waiting` has where devices stand at the end. The subjects are meant as they are after
-    `moment` executions. A history that `is_cut` ends before its run does.
-    """
+
+class TraceHistory:
+    """What a tracer has seen of a run. The values among the subjects in `about` are watched."""
 
     def __init__(self, about: Iterable[Subject]) -> None:
         self.run: Simulation | None = None
         self.describer = EventDescriber()
-        """Puts the events into words. It gets the names of the devices once the run is over."""
+        """Puts events into words. It gets the names of the devices once the run is over."""
         self.functions: dict[str, list[SourceFunction]] = {}
+        """The functions in each traced file."""
+
+        # What has happened, in order.
         self.executions: list[Execution] = []
         self.traced_events: list[TracedEvent] = []
+        self._events_after_run: list[TracedEvent] = []  # as while the results are printed
         self.printed = PrintedLines()
+        self.steps = 0
         self.calls: dict[str, list[TracedCall]] = {}
+        """The calls of the functions with each name."""
+        self.by_statement: dict[tuple[Statement, int | None], list[Execution]] = {}
+        """The executions of each statement by each device, after `build_index`."""
+        self.by_cause: dict[Cause, list[Execution]] = {}
+        """The executions for each cause, after `build_index`."""
+
+        # The state of the program.
         self.attributes: dict[tuple[int, str], Write] = {}
+        """The last write to each attribute, by the `id` of its object and its name."""
         self.collections: dict[int, Write] = {}
-        self.received: dict[int, Cause] = {}
-        self.receipts: dict[int, Cause] = {}
-        self.sends: dict[int, TracedEvent] = {}
-        self.waiting: dict[int, Execution | None] = {}
+        """The last write to each collection, by its `id`."""
+        self._pinned_objects: list[object] = []  # kept alive, so that their `id` is not reused
         self.values = {
             subject: WatchedValue(subject) for subject in about if subject.kind == subjects.VALUE
         }
-        self.by_statement: dict[tuple[Statement, int | None], list[Execution]] = {}
-        self.by_cause: dict[Cause, list[Execution]] = {}
-        self.steps, self.goal_clock, self.is_cut = 0, sys.maxsize, False
+
+        # Messages.
+        self.sends: dict[int, TracedEvent] = {}
+        """The send of each message, by its serial."""
+        self.receipts: dict[int, Cause] = {}
+        """The receipt of each message, by its serial."""
+        self.receipts_by_object: dict[int, Cause] = {}
+        """The same receipts, by the `id` of the message object that the program has got."""
+        self._sent_serials: dict[Cause | None, list[int]] = {}
+        self._original_serials: dict[Any, int] = {}  # by the serial of each duplicate
+
+        # Where the history ends, and what it lacks.
+        self.waiting: dict[int, Execution | None] = {}
+        """The devices that have not ended, each with its last execution if that is known."""
+        self.goal_clock = sys.maxsize
+        """The clock at which the run reached the violation or the step in question."""
+        self.is_cut = False
+        """Whether the tracer has ended the run early, because it was too long."""
         self.gaps = Gaps()
-        """The parts of a long run that were left out."""
-        self.last_gap = 0
-        """The number of the first execution after the last of them."""
-        self._last_wait = 0
-        self._sent: dict[Cause | None, list[int]] = {}
-        self._originals: dict[Any, int] = {}
-        self._late: list[TracedEvent] = []  # after the run, while results are printed
-
-    def make_index(self) -> None:
-        """Sort the executions `by_statement` and device, and `by_cause`, once the run is over."""
-        for execution in self.executions if not self.by_cause else ():
-            cause = execution.cause
-            self.by_statement.setdefault((execution.statement, cause.device), []).append(execution)
-            self.by_cause.setdefault(cause, []).append(execution)
-
-    def forget(self) -> None:
-        """Free the history at once. It has cycles, for which a collection would take seconds."""
-        for execution in self.executions:
-            call = execution.call
-            call.now = call.caller = call.thread.top = None
-        self.unlink_executions()
-        self.printed.clear()
-        for name, kept in vars(self).items():
-            if type(kept) in (list, dict) and name != "functions":  # a finalizer may need those
-                kept.clear()
-
-    def unlink_executions(self) -> None:
-        """Cut the links between the executions so far, which would keep one another in memory."""
-        for execution in self.executions:
-            execution.call.executions = []
-            for write in execution.writes:
-                write.previous = write.older = None
-            execution.children, execution.writes = None, ()
-            execution.cause.origin = execution.cause.taken_by = None
-            execution.reads.clear()
+        """The parts of a long run that were not traced."""
+        self.last_gap_end = 0
+        """The number of the first execution after the last gap."""
+        self._last_wait_clock = 0
 
     @property
     def names(self) -> Names:
@@ -139,12 +140,15 @@ class TraceHistory:
 
     @property
     def is_stuck(self) -> bool:
-        """Whether the run was cut in a task that has executed most statements without a wait."""
-        return self.is_cut and self._last_wait < len(self.executions) // 2
+        """Whether the run was cut in a task that had not waited for half of all executions."""
+        return self.is_cut and self._last_wait_clock < len(self.executions) // 2
 
     @property
     def is_in_endless_loop(self) -> bool:
-        """Whether it is stuck for good. Only a survey tells that from a long computation."""
+        """Whether the run is known to be stuck for good.
+
+        It takes a survey to tell that from a long computation, so only a sparse tracer can know.
+        """
         return False
 
     @property
@@ -152,36 +156,148 @@ class TraceHistory:
         """How far the run has come, in statements."""
         return len(self.executions)
 
+    # -- looking things up
+
+    def build_index(self) -> None:
+        """Fill `by_statement` and `by_cause`, unless that is done. The run must be over."""
+        if self.by_cause:
+            return
+        for execution in self.executions:
+            cause = execution.cause
+            self.by_statement.setdefault((execution.statement, cause.device), []).append(execution)
+            self.by_cause.setdefault(cause, []).append(execution)
+
     def is_last_write(self, write: Write, reader: Execution, key: object) -> bool:
-        """Return whether a write from before the `last_gap` is what an execution reads now."""
+        """Return whether a write from before a gap is certainly what `reader` reads now.
+
+        `key` is the attribute or item that is read, or None for a whole collection.
+        """
         return self.gaps.is_last_write(write, reader, key)
 
     def iter_events(self, kind: str = "") -> Iterator[RawEvent]:
-        """Return the events, or those of one kind."""
-        known = (*self.traced_events, *self._late)
-        return (happening.event for happening in known if kind in ("", happening.event[0]))
-
-    def find_original(self, serial: Any) -> Any:
-        """Return the number of the message of which one is a copy, or else its own."""
-        return self._originals.get(serial, serial)
-
-    def find_receipt(self, serial: Any) -> Cause | None:
-        """Return the receipt of a message, or of a copy of it."""
-        copies = (copy for copy, original in self._originals.items() if original == serial)
-        return next(filter(None, map(self.receipts.get, (serial, *copies))), None)
-
-    def get_sent_serials(self, cause: Cause) -> list[int]:
-        """Return the numbers of the messages that a device has sent for a cause."""
-        return self._sent.get(cause, [])
+        """Yield all events in order, or only those of one kind."""
+        for traced_event in self.traced_events + self._events_after_run:
+            if not kind or traced_event.kind == kind:
+                yield traced_event.event
 
     def find_event(self, subject: Subject) -> TracedEvent | None:
-        """Return the event that a subject names."""
-        known = (*self.traced_events, *self._late)
+        """Return the last event that a subject names, if possible from before the `goal_clock`."""
         kind = subject.path[0]
-        same = [
-            other
-            for other in known
-            if other.event[0] == kind and subjects.event(other.event) == subject
+        matches = [
+            traced_event
+            for traced_event in self.traced_events + self._events_after_run
+            if traced_event.kind == kind and subjects.event(traced_event.event) == subject
         ]
-        early = [other for other in same if other.clock <= self.goal_clock]
-        return next(reversed(early or same), None)
+        for traced_event in reversed(matches):
+            if traced_event.clock <= self.goal_clock:
+                return traced_event
+        return matches[-1] if matches else None
+
+    def find_original(self, serial: Any) -> Any:
+        """Return the serial of the original if a message is a duplicate, and else its own."""
+        return self._original_serials.get(serial, serial)
+
+    def find_receipt(self, serial: Any) -> Cause | None:
+        """Return the receipt of a message or of one of its duplicates, or None if there is none."""
+        if serial in self.receipts:
+            return self.receipts[serial]
+        for duplicate, original in self._original_serials.items():
+            if original == serial and duplicate in self.receipts:
+                return self.receipts[duplicate]
+        return None
+
+    def get_sent_serials(self, cause: Cause) -> list[int]:
+        """Return the serials of the messages that a device has sent while it handled a cause."""
+        return self._sent_serials.get(cause, [])
+
+    # -- starts and restarts of devices
+
+    def _record_initial_values(self, index: int | None, restart: Cause | None) -> None:
+        """Record the watched values with which a device begins, at first or after a `restart`."""
+        if self.run is None or index not in self.run.ports:
+            return
+        device = self.run.ports[index].device
+        if device is None:
+            return
+        for watched in self.values.values():
+            if watched.subject.device != index:
+                continue
+            value = watched.read(device)
+            if value == watched.value:
+                continue
+            writer = self._find_attribute_writer(device, watched.path[0])
+            cause = restart
+            if cause is None and writer is not None:
+                cause = writer.cause
+            change = ValueChange(
+                clock=len(self.executions),
+                old=watched.value,
+                new=value,
+                cause=cause,
+                step=self.steps,
+                execution=writer,
+                is_restart=restart is not None,
+            )
+            watched.add_change(change)
+
+    def _find_attribute_writer(self, device: Any, name: Hashable) -> Execution | None:
+        """Return the execution that last set an attribute, with or without a leading underscore."""
+        for attribute in (f"{name}", f"_{name}"):
+            write = self.attributes.get((id(device), attribute))
+            if write is not None:
+                return write.execution
+        return None
+
+    def _link_writes_across_restart(self, old_device: Any, new_device: Any, restart: int) -> None:
+        """Connect the attributes of a restarted device to their writes before the crash.
+
+        A stable attribute keeps its last write. If any other attribute has lost its value, the
+        constructor's write is marked with `restart`, the number of the restart event.
+        """
+        stable_names = getattr(type(new_device), "stable", ())
+        if not isinstance(stable_names, (list, tuple)):
+            stable_names = ()
+
+        for name, value in variables_of(new_device).items():
+            old_value = part_of(old_device, name)
+            old_write = self.attributes.get((id(old_device), name))
+            new_write = self.attributes.get((id(new_device), name))
+            if old_write is not None and name in stable_names:
+                self.attributes[id(new_device), name] = old_write
+                if id(old_value) in self.collections:
+                    self.collections[id(value)] = self.collections[id(old_value)]
+                    self._pinned_objects.append(value)
+            elif new_write is not None and snapshot(old_value) != snapshot(value):
+                new_write.previous = old_write
+                new_write.old = snapshot(old_value)
+                new_write.restart = restart
+
+    # -- freeing memory
+
+    def forget(self) -> None:
+        """Free the history now. It has cycles, so the garbage collector would need seconds."""
+        for execution in self.executions:
+            call = execution.call
+            call.current_execution = None
+            call.caller = None
+            call.thread.top_call = None
+        self._unlink_executions()
+        self.printed.clear()
+        # This includes the tables of subclasses. The functions stay, because a finalizer of the
+        # program may still run and call its hooks.
+        for name, table in vars(self).items():
+            if type(table) in (list, dict) and name != "functions":
+                table.clear()
+
+    def _unlink_executions(self) -> None:
+        """Remove the references between executions, which would keep one another in memory."""
+        for execution in self.executions:
+            for write in execution.writes:
+                write.previous = None
+                write.earlier_writes = None
+            execution.writes = ()
+            execution.reads.clear()
+            execution.children = None
+            execution.call.executions = []
+            execution.cause.origin = None
+            execution.cause.taken_by = None

@@ -1,4 +1,4 @@
-"""Compiles a file with hooks that report each statement, read and write to a `Call`.
+"""Compiles a file with hooks that report each statement, read and write to a `TracedCall`.
 
 A hook returns the value that it is given, and the operation itself stays in the program's frame.
 So every expression is evaluated once and in the same order, and lines keep their numbers.
@@ -15,7 +15,6 @@ from __future__ import annotations
 import ast
 import warnings
 from collections.abc import Sequence
-from contextlib import suppress
 from functools import lru_cache
 from itertools import takewhile
 from pathlib import Path
@@ -23,346 +22,504 @@ from types import CodeType
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
-from emulators.explanation.tracing.expression_hooks import TRACER, ExpressionRewriter
+from emulators.explanation.tracing.expression_hooks import (
+    ExpressionRewriter,
+    choose_if_awake,
+    make_tracer_hook,
+)
 from emulators.explanation.tracing.statements import (
     SourceFunction,
     Statement,
     StatementKind,
-    jumps_in,
-    names_in,
+    find_names,
+    may_jump_out,
 )
 from emulators.explanation.tracing.syntax_nodes import (
     STORE,
-    constant_node,
     copy_node,
-    line_range,
-    name_node,
-    names_bound_by,
-    new_node,
+    get_line_range,
+    list_bound_names,
+    make_constant,
+    make_name,
+    make_node,
+    make_sequence,
 )
 from emulators.inspection.source import cached_syntax_tree, decode_source_leniently, read_source
 from emulators.stand_ins.catch_all import compile_tree
 from emulators.stand_ins.loader import compile_program_file
 
-_FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
-_SIMPLE = (ast.Assign, ast.AugAssign, ast.AnnAssign, ast.Expr, ast.Return, ast.Delete)
-_OTHER_SIMPLE = (ast.Raise, ast.Assert, ast.Pass, ast.Break, ast.Continue)
+_SIMPLE_STATEMENTS = (
+    ast.AnnAssign,
+    ast.Assert,
+    ast.Assign,
+    ast.AugAssign,
+    ast.Break,
+    ast.Continue,
+    ast.Delete,
+    ast.Expr,
+    ast.Pass,
+    ast.Raise,
+    ast.Return,
+)
+"""The simple statements that are traced. Imports and declarations are not."""
 
 
 class InstrumentedFile(NamedTuple):
-    """A file with hooks: its code, and its functions by their numbers."""
+    """A file that is compiled with hooks."""
 
     code: CodeType
     functions: list[SourceFunction]
+    """The hooks refer to a function by its index in this list. The first is the file's body."""
+
+
+_files_by_original_code: WeakKeyDictionary[CodeType, InstrumentedFile] = WeakKeyDictionary()
 
 
 @lru_cache(maxsize=8)
-def instrumented(
-    source: bytes, file: str, tree: ast.Module | None = None, counts_ticks: bool = False
+def instrument(
+    source: bytes, file: str, tree: ast.Module | None, *, counts_ticks: bool
 ) -> InstrumentedFile:
-    """Return a file with hooks; a `tree` takes the place of its own. Raises SyntaxError.
+    """Compile the source of a file with hooks. Raises SyntaxError.
 
-    Code that `counts_ticks` reports each statement even while the tracer sleeps.
+    If a `tree` is given, it is compiled in place of the source's own. With `counts_ticks`, the code
+    reports each statement even while the tracer sleeps.
     """
-    tree = tree or cached_syntax_tree(source)
-    rewriter = _Rewriter(file, decode_source_leniently(source).split("\n"), tree, counts_ticks)
-    with warnings.catch_warnings():  # the first run has shown them
-        warnings.simplefilter("ignore")
-        return InstrumentedFile(
-            compile_tree(rewriter.module(tree), source, file), rewriter.functions
-        )
+    if tree is None:
+        tree = cached_syntax_tree(source)
+    lines = decode_source_leniently(source).split("\n")
+    rewriter = _FileRewriter(file, lines, tree, counts_ticks)
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # the first run has shown them already
+        code = compile_tree(rewriter.rewrite_module(tree), source, file)
+    return InstrumentedFile(code, rewriter.functions)
 
 
-_by_original: WeakKeyDictionary[CodeType, InstrumentedFile] = WeakKeyDictionary()
-
-
-def instrumented_like(
-    original: CodeType, path: Path, tree: ast.Module | None
+def instrument_original(
+    original_code: CodeType, path: Path, tree: ast.Module | None
 ) -> InstrumentedFile | None:
-    """Return the file with hooks from which some code was compiled, or None if that is lost.
+    """Compile a file with hooks, provided that it still compiles to `original_code` without them.
 
-    The result is remembered, so the user can edit the file while they step through its run.
+    Return None if the file has changed or is gone. A result is cached, so the user can edit the
+    file while they step through its run.
     """
-    known = _by_original.get(original)
-    if known is not None and known.code.co_filename == original.co_filename:
-        return known
-    with suppress(OSError, SyntaxError, ValueError):  # it has been deleted, or is being edited
-        if compile_program_file(path, tree) == original:
-            _by_original[original] = instrumented(read_source(path), str(path), tree, False)
-            return _by_original[original]
-    return None
+    cached_file = _files_by_original_code.get(original_code)
+    # Code objects from different files can be equal.
+    if cached_file is not None and cached_file.code.co_filename == original_code.co_filename:
+        return cached_file
+    try:
+        if compile_program_file(path, tree) != original_code:
+            return None
+        file = instrument(read_source(path), str(path), tree, counts_ticks=False)
+    except (OSError, SyntaxError, ValueError):  # it has been deleted, or is being edited
+        return None
+    _files_by_original_code[original_code] = file
+    return file
 
 
-def _is_docstring(node: ast.stmt) -> bool:
-    return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
+class _FlowContext(NamedTuple):
+    """Where a statement stands in the flow of control of its function."""
+
+    controls: tuple[Statement, ...] = ()
+    """The statements that decide whether it runs."""
+    later_code: Sequence[ast.stmt] = ()
+    """The code after it, which a jump such as ``return`` would skip."""
+
+    def nest_under(self, control: Statement) -> _FlowContext:
+        """Return the context for a block that runs only if the statement `control` lets it."""
+        return self._replace(controls=(control,))
 
 
-def _must_be_first(node: ast.stmt) -> bool:
-    return _is_docstring(node) or getattr(node, "module", "") == "__future__"
+class _FileRewriter(ExpressionRewriter):
+    """Adds hooks to the statements of one file. The original syntax tree is never changed."""
 
+    # -- hooks
 
-class _Rewriter(ExpressionRewriter):
-    """Makes the tree of a file with hooks, and its tables. The original tree stays as it is."""
+    def _make_hook_statement(self, method: str, anchor: ast.AST, *arguments: object) -> ast.stmt:
+        """Return a statement that calls a method of the current `TracedCall`."""
+        return make_node(ast.Expr, anchor, value=self._make_hook(method, anchor, *arguments))
 
-    def _do(self, name: str, at: ast.AST, *arguments: object) -> ast.stmt:
-        return new_node(ast.Expr, at, value=self._hook(name, at, *arguments))
-
-    def _if_traced(
+    def _choose_statements(
         self,
-        at: ast.AST,
+        anchor: ast.AST,
         number: int | None,
-        hooked: list[ast.stmt],
+        traced: list[ast.stmt],
         original: Sequence[ast.stmt] = (),
     ) -> ast.stmt:
-        """Return a statement that runs `hooked` if the tracer is awake, and else `original`.
+        """Return an ``if`` that runs `traced` while the tracer is awake, and otherwise `original`.
 
-        `number` is that of the statement which this begins, if any.
+        `number` is that of the program's statement that begins here, if one does.
         """
-        test = self._is_traced(at, number)
-        return new_node(ast.If, at, test=test, body=hooked, orelse=self._untraced(list(original)))
+        test = self._make_tracing_test(anchor, number)
+        untraced = self._rewrite_untraced(list(original))
+        return make_node(ast.If, anchor, test=test, body=traced, orelse=untraced)
 
-    def _head(self, number: int, hooked: ast.expr, original: ast.expr) -> ast.expr:
-        """Return the same choice for the expression at the head of a compound statement."""
-        test = self._is_traced(original, number)
-        return new_node(
-            ast.IfExp, original, test=test, body=hooked, orelse=self._untraced(original)
-        )
+    def _choose_expression(self, number: int, traced: ast.expr, original: ast.expr) -> ast.expr:
+        """Return an expression that is `traced` while the tracer is awake, and else `original`.
 
-    def _begun_by(self, hook: str, number: int, original: ast.expr) -> ast.expr:
-        """Return the head of a compound statement, with the `hook` that begins its execution."""
-        values = [self._hook(hook, original, number), self._expression(original)]
-        hooked = new_node(ast.BoolOp, original, op=ast.Or(), values=values)
-        return self._head(number, hooked, original)
+        It is the head of the compound statement with this number, such as the test of an ``if``.
+        """
+        test = self._make_tracing_test(original, number)
+        untraced = self._rewrite_untraced(original)
+        return make_node(ast.IfExp, original, test=test, body=traced, orelse=untraced)
 
-    # -- scopes
+    def _rewrite_head(self, hook: str, number: int, head: ast.expr) -> ast.expr:
+        """Return the expression at the head of a ``for``, ``with`` or ``match``, with hooks.
 
-    def module(self, tree: ast.Module) -> ast.Module:
-        """Return the whole file with hooks."""
-        head = [*takewhile(_must_be_first, tree.body)]
-        code = tree.body[len(head) :]
+        It first calls `hook`, which begins the execution of the statement with this number.
+        """
+        start_hook = self._make_hook(hook, head, number)
+        traced = make_sequence(start_hook, self._rewrite_expression(head), head)
+        return self._choose_expression(number, traced, head)
+
+    # -- files, functions and classes
+
+    def rewrite_module(self, tree: ast.Module) -> ast.Module:
+        """Return the syntax tree of the whole file, with hooks."""
+        preamble = list(takewhile(_must_come_first, tree.body))
+        code = tree.body[len(preamble) :]
         if not code:
             return copy_node(tree)
-        entered = self._entered(code[0], 0, constant_node(None, code[0]), ())
-        body = [entered, *self._block(code, (), []), self._do("leave", code[-1])]
-        return copy_node(tree, body=[*head, *body])
+        enter = self._make_call_assignment(code[0], 0, make_constant(None, code[0]))
+        body = self._rewrite_block(code, _FlowContext())
+        leave = self._make_hook_statement("leave_function", code[-1])
+        return copy_node(tree, body=[*preamble, enter, *body, leave])
 
-    def _entered(self, at: ast.AST, number: int, outer: ast.expr, names: Sequence[str]) -> ast.stmt:
-        arguments = (name_node(name, at) for name in names)
-        call = self._hook("enter", at, self._function.file, number, outer, *arguments, owner=TRACER)
-        target = name_node(self._call, at, STORE)
-        if self._depth == 0:  # among the built-in names, `globals()` does not show it
-            built_ins = name_node("__builtins__", at)
-            key = constant_node(self._call, at)
-            target = new_node(ast.Subscript, at, value=built_ins, slice=key, ctx=STORE)
+    def _make_call_assignment(
+        self, anchor: ast.AST, function_number: int, enclosing_call: ast.expr
+    ) -> ast.stmt:
+        """Return the first statement of a function or file, which creates its `TracedCall`."""
+        file = self._function.file
+        arguments = [make_name(name, anchor) for name in self._function.parameters]
+        call = make_tracer_hook(
+            "enter_function", anchor, file, function_number, enclosing_call, *arguments
+        )
+        target: ast.expr
+        if self._function_depth == 0:
+            # A file stores its call among the built-in names, so that `globals()` does not show it.
+            builtins = make_name("__builtins__", anchor)
+            key = make_constant(self._call_variable, anchor)
+            target = make_node(ast.Subscript, anchor, value=builtins, slice=key, ctx=STORE)
         else:
-            call = self._if_awake(call, constant_node(None, at))
-        return new_node(ast.Assign, at, targets=[target], value=call, type_comment=None)
+            target = make_name(self._call_variable, anchor, STORE)
+            call = choose_if_awake(call, make_constant(None, anchor))
+        return make_node(ast.Assign, anchor, targets=[target], value=call, type_comment=None)
 
-    def _definition(self, node: ast.FunctionDef | ast.AsyncFunctionDef) -> ast.stmt:
-        outer, outer_call = self._function, name_node(self._call, node)
-        number = self._scope(node.name, node)
-        self._depth += 1
-        first = int(_is_docstring(node.body[0]))
-        entered = self._entered(node, number, outer_call, self._function.parameters)
-        body = self._block(node.body[first:], (), []) or [new_node(ast.Pass, node)]
-        has_call = name_node(self._call, node)
-        leave = new_node(ast.If, node, test=has_call, body=[self._do("leave", node)], orelse=[])
-        guarded = new_node(ast.Try, node, body=body, handlers=[], orelse=[], finalbody=[leave])
-        self._function, self._depth = outer, self._depth - 1
-        return copy_node(node, body=[*node.body[:first], entered, guarded])
+    def _rewrite_function(self, node: ast.FunctionDef | ast.AsyncFunctionDef) -> ast.stmt:
+        """Return a function that creates a `TracedCall` at its start, and always leaves it."""
+        code_start = 1 if _is_docstring(node.body[0]) else 0
+        docstring = node.body[:code_start]
+        code = node.body[code_start:]
 
-    def _class_body(self, node: ast.ClassDef) -> ast.stmt:
-        outer = self._function, self._class
-        self._class = node.name
-        self._scope(f"class {node.name}", node)
-        body = self._block(node.body, (), [])
-        self._function, self._class = outer
-        return copy_node(node, body=body)
+        enclosing_call = make_name(self._call_variable, node)
+        with self._enter_scope(node.name, node) as number:
+            enter = self._make_call_assignment(node, number, enclosing_call)
+            body = self._rewrite_block(code, _FlowContext())
+            call = make_name(self._call_variable, node)
+            leave = self._make_hook_statement("leave_function", node)
+        if not body:
+            body = [make_node(ast.Pass, node)]
 
-    # -- statements
+        # The call is None if the tracer has slept all along.
+        cleanup = make_node(ast.If, node, test=call, body=[leave], orelse=[])
+        wrapper = make_node(ast.Try, node, body=body, handlers=[], orelse=[], finalbody=[cleanup])
+        return copy_node(node, body=[*docstring, enter, wrapper])
 
-    def _block(
-        self, code: Sequence[ast.stmt], controls: tuple[Statement, ...], later: list[ast.stmt]
-    ) -> list[ast.stmt]:
-        """Return some statements with hooks. A jump out of them would skip the `later` ones."""
-        block: list[ast.stmt] = []
-        statements = self._function.statements
-        for place, node in enumerate(code, start=1):
-            first = len(statements)
-            around = self._loops.get(self._function)
+    def _rewrite_class(self, node: ast.ClassDef) -> ast.stmt:
+        """Return a class definition with hooks in its body."""
+        with self._enter_scope(f"class {node.name}", node):
+            return copy_node(node, body=self._rewrite_block(node.body, _FlowContext()))
+
+    # -- blocks
+
+    def _rewrite_block(self, code: Sequence[ast.stmt], context: _FlowContext) -> list[ast.stmt]:
+        """Return a block of statements with hooks, and work out what controls each of them."""
+        block = []
+        controls = context.controls
+        for index, node in enumerate(code):
+            first_number = len(self._function.statements)
+            later_code = [*code[index + 1 :], *context.later_code]
+
+            outer_loop_lines = self._loop_lines
             if isinstance(node, (ast.For, ast.AsyncFor, ast.While)):
-                self._loops[self._function] = line_range(node)
-            block += self._with_hooks(node, controls, [*code[place:], *later])
-            self._loops[self._function] = around
-            own = (inner for inner in statements[first:] if inner.function is self._function)
-            guards = [inner for inner in own if any(map(jumps_in, inner.branches.values()))]
-            if guards and jumps_in([node]):
+                self._loop_lines = get_line_range(node)
+            block.append(self._rewrite_statement(node, _FlowContext(controls, later_code)))
+            self._loop_lines = outer_loop_lines
+
+            # After `if done: return`, the rest of the block depends on that condition.
+            new_statements = self._list_statements_since(first_number)
+            guards = [statement for statement in new_statements if _guards_a_jump(statement)]
+            if guards and may_jump_out([node]):
                 controls = tuple(guards)
         return block
 
-    def _with_hooks(
-        self, node: ast.stmt, controls: tuple[Statement, ...], later: list[ast.stmt]
-    ) -> list[ast.stmt]:
-        if isinstance(node, _FUNCTIONS):
-            return [self._definition(node)]
+    def _list_statements_since(self, first_number: int) -> list[Statement]:
+        """Return the statements from a number on, apart from those of nested functions."""
+        statements = self._function.statements[first_number:]
+        return [statement for statement in statements if statement.function is self._function]
+
+    def _rewrite_statement(self, node: ast.stmt, context: _FlowContext) -> ast.stmt:
+        """Return any kind of statement with hooks."""
+        if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
+            return self._rewrite_function(node)
         if isinstance(node, ast.ClassDef):
-            return [self._class_body(node)]
+            return self._rewrite_class(node)
         if isinstance(node, (ast.If, ast.While)):
-            return [self._conditional(node, controls, later)]
+            return self._rewrite_if_or_while(node, context)
         if isinstance(node, (ast.For, ast.AsyncFor)):
-            return self._loop(node, controls, later)
+            return self._rewrite_for(node, context)
         if isinstance(node, (ast.With, ast.AsyncWith)):
-            return self._with(node, controls, later)
+            return self._rewrite_with(node, context)
         if isinstance(node, ast.Match):
-            return self._match(node, controls, later)
-        if hasattr(node, "handlers"):
-            return [self._try(node, controls, later)]
-        is_declaration = isinstance(node, ast.AnnAssign) and node.value is None
-        if (
-            is_declaration
-            or _is_docstring(node)
-            or not isinstance(node, (*_SIMPLE, *_OTHER_SIMPLE))
-        ):
-            return [node]
-        return self._simple(node, controls)
+            return self._rewrite_match(node, context)
+        if hasattr(node, "handlers"):  # `ast.Try`, or `ast.TryStar` since Python 3.11
+            return self._rewrite_try(node, context)
+        if _is_traced_simple_statement(node):
+            return self._rewrite_simple_statement(node, context)
+        return node
 
-    def _simple(self, node: Any, controls: tuple[Statement, ...]) -> list[ast.stmt]:
-        value = getattr(node, "value", None)
-        returns = isinstance(node, ast.Return) or isinstance(value, (ast.Yield, ast.YieldFrom))
-        nodes: list[Any] = [node.target, value] if isinstance(node, ast.AnnAssign) else [node]
-        kind = StatementKind.RETURN if returns else StatementKind.PLAIN
-        number = self._begin(kind, nodes, line_range(node), controls)
-        start = self._do("at", node, number)
-        fields = {
-            name: self._field(getattr(node, name))
-            for name in node._fields
-            if name not in ("annotation", "value")
-        }
-        if value is not None:
-            fields["value"] = (
-                self._noted(value) if isinstance(node, ast.Return) else self._expression(value)
-            )
+    # -- simple statements
+
+    def _rewrite_simple_statement(self, node: ast.stmt, context: _FlowContext) -> ast.stmt:
+        """Return code that runs a simple statement with hooks, or as written during sleep."""
+        kind = StatementKind.RETURN if _returns_or_yields(node) else StatementKind.PLAIN
+        nodes: list[ast.AST] = [node]
+        if isinstance(node, ast.AnnAssign) and node.value is not None:
+            nodes = [node.target, node.value]  # the annotation neither reads nor writes anything
+        number = self._add_statement(kind, nodes, get_line_range(node), context.controls)
+
+        traced = [self._make_hook_statement("begin_statement", node, number)]
+        if isinstance(node, ast.Continue):
+            traced.append(self._make_end_of_iteration(node))
+        traced.append(self._rewrite_statement_parts(node))
+        if names := _list_assigned_names(node):
+            values = self._bind_names(names, node)
+            traced.append(self._make_hook_statement("record_bound_values", node, values))
+        return self._choose_statements(node, number, traced, original=[node])
+
+    def _rewrite_statement_parts(self, node: ast.stmt) -> ast.stmt:
+        """Return a copy of a simple statement with hooks in its expressions."""
+        if isinstance(node, ast.Return) and node.value is not None:
+            return copy_node(node, value=self._rewrite_and_record(node.value))
         if isinstance(node, ast.AugAssign):
-            fields["target"] = self._target(fields["target"])
-        targets = getattr(node, "targets", None) or [getattr(node, "target", None)]
-        names = [name for target in targets for name in names_bound_by(target)]
-        bound = [self._do("bound", node, self._values_of(names, node))] if names else []
-        ends_turn = [self._end_turn(node)] if isinstance(node, ast.Continue) else []
-        hooked = [start, *ends_turn, copy_node(node, **fields), *bound]
-        return [self._if_traced(node, number, hooked, [node])]
+            target = self._rewrite_augmented_target(node.target)
+            return copy_node(node, target=target, value=self._rewrite_expression(node.value))
+        if isinstance(node, ast.AnnAssign):  # its annotation must stay as it is
+            target = self._rewrite_expression(node.target)
+            return copy_node(node, target=target, value=self._rewrite_field(node.value))
+        return self._rewrite_fields(node)
 
-    def _end_turn(self, at: ast.AST) -> ast.stmt:
-        """Return the hook for the end of a turn of the innermost loop."""
-        loop = self._loops.get(self._function)
-        return self._do("end_turn", at, loop[0] if loop else 0)
-
-    def _loop_body(
-        self, node: ast.For | ast.AsyncFor | ast.While, control: Statement, later: list[ast.stmt]
-    ) -> list[ast.stmt]:
-        body = self._block(node.body, (control,), later)
-        return [*body, self._if_traced(node, None, [self._end_turn(node)])]
-
-    def _target(self, target: Any) -> Any:
-        """Let the target of an augmented assignment, which has its hook, count as read too."""
-        if isinstance(target, (ast.Attribute, ast.Subscript)):
-            hook: Any = target.value
-            hook.func.attr = hook.func.attr.replace("put", "update")
+    def _rewrite_augmented_target(self, target: ast.expr) -> ast.expr:
+        """Return the target of an assignment such as ``+=``, with a hook for its read and write."""
+        if isinstance(target, ast.Attribute):
+            return self._rewrite_attribute(target, "update_attribute")
+        if isinstance(target, ast.Subscript):
+            return self._rewrite_subscript(target, "update_item")
         return target
 
-    def _conditional(
-        self, node: ast.If | ast.While, controls: tuple[Statement, ...], later: list[ast.stmt]
-    ) -> ast.stmt:
-        number = self._begin(StatementKind.TEST, [node.test], line_range(node, node.test), controls)
-        head, is_loop = self._statement, isinstance(node, ast.While)
-        hooked = self._condition(node.test, self._hook("at", node, number), "decided")
-        test = self._head(number, hooked, node.test)
-        head.is_while = is_loop
-        head.block = line_range(node)
-        head.branches = {False: [*node.body], True: [*node.orelse]}
-        if is_loop:
-            head.branches[True] += later
-        for outcome, taken in ((True, node.body), (False, node.orelse)):
-            if not is_loop and jumps_in(taken):
-                head.branches[outcome] += later
+    # -- compound statements
+
+    def _rewrite_if_or_while(self, node: ast.If | ast.While, context: _FlowContext) -> ast.stmt:
+        """Return an ``if`` or a ``while`` with hooks, which record the outcome of its condition."""
+        lines = get_line_range(node, node.test)
+        number = self._add_statement(StatementKind.TEST, [node.test], lines, context.controls)
+        head = self._statement
+        head.is_while = isinstance(node, ast.While)
+        head.block = get_line_range(node)
+        head.branches = _find_skipped_code(node, context.later_code)
+
+        start_hook = self._make_hook("begin_statement", node, number)
+        traced_test = self._rewrite_condition(node.test, start_hook, "record_outcome")
+        test = self._choose_expression(number, traced_test, node.test)
+
+        inner_context = context.nest_under(head)
         if isinstance(node, ast.While):
-            body = self._loop_body(node, head, later)
+            body = self._rewrite_loop_body(node, inner_context)
         else:
-            body = self._block(node.body, (head,), later)
-        return copy_node(
-            node, test=test, body=body, orelse=self._block(node.orelse, (head,), later)
-        )
+            body = self._rewrite_block(node.body, inner_context)
+        orelse = self._rewrite_block(node.orelse, inner_context)
+        return copy_node(node, test=test, body=body, orelse=orelse)
 
-    def _loop(
-        self, node: ast.For | ast.AsyncFor, controls: tuple[Statement, ...], later: list[ast.stmt]
-    ) -> list[ast.stmt]:
-        lines = line_range(node, node.iter)
-        number = self._begin(StatementKind.LOOP, [node.iter], lines, controls)
+    def _rewrite_for(self, node: ast.For | ast.AsyncFor, context: _FlowContext) -> ast.stmt:
+        """Return a ``for`` with hooks. Its head and each iteration are separate statements."""
+        lines = get_line_range(node, node.iter)
+        head_number = self._add_statement(StatementKind.LOOP, [node.iter], lines, context.controls)
         head = self._statement
-        items = self._begun_by("loop", number, node.iter)
+        # Even a loop that has run may have skipped its body for the item that matters.
         head.branches = {False: node.body, True: node.body}
-        item = self._begin(StatementKind.ITEM, [], lines, (head,))
-        turn = self._do("turn", node, item, self._values_of(names_bound_by(node.target), node))
-        start = self._if_traced(node, item, [turn])
-        body = [start, *self._loop_body(node, self._statement, later)]
-        orelse = self._block(node.orelse, (head,), later)
-        return [copy_node(node, iter=items, body=body, orelse=orelse)]
+        iterable = self._rewrite_head("begin_loop", head_number, node.iter)
 
-    def _with(
-        self, node: ast.With | ast.AsyncWith, controls: tuple[Statement, ...], later: list[ast.stmt]
+        item_number = self._add_statement(StatementKind.ITEM, [], lines, controls=(head,))
+        item = self._statement
+        start = self._make_start_of_iteration(node, item_number, list_bound_names(node.target))
+        body = self._rewrite_loop_body(node, context.nest_under(item))
+        orelse = self._rewrite_block(node.orelse, context.nest_under(head))
+        return copy_node(node, iter=iterable, body=[start, *body], orelse=orelse)
+
+    def _rewrite_loop_body(
+        self, node: ast.For | ast.AsyncFor | ast.While, context: _FlowContext
     ) -> list[ast.stmt]:
-        number = self._begin(
-            StatementKind.PLAIN, node.items, line_range(node, node.items[-1].context_expr), controls
-        )
-        self._statement.bound_names = names_in(node.items, ast.Store)
+        """Return the body of a loop with hooks, followed by the hook that ends an iteration."""
+        body = self._rewrite_block(node.body, context)
+        end_hook = self._make_end_of_iteration(node)
+        body.append(self._choose_statements(node, number=None, traced=[end_hook]))
+        return body
+
+    def _make_start_of_iteration(
+        self, anchor: ast.AST, number: int, variables: Sequence[str]
+    ) -> ast.stmt:
+        """Return the hook that begins an iteration or a ``case``, and records its variables."""
+        values = self._bind_names(variables, anchor)
+        hook = self._make_hook_statement("begin_iteration", anchor, number, values)
+        return self._choose_statements(anchor, number, traced=[hook])
+
+    def _make_end_of_iteration(self, anchor: ast.AST) -> ast.stmt:
+        """Return the hook that ends an iteration of the innermost loop."""
+        first_line = self._loop_lines[0] if self._loop_lines else 0
+        return self._make_hook_statement("end_iteration", anchor, first_line)
+
+    def _rewrite_with(self, node: ast.With | ast.AsyncWith, context: _FlowContext) -> ast.stmt:
+        """Return a ``with`` statement with hooks in its first item and in its body."""
+        lines = get_line_range(node, node.items[-1].context_expr)
+        number = self._add_statement(StatementKind.PLAIN, node.items, lines, context.controls)
+        self._statement.bound_names = find_names(node.items, ast.Store)
+
         # Later items get no hooks, because the tracer may wake up while the first one waits.
-        first, *others = node.items
-        hooked = copy_node(first, context_expr=self._begun_by("at", number, first.context_expr))
-        body = self._block(node.body, controls, later)
-        return [copy_node(node, items=[hooked, *others], body=body)]
+        first_item, *later_items = node.items
+        manager = self._rewrite_head("begin_statement", number, first_item.context_expr)
+        items = [copy_node(first_item, context_expr=manager), *later_items]
+        return copy_node(node, items=items, body=self._rewrite_block(node.body, context))
 
-    def _match(
-        self, node: ast.Match, controls: tuple[Statement, ...], later: list[ast.stmt]
-    ) -> list[ast.stmt]:
-        number = self._begin(
-            StatementKind.LOOP, [node.subject], line_range(node, node.subject), controls
-        )
+    def _rewrite_match(self, node: ast.Match, context: _FlowContext) -> ast.stmt:
+        """Return a ``match`` with hooks. It is traced like a loop with at most one iteration."""
+        lines = get_line_range(node, node.subject)
+        number = self._add_statement(StatementKind.LOOP, [node.subject], lines, context.controls)
         head = self._statement
-        subject = self._begun_by("loop", number, node.subject)
-        cases = []
-        bodies = [inner for case in node.cases for inner in case.body]
-        head.branches = {False: bodies}
+        all_bodies: list[ast.stmt] = []
         for case in node.cases:
-            pattern, guard, above = case.pattern, case.guard, (head,)
-            if guard is not None:
-                test = self._begin(StatementKind.TEST, [guard], line_range(guard), above)
-                start = self._hook("at", guard, test)
-                self._statement.branches = {False: case.body}
-                above = (self._statement,)
-                guard = self._head(test, self._condition(guard, start, "decided"), guard)
-            item = self._begin(StatementKind.ITEM, [pattern], line_range(pattern), above)
-            captured = (getattr(part, "name", None) for part in ast.walk(pattern))
-            turn = self._do(
-                "turn", pattern, item, self._values_of([*filter(None, captured)], pattern)
-            )
-            body = self._block(case.body, (self._statement,), later)
-            start_of_case = self._if_traced(pattern, item, [turn])
-            cases.append(copy_node(case, guard=guard, body=[start_of_case, *body]))
-        return [copy_node(node, subject=subject, cases=cases)]
+            all_bodies += case.body
+        head.branches = {False: all_bodies}
 
-    def _try(self, node: Any, controls: tuple[Statement, ...], later: list[ast.stmt]) -> ast.stmt:
-        statements, handlers = self._function.statements, []
-        first = len(statements)
-        body = self._block(node.body, controls, later)
-        tried = tuple(inner for inner in statements[first:] if inner.function is self._function)
-        for handler in node.handlers:
-            line = range(handler.lineno, handler.lineno + 1)
-            number = self._begin(StatementKind.PLAIN, [], line, tried or controls)
-            start = self._if_traced(handler, number, [self._do("at", handler, number)])
-            handling = self._block(handler.body, (self._statement,), later)
-            handlers.append(copy_node(handler, body=[start, *handling]))
-        rest = {
-            name: self._block(getattr(node, name), controls, later)
-            for name in ("orelse", "finalbody")
-        }
-        copied: ast.stmt = copy_node(node, body=body, handlers=handlers, **rest)
-        return copied
+        subject = self._rewrite_head("begin_loop", number, node.subject)
+        cases = [self._rewrite_case(case, context.nest_under(head)) for case in node.cases]
+        return copy_node(node, subject=subject, cases=cases)
+
+    def _rewrite_case(self, case: ast.match_case, context: _FlowContext) -> ast.match_case:
+        """Return one case of a ``match`` with hooks. Its guard is a statement of its own."""
+        guard = None
+        controls = context.controls
+        if case.guard is not None:
+            guard = self._rewrite_guard(case.guard, case.body, controls)
+            controls = (self._statement,)
+
+        pattern = case.pattern
+        lines = get_line_range(pattern)
+        number = self._add_statement(StatementKind.ITEM, [pattern], lines, controls)
+        item = self._statement
+        start = self._make_start_of_iteration(pattern, number, _list_captured_names(pattern))
+        body = self._rewrite_block(case.body, context.nest_under(item))
+        return copy_node(case, guard=guard, body=[start, *body])
+
+    def _rewrite_guard(
+        self, guard: ast.expr, body: list[ast.stmt], controls: tuple[Statement, ...]
+    ) -> ast.expr:
+        """Return the guard of a ``case`` with hooks, and make it the current statement."""
+        number = self._add_statement(StatementKind.TEST, [guard], get_line_range(guard), controls)
+        self._statement.branches = {False: body}
+        start_hook = self._make_hook("begin_statement", guard, number)
+        traced_guard = self._rewrite_condition(guard, start_hook, "record_outcome")
+        return self._choose_expression(number, traced_guard, guard)
+
+    def _rewrite_try(self, node: Any, context: _FlowContext) -> ast.stmt:
+        """Return a ``try`` statement with hooks in all of its blocks."""
+        first_number = len(self._function.statements)
+        body = self._rewrite_block(node.body, context)
+
+        # Any statement of the body may have raised the exception that a handler catches.
+        handler_context = context
+        if body_statements := self._list_statements_since(first_number):
+            handler_context = context._replace(controls=tuple(body_statements))
+        handlers = [self._rewrite_handler(handler, handler_context) for handler in node.handlers]
+
+        orelse = self._rewrite_block(node.orelse, context)
+        finalbody = self._rewrite_block(node.finalbody, context)
+        result: ast.stmt = copy_node(
+            node, body=body, handlers=handlers, orelse=orelse, finalbody=finalbody
+        )
+        return result
+
+    def _rewrite_handler(
+        self, handler: ast.ExceptHandler, context: _FlowContext
+    ) -> ast.ExceptHandler:
+        """Return an ``except`` clause with hooks. Its first line is a statement of its own."""
+        lines = range(handler.lineno, handler.lineno + 1)
+        number = self._add_statement(StatementKind.PLAIN, [], lines, context.controls)
+        head = self._statement
+        start_hook = self._make_hook_statement("begin_statement", handler, number)
+        start = self._choose_statements(handler, number, traced=[start_hook])
+        body = self._rewrite_block(handler.body, context.nest_under(head))
+        return copy_node(handler, body=[start, *body])
+
+
+def _is_docstring(node: ast.stmt) -> bool:
+    """Return whether a statement is a bare literal, as a docstring is."""
+    return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
+
+
+def _must_come_first(node: ast.stmt) -> bool:
+    """Return whether a statement has to stay at the top of its file, before any hook."""
+    is_future_import = isinstance(node, ast.ImportFrom) and node.module == "__future__"
+    return is_future_import or _is_docstring(node)
+
+
+def _is_traced_simple_statement(node: ast.stmt) -> bool:
+    """Return whether a node is a simple statement, but not a docstring or a bare annotation."""
+    if isinstance(node, ast.AnnAssign) and node.value is None:
+        return False
+    return isinstance(node, _SIMPLE_STATEMENTS) and not _is_docstring(node)
+
+
+def _returns_or_yields(node: ast.stmt) -> bool:
+    value = getattr(node, "value", None)
+    return isinstance(node, ast.Return) or isinstance(value, (ast.Yield, ast.YieldFrom))
+
+
+def _guards_a_jump(statement: Statement) -> bool:
+    """Return whether a statement is a condition that can skip a jump, such as a ``return``."""
+    return any(may_jump_out(code) for code in statement.branches.values())
+
+
+def _list_assigned_names(node: ast.stmt) -> list[str]:
+    """Return the variables that a simple statement assigns."""
+    names = []
+    if isinstance(node, ast.Assign):
+        for target in node.targets:
+            names += list_bound_names(target)
+    elif isinstance(node, (ast.AugAssign, ast.AnnAssign)):
+        names = list_bound_names(node.target)
+    return names
+
+
+def _list_captured_names(pattern: ast.pattern) -> list[str]:
+    """Return the variables that the pattern of a ``case`` captures."""
+    return [
+        node.name
+        for node in ast.walk(pattern)
+        if isinstance(node, (ast.MatchAs, ast.MatchStar)) and node.name is not None
+    ]
+
+
+def _find_skipped_code(
+    node: ast.If | ast.While, later_code: Sequence[ast.stmt]
+) -> dict[bool, list[ast.stmt]]:
+    """Return the code that an ``if`` or ``while`` skips, for each outcome of its condition.
+
+    `later_code` follows the statement. A branch that jumps away skips it too, and so does a loop
+    for as long as it goes on.
+    """
+    skipped_if_true = list(node.orelse)
+    skipped_if_false = list(node.body)
+    if isinstance(node, ast.While) or may_jump_out(node.body):
+        skipped_if_true += later_code
+    if isinstance(node, ast.If) and may_jump_out(node.orelse):
+        skipped_if_false += later_code
+    return {False: skipped_if_false, True: skipped_if_true}

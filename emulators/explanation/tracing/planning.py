@@ -1,150 +1,233 @@
-"""Chooses the stretches of a long run that are worth tracing, from its survey.
+"""Chooses the stretches of a long run that are worth tracing, based on its survey.
 
-Those are the set-up, the last stretch before the goal, the events that the question names, and a
-short stretch wherever something happened for the last time. A statement that runs all the time is
-covered by the last stretch anyway, so the short ones go to the rare paths: the branch that was
-taken once, long ago, is the most likely to have caused a late failure.
+Some stretches are *essential*: the set-up, the last stretch before the goal, and the events that
+the question names. In addition, there is a short stretch wherever something happened for the last
+time. A statement that runs all the time is covered by the last stretch anyway, so the short ones go
+to the rare paths. The branch that was taken once, long ago, is the most likely cause of a late
+failure.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import NamedTuple
 
-from emulators.explanation.tracing.sparse_tracer import Plan, StatementKey, Stretch
-from emulators.explanation.tracing.survey import LastSeen, Position, Survey
+from emulators.explanation.tracing.sparse_tracer import StatementKey, TickStretch, TracePlan
+from emulators.explanation.tracing.survey import LastSeen, Survey, SurveyGoal, TickPosition
 from emulators.properties.subjects import Subject
 
-# All of these are numbers of ticks.
-_MAX_WHOLE = 50_000
+_MAX_TICKS_FOR_WHOLE_RUN = 50_000
 """A run that turns out to be no longer than this is traced as a whole."""
-_MAX_SETUP = 30_000
-_BEGINNING = 3_000
-_LAST_STRETCH = 15_000
-_END = 3_000
-"""At the end of a run that goes on after its goal, where checks call functions of the program."""
-_AROUND_NAMED = 500
-_MAX_NAMED_BURST = 3_000
-_MAX_BURST = 150
-"""Traced on each side of a position, as far as its burst goes."""
-_EDGE = 40
-"""Traced of a neighboring burst, and before a send."""
-_BUDGET = 30_000
-"""For all short stretches together."""
-_BLOCK = 20
-"""Stretches consist of whole blocks, so there are no tiny gaps."""
-_SAVING_BY_REPETITION = 4
+_MAX_SETUP_TICKS = 30_000
+_TICKS_AFTER_SETUP = 3_000
+_TICKS_BEFORE_GOAL = 15_000
+_TICKS_AT_END = 3_000
+"""Traced even if the run goes on after its goal, because checks call the program at the end."""
+_TICKS_AROUND_NAMED_EVENT = 500
+_ESSENTIAL_RADIUS = 3_000
+"""How many ticks of its burst are traced on each side of an essential position."""
+_OPTIONAL_RADIUS = 150
+"""The same for any other position."""
+_MARGIN_TICKS = 40
+"""How much is traced of a neighboring burst, and before a send."""
+_OPTIONAL_TICKS_BUDGET = 30_000
+"""The limit for all short stretches together."""
+_BLOCK_TICKS = 20
+"""Stretches consist of whole blocks of ticks, so there are no tiny gaps."""
+_REPETITION_DIVISOR = 4
 """A flood or an endless loop repeats itself, so its long stretches are shorter by this factor."""
 
+# The positions with the lowest rank are the first to get a short stretch.
+_NAMED_DEVICE_RANK = 0
+_WAIT_RANK = 2
+_ITEM_RANK = 2
+_EVENT_RANK = 3
 
-def plan_stretches(survey: Survey, about: Sequence[Subject], is_flood: bool = False) -> Plan:
-    """Return the stretches in which to trace a run, as far as it has been surveyed."""
-    saving = _SAVING_BY_REPETITION if is_flood or survey.is_stuck else 1
-    goal, before_goal = survey.goal or (Position(survey.ticks, survey.burst), survey.last_seen)
+
+class _TickRange(NamedTuple):
+    """The ticks from `first` to `last`, both included."""
+
+    first: int
+    last: int
+
+
+class _RankedPosition(NamedTuple):
+    rank: int
+    position: TickPosition
+
+
+def plan_stretches(survey: Survey, about: Sequence[Subject], is_flood: bool = False) -> TracePlan:
+    """Return the stretches in which to trace a run, as far as it has been surveyed.
+
+    `about` are the subjects of the question. `is_flood` says that the run sends without end.
+    """
+    divisor = _REPETITION_DIVISOR if is_flood or survey.is_stuck else 1
+    goal = survey.goal
+    if goal is None:
+        goal = SurveyGoal(survey.position, survey.last_seen)
     if survey.is_stuck:
-        # An endless loop shows in its first turns, together with what has led to it.
-        end = survey.start_of_loop + _END
-        goal = Position(end, survey.burst)
+        # An endless loop shows in its first iterations, together with what has led to it.
+        end = survey.start_of_loop + _TICKS_AT_END
+        goal = goal._replace(position=TickPosition(end, survey.burst))
     else:
         end = survey.ticks + 1
 
-    essential = _blocks(_essential_ranges(survey, goal, before_goal, end, saving))
-    chosen = set(essential)
-    targets = [goal, *survey.named_positions]
-    devices = survey.named_devices | {subject.device for subject in about}
-    positions = _by_importance(before_goal, devices)
-    if survey.ticks - goal.tick > _END:
-        positions += _by_importance(survey.last_seen, devices)
-    for position in positions:
-        if len(chosen) - len(essential) >= _BUDGET // saving // _BLOCK:
-            break
-        if position.tick // _BLOCK not in essential:
-            chosen |= _blocks(_ranges_around(position, _MAX_BURST))
-            targets.append(position)
-    in_run = (block for block in chosen if block * _BLOCK < end)
-    last_blocks = {position.tick // _BLOCK for position in targets}
-    stretches = _stretches(in_run, essential, last_blocks)
-    return Plan(stretches, is_endless=survey.is_stuck, ends_early=survey.is_cut)
+    essential_blocks = _find_blocks(_iter_essential_ranges(survey, goal, end, divisor))
+    candidates = _list_candidates(survey, goal, about)
+    block_budget = _OPTIONAL_TICKS_BUDGET // divisor // _BLOCK_TICKS
+    blocks, optional_positions = _add_short_stretches(essential_blocks, candidates, block_budget)
+
+    blocks_in_run = [block for block in blocks if block * _BLOCK_TICKS < end]
+    targets = [goal.position, *survey.named_positions, *optional_positions]
+    target_blocks = {position.tick // _BLOCK_TICKS for position in targets}
+    stretches = _join_blocks(blocks_in_run, essential_blocks, target_blocks)
+    return TracePlan(stretches, is_endless=survey.is_stuck, ends_early=survey.is_cut)
 
 
-def _essential_ranges(
-    survey: Survey, goal: Position, before_goal: LastSeen, end: int, saving: int
-) -> Iterator[tuple[int, int]]:
-    if end <= _MAX_WHOLE // saving:
-        yield 0, end
-    yield 0, min(survey.end_of_setup, _MAX_SETUP) + _BEGINNING
-    yield goal.tick - _LAST_STRETCH // saving, goal.tick
-    yield from _ranges_around(goal, _MAX_NAMED_BURST)
-    yield end - _END, end
-    for position in survey.named_positions:
-        yield position.tick - _AROUND_NAMED, position.tick + _AROUND_NAMED
-        yield from _ranges_around(position, _MAX_NAMED_BURST)
-    for changes in before_goal.changes.values():
-        for position in changes:
-            yield from _ranges_around(position, _MAX_NAMED_BURST)
+def _iter_essential_ranges(
+    survey: Survey, goal: SurveyGoal, end: int, divisor: int
+) -> Iterator[_TickRange]:
+    """Yield the ranges that are always traced. They may overlap, or reach beyond the run.
 
-
-def _by_importance(last_seen: LastSeen, named_devices: Collection[int | None]) -> list[Position]:
-    """Return the positions that deserve a short stretch, in the order in which they get one.
-
-    The devices that the question names come first. Among many others, each statement is traced for
-    one device before any is traced for a second one.
+    `end` is the tick at which tracing ends. The long ranges are shortened by `divisor`.
     """
-    ranked: list[tuple[int, Position]] = []
-    devices_so_far: Counter[StatementKey] = Counter()
-    for device, statements in last_seen.statements.items():
-        latest = max(tick for tick, _ in statements.values())
-        for statement, (tick, burst) in statements.items():
-            devices_so_far[statement] += 1
-            rank = devices_so_far[statement]
-            if device in named_devices:
-                rank = 0
-            elif tick == latest:  # it tells where the device waits
-                rank = min(rank, 2)
-            ranked.append((rank, Position(tick, burst)))
+    if end <= _MAX_TICKS_FOR_WHOLE_RUN // divisor:
+        yield _TickRange(0, end)
+    yield _TickRange(0, min(survey.end_of_setup, _MAX_SETUP_TICKS) + _TICKS_AFTER_SETUP)
+    yield _TickRange(end - _TICKS_AT_END, end)
+
+    goal_tick = goal.position.tick
+    yield _TickRange(goal_tick - _TICKS_BEFORE_GOAL // divisor, goal_tick)
+    yield from _iter_ranges_around(goal.position, _ESSENTIAL_RADIUS)
+
+    for position in survey.named_positions:
+        tick = position.tick
+        yield _TickRange(tick - _TICKS_AROUND_NAMED_EVENT, tick + _TICKS_AROUND_NAMED_EVENT)
+        yield from _iter_ranges_around(position, _ESSENTIAL_RADIUS)
+
+    for change_positions in goal.last_seen.changes.values():
+        for position in change_positions:
+            yield from _iter_ranges_around(position, _ESSENTIAL_RADIUS)
+
+
+def _list_candidates(
+    survey: Survey, goal: SurveyGoal, about: Sequence[Subject]
+) -> list[TickPosition]:
+    """Return the positions that deserve a short stretch, the most important first."""
+    named_devices = survey.named_devices | {subject.device for subject in about}
+    candidates = _sort_by_importance(goal.last_seen, named_devices)
+    continues_long_after_goal = survey.ticks - goal.position.tick > _TICKS_AT_END
+    if continues_long_after_goal:
+        candidates += _sort_by_importance(survey.last_seen, named_devices)
+    return candidates
+
+
+def _sort_by_importance(
+    last_seen: LastSeen, named_devices: Collection[int | None]
+) -> list[TickPosition]:
+    """Return all positions in `last_seen`, by rank and then the latest first.
+
+    The positions of the devices that the question names come before all others.
+    """
+    entries = list(_rank_statements(last_seen, named_devices))
     for (device, _), position in last_seen.items.items():
-        ranked.append((0 if device in named_devices else 2, position))
+        rank = _NAMED_DEVICE_RANK if device in named_devices else _ITEM_RANK
+        entries.append(_RankedPosition(rank, position))
     for (_, device), position in last_seen.events.items():
-        ranked.append((0 if device in named_devices else 3, position))
-    ranked.sort(key=lambda entry: (entry[0], -entry[1].tick))
-    return [position for _, position in ranked]
+        rank = _NAMED_DEVICE_RANK if device in named_devices else _EVENT_RANK
+        entries.append(_RankedPosition(rank, position))
+    entries.sort(key=lambda entry: (entry.rank, -entry.position.tick))
+    return [entry.position for entry in entries]
 
 
-def _ranges_around(position: Position, reach: int) -> Iterator[tuple[int, int]]:
-    """Yield the first and last tick of each range that is needed to explain a position."""
+def _rank_statements(
+    last_seen: LastSeen, named_devices: Collection[int | None]
+) -> Iterator[_RankedPosition]:
+    """Yield the last position of each statement on each device, with a rank: lower is better.
+
+    The rank grows with each device that has run the same statement. That way, every statement is
+    traced for one device before any is traced for a second device.
+    """
+    device_counts: Counter[StatementKey] = Counter()
+    for device, positions in last_seen.statements.items():
+        latest_tick = max(tick for tick, _ in positions.values())
+        for statement, (tick, burst) in positions.items():
+            device_counts[statement] += 1
+            rank = device_counts[statement]
+            if device in named_devices:
+                rank = _NAMED_DEVICE_RANK
+            elif tick == latest_tick:  # this is where the device waits
+                rank = min(rank, _WAIT_RANK)
+            yield _RankedPosition(rank, TickPosition(tick, burst))
+
+
+def _add_short_stretches(
+    essential_blocks: set[int], candidates: Iterable[TickPosition], budget: int
+) -> tuple[set[int], list[TickPosition]]:
+    """Add the blocks around one candidate after another, until `budget` blocks have been added.
+
+    Return all blocks, including the essential ones, and the candidates that got a stretch.
+    """
+    blocks = set(essential_blocks)
+    chosen_positions = []
+    for position in candidates:
+        if len(blocks) - len(essential_blocks) >= budget:
+            break
+        if position.tick // _BLOCK_TICKS not in essential_blocks:
+            blocks |= _find_blocks(_iter_ranges_around(position, _OPTIONAL_RADIUS))
+            chosen_positions.append(position)
+    return blocks, chosen_positions
+
+
+def _iter_ranges_around(position: TickPosition, radius: int) -> Iterator[_TickRange]:
+    """Yield the ranges of ticks that are needed to explain a position.
+
+    These are up to `radius` ticks of its burst on each side, the edges of the neighboring bursts,
+    and the sends of the messages that the burst receives.
+    """
     tick, burst = position
-    last = tick + reach if burst.end is None else min(tick + reach, burst.end + 1)
-    yield max(burst.start, tick - reach), last
+    first = max(tick - radius, burst.start)
+    last = tick + radius
+    if burst.end is not None:
+        last = min(last, burst.end + 1)
+    yield _TickRange(first, last)
+
     if burst.previous_end is not None:
-        yield burst.previous_end - _EDGE, burst.previous_end + 1
+        yield _TickRange(burst.previous_end - _MARGIN_TICKS, burst.previous_end + 1)
     if burst.next_start is not None:
-        yield burst.next_start, burst.next_start + _EDGE
-    for send in burst.sends:
-        yield send - _EDGE, send + 1
+        yield _TickRange(burst.next_start, burst.next_start + _MARGIN_TICKS)
+    for send_tick in burst.send_ticks:
+        yield _TickRange(send_tick - _MARGIN_TICKS, send_tick + 1)
 
 
-def _blocks(ranges: Iterable[tuple[int, int]]) -> set[int]:
-    """Return the numbers of the blocks that cover some ranges."""
+def _find_blocks(ranges: Iterable[_TickRange]) -> set[int]:
+    """Return the numbers of the blocks that cover some ranges of ticks."""
     blocks: set[int] = set()
-    for first, last in ranges:
-        blocks.update(range(max(0, first) // _BLOCK, last // _BLOCK + 1))
+    for first_tick, last_tick in ranges:
+        first_block = max(0, first_tick) // _BLOCK_TICKS
+        last_block = last_tick // _BLOCK_TICKS
+        blocks.update(range(first_block, last_block + 1))
     return blocks
 
 
-def _stretches(
-    blocks: Iterable[int], essential: Collection[int], last_blocks: Collection[int]
-) -> list[Stretch]:
-    """Join adjacent blocks into stretches.
+def _join_blocks(
+    blocks: Iterable[int], essential_blocks: Collection[int], target_blocks: Collection[int]
+) -> list[TickStretch]:
+    """Join adjacent blocks of ticks into stretches.
 
-    Each of the `last_blocks` ends a stretch, because the end is what remains of an expensive one.
+    A stretch always ends after one of the `target_blocks`. If it turns out to be too expensive,
+    the tracer skips to its end, so the target is still traced.
     """
-    stretches: list[Stretch] = []
+    stretches: list[TickStretch] = []
     for block in sorted(blocks):
-        stretch = Stretch(block * _BLOCK, (block + 1) * _BLOCK, block in essential)
-        if stretches and stretches[-1].end == stretch.start and block - 1 not in last_blocks:
+        start = block * _BLOCK_TICKS
+        end = start + _BLOCK_TICKS
+        is_essential = block in essential_blocks
+        is_adjacent = bool(stretches) and stretches[-1].end == start
+        if is_adjacent and block - 1 not in target_blocks:
             previous = stretches.pop()
-            stretch = Stretch(
-                previous.start, stretch.end, previous.is_essential or stretch.is_essential
-            )
-        stretches.append(stretch)
+            start = previous.start
+            is_essential = is_essential or previous.is_essential
+        stretches.append(TickStretch(start, end, is_essential))
     return stretches

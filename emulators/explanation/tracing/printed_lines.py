@@ -1,10 +1,10 @@
-"""What a traced program prints, as lines that know which statement has printed them."""
+"""Collects what a traced program prints, and remembers which statement printed each line."""
 
 from __future__ import annotations
 
 import re
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from types import FrameType
 
@@ -15,19 +15,22 @@ from emulators.explanation.tracing.executions import Cause, Execution
 
 MAX_PRINTED_WIDTH = 160
 MAX_RAW_LENGTH = 1_000
-"""Characters that are kept of a line. Colors and addresses make it longer than it is shown."""
+"""How many characters of a line are stored. Color codes and addresses are removed only later."""
 _MAX_LINES_PER_WRITE = 50
 _MAX_LINES = 50_000
 """Beyond this many lines, the earliest ones are dropped."""
+_TAB_SIZE = 4
 _COLOR_CODE = re.compile(r"\x1b\[[0-9;]*m")
 
 
 @dataclass(slots=True)
 class PrintedLine:
-    """A line of output that `execution` has begun, while its device was handling the `cause`."""
+    """A line of the program's output."""
 
     cause: Cause
+    """What the device was handling when it printed the line."""
     execution: Execution
+    """The execution that printed the start of the line."""
     raw_text: str = ""
 
     @property
@@ -37,52 +40,55 @@ class PrintedLine:
 
 
 class PrintedLines:
-    """The lines that a program has printed, in order of time. Iterating skips the blank ones."""
+    """The lines that a program has printed, in order. Iterating over it skips blank lines."""
 
     def __init__(self) -> None:
         self._lines: deque[PrintedLine] = deque(maxlen=_MAX_LINES)
-        self._unfinished: PrintedLine | None = None
+        self._open_line: PrintedLine | None = None  # the last line, until it gets its newline
 
     def __iter__(self) -> Iterator[PrintedLine]:
         return (line for line in self._lines if line.text)
 
-    def under(self, *causes: Cause) -> list[PrintedLine]:
-        """Return the lines that were printed for any of some causes, apart from blank ones."""
+    def find_lines(self, causes: Collection[Cause]) -> list[PrintedLine]:
+        """Return the non-blank lines that were printed while any of these causes was handled."""
         return [line for line in self._lines if line.cause in causes and line.text]
 
     def add(self, text: str, execution: Execution) -> None:
-        """Add what a statement writes to a stream. One call of `print` writes several pieces."""
-        *finished, rest = text.split("\n")
-        for piece in finished[:_MAX_LINES_PER_WRITE]:
-            self._extend_line(piece, execution)
-            self._unfinished = None
-        if rest:
-            self._extend_line(rest, execution)
+        """Add text that an execution writes to a stream. It need not consist of whole lines."""
+        *line_endings, remainder = text.split("\n")
+        for line_ending in line_endings[:_MAX_LINES_PER_WRITE]:
+            self._extend_line(line_ending, execution)
+            self._open_line = None
+        if remainder:
+            self._extend_line(remainder, execution)
 
     def clear(self) -> None:
         """Drop all lines."""
         self._lines.clear()
-        self._unfinished = None
+        self._open_line = None
 
-    def _extend_line(self, piece: str, execution: Execution) -> None:
-        line = self._unfinished
+    def _extend_line(self, text: str, execution: Execution) -> None:
+        """Append text to the open line. Output for another cause always starts a new line."""
+        line = self._open_line
         if line is None or line.cause is not execution.cause:
-            line = self._unfinished = PrintedLine(execution.cause, execution)
+            line = PrintedLine(execution.cause, execution)
             self._lines.append(line)
-        line.raw_text += piece[: MAX_RAW_LENGTH - len(line.raw_text)]
+            self._open_line = line
+        remaining_length = MAX_RAW_LENGTH - len(line.raw_text)
+        line.raw_text += text[:remaining_length]
 
 
 def format_printed(line: str) -> str:
-    """Return a printed line as it is safe to show: short, without colors or control characters."""
+    """Make a printed line safe to show: short, without colors, addresses or control characters."""
     text = _COLOR_CODE.sub("", line[:MAX_RAW_LENGTH])
-    text = remove_addresses(text).expandtabs(4).rstrip()
+    text = remove_addresses(text).expandtabs(_TAB_SIZE).rstrip()
     return cut_text(replace_unprintable(text), MAX_PRINTED_WIDTH)
 
 
 def is_printed_by_program(frame: FrameType | None) -> bool:
-    """Return whether a frame that writes to a stream is the program's, or works for it.
+    """Return whether the output that a frame writes comes from the program, not the framework.
 
-    A library such as `logging` writes for whoever has called it.
+    A library such as `logging` writes on behalf of its caller.
     """
     while frame is not None and is_library_file(frame.f_code.co_filename):
         frame = frame.f_back

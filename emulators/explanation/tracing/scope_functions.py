@@ -1,6 +1,6 @@
-"""Stand-ins for `locals`, `vars` and `dir` in a traced program.
+"""Replacements for `locals`, `vars` and `dir` in a traced program.
 
-An instrumented function has one more local variable, which holds its hooks. A program that lists
+An instrumented function has an extra local variable, which holds its hooks. A program that lists
 its variables must not see it, or the traced run would differ from the run that it explains.
 """
 
@@ -13,37 +13,40 @@ from typing import Any
 from emulators.inspection.frames import is_hook_variable
 
 
-def _variables_of(frame: FrameType) -> Any:
+def _get_visible_variables(frame: FrameType) -> Any:
+    """Return what `locals()` would return in a frame, without the tracer's variables."""
     variables: Any = frame.f_locals
-    if type(variables).__name__ == "FrameLocalsProxy":  # since 3.13, `locals` returns a copy of it
+    # Since Python 3.13, `locals` returns a copy of a function's variables. In all other cases the
+    # program needs the very same dictionary, because it may write to it.
+    if type(variables).__name__ == "FrameLocalsProxy":
         variables = dict(variables)
-    # Otherwise the program needs the very same dictionary, because it may write to it.
     if type(variables) is dict:
-        for name in list(filter(is_hook_variable, variables)):
+        hook_variables = [name for name in variables if is_hook_variable(name)]
+        for name in hook_variables:
             del variables[name]
     return variables
 
 
-# A call with arguments goes to Python's own function, which also words the error if they are wrong.
-
-
 def _locals(*arguments: object, **keywords: object) -> Any:
+    """Act like the built-in `locals`, but hide the tracer's variables."""
     if arguments or keywords:
-        return locals(*arguments, **keywords)
-    return _variables_of(sys._getframe(1))
+        return locals(*arguments, **keywords)  # raises Python's own TypeError
+    return _get_visible_variables(sys._getframe(1))
 
 
 def _vars(*arguments: object, **keywords: object) -> Any:
+    """Act like the built-in `vars`, but hide the tracer's variables."""
     if arguments or keywords:
         return vars(*arguments, **keywords)
-    return _variables_of(sys._getframe(1))
+    return _get_visible_variables(sys._getframe(1))
 
 
 def _dir(*arguments: object, **keywords: object) -> list[str]:
+    """Act like the built-in `dir`, but hide the tracer's variables."""
     if arguments or keywords:
         return dir(*arguments, **keywords)
-    return sorted(_variables_of(sys._getframe(1)))
+    return sorted(_get_visible_variables(sys._getframe(1)))
 
 
 SCOPE_FUNCTIONS = {"locals": _locals, "vars": _vars, "dir": _dir}
-"""They replace the built-in names, so they also work under an alias and inside `eval`."""
+"""These replace the built-in names, so they also work under an alias and inside `eval`."""

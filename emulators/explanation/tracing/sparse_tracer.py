@@ -1,8 +1,8 @@
 """A tracer for long runs, which is awake only in some stretches of the run.
 
-Positions in a run are measured in *ticks*: there is one for each statement, each event, and each
-time that a task waits. They count in the same way whether or not the tracer is awake, so one replay
-can find the positions at which the next one has to wake up.
+Here, positions in a run are measured in *ticks*: there is one for each statement, for each event,
+and for each time that a task waits. Ticks are counted in the same way whether or not the tracer is
+awake, so one replay can find the positions at which the next one has to wake up.
 """
 
 from __future__ import annotations
@@ -12,11 +12,11 @@ from collections.abc import Hashable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import DESTINATION, SERIAL, RawEnvelope
 from emulators.events.header_schema import EventKey
 from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
 from emulators.explanation.tracing.executions import MESSAGE, Cause
-from emulators.explanation.tracing.history import TracedEvent
+from emulators.explanation.tracing.history import TracedEvent, get_original_serial
 from emulators.explanation.tracing.statements import Statement
 from emulators.explanation.tracing.tracer import Tracer
 from emulators.explanation.tracing.watched_values import ValueChange
@@ -26,28 +26,31 @@ from emulators.properties.subjects import Subject
 from emulators.runs.recorded_violation import event_key
 
 StatementKey = tuple[str, int]
-"""A file, and the number of a statement in it."""
+"""A file, and the number of a statement in it. Instrumented code has these as literals."""
 
 _MAX_EXECUTIONS = 150_000
 """Beyond this many executions, only the essential stretches are still traced."""
-_MIN_ALLOWANCE = 1_000
-"""Executions that a stretch may have, however short it is: a comprehension is only one tick."""
-_MIN_REST = 25
-"""Ticks at the end of a stretch that are traced, however expensive its statements are."""
+_EXECUTIONS_PER_TICK = 2
+"""How many executions a stretch may have on average. A comprehension has many in a single tick."""
+_MIN_EXECUTIONS_PER_STRETCH = 1_000
+_TAIL_DIVISOR = 4
+"""Of a stretch that turns out to be too expensive, only the last quarter of the rest is traced."""
+_MIN_TAIL_TICKS = 25
 
 
-class Stretch(NamedTuple):
+class TickStretch(NamedTuple):
     """The ticks from `start` up to, but not including, `end`."""
 
     start: int
     end: int
     is_essential: bool = False
+    """Whether the stretch is traced even if the history has grown too long."""
 
 
-class Plan(NamedTuple):
-    """The stretches to trace, in order."""
+class TracePlan(NamedTuple):
+    """The stretches of a run that are to be traced, in order."""
 
-    stretches: list[Stretch]
+    stretches: list[TickStretch]
     is_endless: bool = False
     """Whether the last stretch is in an endless loop."""
     ends_early: bool = False
@@ -55,43 +58,41 @@ class Plan(NamedTuple):
 
 
 class NamedEvents:
-    """The events and messages that a question or a violation names."""
+    """The events that a question or a violation names. Test an event with ``in``.
+
+    If a message is named, so are all events that concern it or one of its duplicates.
+    """
 
     def __init__(self, about: Iterable[Subject], events: Iterable[RawEvent] = ()) -> None:
-        self._keys: set[EventKey | tuple[Hashable, ...]] = set(map(event_key, events))
+        self._keys: set[EventKey | tuple[Hashable, ...]] = {event_key(event) for event in events}
         self._serials: set[Hashable] = set()
         for subject in about:
             if subject.kind in (subjects.MESSAGE, subjects.IGNORED):
                 self._serials.add(subject.path[0])
             elif subject.kind == subjects.EVENT:
-                kind, time, serial = (*subject.path, None)[:3]
-                self._keys.add((kind, time, subject.device, serial))
-                if serial is not None:
-                    self._serials.add(serial)
-        self._times = {key[1] for key in self._keys}
+                self._add_event_subject(subject)
+        self._times = {time for _, time, _, _ in self._keys}
+
+    def _add_event_subject(self, subject: Subject) -> None:
+        """Add the event that a subject names, and its message if it is about one."""
+        kind, time, *serials = subject.path
+        serial = serials[0] if serials else None
+        self._keys.add((kind, time, subject.device, serial))
+        if serial is not None:
+            self._serials.add(serial)
 
     def __contains__(self, event: RawEvent) -> bool:
         kind, time, _, subject = event
-        serials = self._serials
-        if serials and kind in MESSAGE_KINDS and not serials.isdisjoint(_serials_of(subject)):
-            return True
+        if self._serials and kind in MESSAGE_KINDS:
+            message_serials = (subject[SERIAL], get_original_serial(subject))
+            if not self._serials.isdisjoint(message_serials):
+                return True
+        # The time rules out most events, and is much cheaper to check than the key.
         return time in self._times and event_key(event) in self._keys
 
 
-def _serials_of(envelope: RawEnvelope) -> tuple[int, int]:
-    """Return the number of a message, and that of its original if it is a duplicate."""
-    _, serial, _, _, _, _, _, _ = envelope
-    return serial, getattr(envelope, "original", serial)
-
-
-def original_serial(envelope: RawEnvelope) -> int:
-    """Return the number of a message or, if it is a duplicate, that of its original."""
-    _, original = _serials_of(envelope)
-    return original
-
-
 class SparseTracer(Tracer):
-    """Traces the stretches of a plan.
+    """Traces only the stretches of a plan.
 
     Of a gap between two stretches, it keeps just enough for the history not to mislead: which
     statements each device has executed, its last event of each kind, the last message sent to it,
@@ -100,25 +101,28 @@ class SparseTracer(Tracer):
 
     counts_ticks = True
 
-    def __init__(self, about: Iterable[Subject], named: NamedEvents, plan: Plan) -> None:
+    def __init__(self, about: Iterable[Subject], named: NamedEvents, plan: TracePlan) -> None:
         super().__init__(about)
         self.ticks = 0
         self.is_awake = False
         self.on_limit = self._skip_ahead
-        self._named = named
+        self._named_events = named
         self._is_endless = plan.is_endless
         self._ends_early = plan.is_endless or plan.ends_early
-        self._upcoming = plan.stretches[::-1]
-        self._stretch = Stretch(0, 0)
-        self._next_switch = 0
+        self._upcoming_stretches = list(reversed(plan.stretches))  # a stack: the next one is last
+        self._stretch = TickStretch(start=0, end=0)
+        self._next_switch_tick = 0
         self._is_paused = False
 
-        # The current gap.
-        self._begun: dict[StatementKey, int] = {}  # by the running task, with the last tick of each
-        self._untraced: dict[int | None, set[StatementKey]] = {}
-        self._last_events: dict[Hashable, TracedEvent] = {}
-        self._last_sent_to: dict[int, int] = {}
-        self._switch()
+        # What is known about the current gap.
+        self._task_statements: dict[StatementKey, int] = {}
+        """The statements that the running task has begun, each with its latest tick."""
+        self._gap_statements: dict[int | None, set[StatementKey]] = {}
+        self._gap_events: dict[Hashable, TracedEvent] = {}
+        """The latest event for each key from `_list_retention_keys`."""
+        self._last_serial_sent_to: dict[int, int] = {}
+
+        self._follow_plan()
 
     @property
     def progress(self) -> int:
@@ -130,12 +134,16 @@ class SparseTracer(Tracer):
         """Whether the run was cut in an endless loop."""
         return self.is_cut and self._is_endless
 
-    is_stuck = is_in_endless_loop
+    @property
+    def is_stuck(self) -> bool:
+        """Whether the run was cut in an endless loop. After a survey, this needs no guessing."""
+        return self.is_in_endless_loop
 
     @contextmanager
     def paused(self) -> Iterator[None]:
-        """Context manager: the program's code that runs inside it has no ticks and no history."""
-        was_paused, self._is_paused = self._is_paused, True
+        """Within this context, code of the program leaves no trace and counts no ticks."""
+        was_paused = self._is_paused
+        self._is_paused = True
         try:
             with super().paused():
                 yield
@@ -144,119 +152,152 @@ class SparseTracer(Tracer):
 
     # -- hooks of the program
 
-    def begin(self, statement: StatementKey) -> bool:
-        """Count a statement that is about to run, and return whether it is traced."""
+    def count_statement(self, statement: StatementKey) -> bool:
+        """Count a statement that is about to run, and return whether it is to be traced.
+
+        This is the hot path: it runs for every statement of a long run.
+        """
         if self._is_paused:
             return False
-        self.ticks = ticks = self.ticks + 1  # the hot path
-        if ticks >= self._next_switch:
-            self._switch_before(statement)
+        ticks = self.ticks + 1
+        self.ticks = ticks
+        if ticks >= self._next_switch_tick:
+            self._switch_before_statement(statement)
         if self.is_awake:
             return True
-        self._begun[statement] = ticks
+        self._task_statements[statement] = ticks
         return False
 
-    def note_key(self, site: int, collection: str, is_write: bool, key: Any) -> Any:
-        """Return the key of an item that an untraced statement reads or writes."""
+    def record_key(self, site: int, collection: str, is_write: bool, key: Any) -> Any:
+        """Return the key of an item that untraced code accesses. Only a `Survey` records it."""
         return key
 
     # -- waking and sleeping
 
-    def _tick(self) -> None:
+    def _count_tick(self) -> None:
+        """Count the tick of an event or of a wait."""
         self.ticks += 1
-        if self.ticks >= self._next_switch:
-            self._switch()
+        if self.ticks >= self._next_switch_tick:
+            self._follow_plan()
 
-    def _switch_before(self, statement: StatementKey) -> None:
+    def _switch_before_statement(self, statement: StatementKey) -> None:
+        """Wake up, fall asleep or cut the run, as the plan demands just before a statement."""
         if self.is_awake:
             # The previous statement is complete, unless it is the one that calls this function.
-            call = self._thread().top
-            if call is not None and call.function is self._statement(statement).function:
-                call.settle()
-        if self._ends_early and not self._upcoming:
-            self._cut()
-        self._switch()
+            call = self._get_thread().top_call
+            if call is not None and call.function is self._get_statement(statement).function:
+                call.finish_statement()
+        if self._ends_early and not self._upcoming_stretches:
+            self._cut_run()
+        self._follow_plan()
 
-    def _switch(self) -> None:
-        """Wake up or fall asleep, as the plan has it for the current tick."""
-        if self.is_awake and not self._upcoming:
-            return  # the last stretch goes on to the end of the run
-        upcoming = self._upcoming
+    def _follow_plan(self) -> None:
+        """Wake up or fall asleep, as the plan demands for the current tick."""
+        if self.is_awake and not self._upcoming_stretches:
+            return  # the last stretch lasts until the end of the run
         if len(self.executions) > _MAX_EXECUTIONS:
-            upcoming[:] = [stretch for stretch in upcoming if stretch.is_essential]
-        if not upcoming or self.ticks < upcoming[-1].start:
+            self._upcoming_stretches = [
+                stretch for stretch in self._upcoming_stretches if stretch.is_essential
+            ]
+
+        stretches = self._upcoming_stretches
+        next_start = stretches[-1].start if stretches else sys.maxsize
+        if self.ticks >= next_start:
+            self._begin_stretch(stretches.pop())
+        else:
             if self.is_awake:
                 self._begin_gap()
-            self._next_switch = upcoming[-1].start if upcoming else sys.maxsize
-            return
+            self._next_switch_tick = next_start
 
-        self._stretch = stretch = upcoming.pop()
-        self._next_switch = stretch.end
-        self.limit = len(self.executions) + max(_MIN_ALLOWANCE, 2 * (stretch.end - stretch.start))
+    def _begin_stretch(self, stretch: TickStretch) -> None:
+        """Start to trace a stretch, with a limit on its executions that suits its length."""
+        self._stretch = stretch
+        self._next_switch_tick = stretch.end
+        allowance = _EXECUTIONS_PER_TICK * (stretch.end - stretch.start)
+        self.limit = len(self.executions) + max(_MIN_EXECUTIONS_PER_STRETCH, allowance)
         if not self.is_awake:
             self._end_gap()
             self.wake()
 
     def _skip_ahead(self) -> None:
-        """Sleep until the last quarter of a stretch that has turned out to be too expensive."""
+        """Sleep until shortly before the end of a stretch that has too many executions."""
         if not self.is_awake:
             return
-        rest = self._stretch.end - self.ticks
-        if rest > 1:
-            start = self._stretch.end - max(_MIN_REST, rest // 4)
-            self._upcoming.append(self._stretch._replace(start=start))
+        remaining_ticks = self._stretch.end - self.ticks
+        if remaining_ticks > 1:
+            tail_ticks = max(_MIN_TAIL_TICKS, remaining_ticks // _TAIL_DIVISOR)
+            tail = self._stretch._replace(start=self._stretch.end - tail_ticks)
+            self._upcoming_stretches.append(tail)
         self._begin_gap()
-        self._next_switch = self.ticks + 1
+        self._next_switch_tick = self.ticks + 1
+
+    # -- gaps
 
     def _begin_gap(self) -> None:
+        """Fall asleep at the end of a stretch."""
         # The rest of the work on these messages is not traced, so none may count as ignored.
-        for cause in self._thread().batch:
-            cause.is_merged = True
+        for receipt in self._get_thread().batch:
+            receipt.is_merged = True
         self.sleep()
 
     def _end_gap(self) -> None:
-        """Add what is known of the gap to the history."""
-        if not self.ticks:
+        """Add what is known about the gap to the history: its statements, events and changes."""
+        if self.ticks == 0:  # the first stretch begins with the run
             return
-        self._collect_statements(self._running_task())
-        statements = {
-            device: set(map(self._statement, keys)) for device, keys in self._untraced.items()
-        }
-        self.last_gap = len(self.executions)
-        self.gaps.add(self.last_gap, statements)
-        self._untraced.clear()
+        self._collect_task_statements(self._get_running_task())
+        statements_by_device = {}
+        for device, keys in self._gap_statements.items():
+            statements_by_device[device] = {self._get_statement(key) for key in keys}
+        self._gap_statements.clear()
+        self.last_gap_end = len(self.executions)
+        self.gaps.add(self.last_gap_end, statements_by_device)
 
-        by_number = {happening.number: happening for happening in self._last_events.values()}
-        for number in sorted(by_number):
-            self._keep(by_number[number])
-        self._last_events.clear()
-        self._note_untraced_changes()
+        # The same event may be kept under several keys.
+        events_by_number = {event.number: event for event in self._gap_events.values()}
+        for number in sorted(events_by_number):
+            self._store_event(events_by_number[number])
+        self._gap_events.clear()
 
-    def _note_untraced_changes(self) -> None:
+        self._record_untraced_changes()
+
+    def _record_untraced_changes(self) -> None:
+        """Record one change for each watched value that is not the same as before the gap."""
         for watched in self.values.values():
-            device = self._device(watched.subject.device)
-            if device is not None and (new := watched.read(device)) != watched.value:
-                clock = len(self.executions)
-                change = ValueChange(clock, watched.value, new, None, self.steps, is_untraced=True)
-                watched.changes.append(change)
-                watched.value = new
+            device = self._get_live_device(watched.subject.device)
+            if device is None:
+                continue
+            value = watched.read(device)
+            if value != watched.value:
+                change = ValueChange(
+                    clock=len(self.executions),
+                    old=watched.value,
+                    new=value,
+                    cause=None,
+                    step=self.steps,
+                    is_untraced=True,
+                )
+                watched.add_change(change)
 
-    def _statement(self, key: StatementKey) -> Statement:
+    def _get_statement(self, key: StatementKey) -> Statement:
         file, number = key
-        return self.functions[file][0].statements[number]
+        file_body = self.functions[file][0]
+        return file_body.statements[number]
 
-    def _collect_statements(self, task: object) -> None:
+    def _collect_task_statements(self, task: object) -> None:
         """Attribute the untraced statements since the last wait to the device of a task."""
-        if self._begun:
-            self._untraced.setdefault(device_of(task), set()).update(self._begun)
-            self._begun.clear()
+        if self._task_statements:
+            device = get_task_device(task)
+            self._gap_statements.setdefault(device, set()).update(self._task_statements)
+            self._task_statements.clear()
 
     def _after_task(self, task: object) -> None:
-        self._collect_statements(task)
+        """Record that a task has stopped running, which counts as a tick."""
+        self._collect_task_statements(task)
         super()._after_task(task)
-        self._tick()
+        self._count_tick()
 
     def _close(self) -> None:
+        """Record the end of the run, and the last gap if the run ends in one."""
         if not self.is_awake and not self.is_closed:
             self._end_gap()
         super()._close()
@@ -264,66 +305,82 @@ class SparseTracer(Tracer):
     # -- events
 
     def on_event(self, event: RawEvent) -> None:
-        """Keep an event of a stretch. Keep one of a gap for as long as it may matter."""
-        self._tick()
+        """Record an event of the run. In a gap, it is kept only for as long as it may matter."""
+        self._count_tick()
         if self.is_awake or self.is_closed:
             super().on_event(event)
-            return
-        kind, time, device, subject = event
-        self.steps += is_step_event(event)
-        self._number += 1
-        roles = self._roles_of(event)
-        cause = None
-        if kind == "receive":
-            cause = Cause(MESSAGE, device, self._number, self.steps, self.steps, time, event)
-            cause.is_merged = True  # nobody has seen what became of it
-        happening = TracedEvent(event, self._number, self.steps, len(self.executions), cause, None)
-        for role in roles:
-            self._last_events[role] = happening
-        if kind == "crash" and self.run is not None:
-            self._crashed[device] = self.run.ports[device].device
-        elif cause is not None and event in self._named:
-            self._keep_receipt(cause, subject)  # `may_stop` asks for it before the gap ends
-        self._check(happening)
+        else:
+            self._record_gap_event(event)
 
     on_call = on_event
 
-    def _roles_of(self, event: RawEvent) -> list[Hashable]:
-        """Return keys for what an event is the last example of. Each keeps one event of a gap."""
+    def _record_gap_event(self, event: RawEvent) -> None:
+        """Keep an event until the gap ends, unless a later event of the same sort replaces it."""
+        kind, time, device, subject = event
+        if is_step_event(event):
+            self.steps += 1
+        self._last_number += 1
+
+        receipt = None
+        if kind == "receive":
+            step = self.steps
+            receipt = Cause(
+                MESSAGE, device, self._last_number, step, first_step=step, time=time, event=event
+            )
+            receipt.is_merged = True  # its handling is not traced, so it must not count as ignored
+
+        traced_event = self._make_traced_event(event, receipt)
+        for key in self._list_retention_keys(event):
+            self._gap_events[key] = traced_event
+
+        # These two cannot wait for the end of the gap.
+        if kind == "crash" and self.run is not None:
+            self._crashed_devices[device] = self.run.ports[device].device
+        elif receipt is not None and event in self._named_events:
+            self._store_receipt(receipt, subject)  # `may_stop` asks for it
+        self._check_goal(traced_event)
+
+    def _list_retention_keys(self, event: RawEvent) -> list[Hashable]:
+        """Return the keys under which to keep an event of a gap. Each key keeps its last event."""
         kind, _, device, subject = event
-        roles: list[Hashable] = [(kind, device)]
-        if event in self._named:
-            roles.append(event_key(event))
+        keys: list[Hashable] = [(kind, device)]
+        if event in self._named_events:
+            keys.append(event_key(event))
+
         if kind in MESSAGE_KINDS and kind != "undeliverable":
-            _, _, _, destination, _, _, _, _ = subject
-            serial = original_serial(subject)
+            destination = subject[DESTINATION]
+            serial = get_original_serial(subject)
             if kind == "send":
-                self._last_sent_to[destination] = serial
+                self._last_serial_sent_to[destination] = serial
             if serial in self.sends:
-                roles.append((kind, "of a known message", serial))
-            elif serial == self._last_sent_to.get(destination):
-                roles.append((kind, "of the last message to", destination))
-        return roles
+                keys.append((kind, "of a known message", serial))
+            elif serial == self._last_serial_sent_to.get(destination):
+                keys.append((kind, "of the last message to", destination))
+        return keys
 
-    def _keep(self, happening: TracedEvent) -> None:
-        kind, _, _, subject = happening.event
-        if self.is_awake:
-            super()._keep(happening)
-        elif kind == "receive" and happening.cause is not None:
-            self.traced_events.append(happening)
-            self._keep_receipt(happening.cause, subject)
-        elif kind in ("crash", "restart"):  # by now, the device is no longer as it was then
-            self.traced_events.append(happening)
+    def _store_event(self, traced_event: TracedEvent) -> None:
+        """Add an event to the history. The events of a gap are added late, when the gap ends."""
+        is_from_gap = not self.is_awake
+        if is_from_gap and traced_event.kind == "receive" and traced_event.cause is not None:
+            self.traced_events.append(traced_event)
+            self._store_receipt(traced_event.cause, traced_event.envelope)
+        elif is_from_gap and traced_event.kind in ("crash", "restart"):
+            # The device has changed since, so its state must not be inspected for this event.
+            self.traced_events.append(traced_event)
         else:
-            super()._keep(happening)
+            super()._store_event(traced_event)
 
-    def _keep_receipt(self, cause: Cause, envelope: RawEnvelope) -> None:
-        serial, original = _serials_of(envelope)
-        self.receipts[serial] = cause
-        if original != serial:
-            self._originals[serial] = self.find_original(original)
+    def _store_receipt(self, receipt: Cause, envelope: RawEnvelope) -> None:
+        """Record the receipt of a message in a gap, and its original if it is a duplicate."""
+        serial = envelope[SERIAL]
+        self.receipts[serial] = receipt
+        original_serial = get_original_serial(envelope)
+        if original_serial != serial:
+            self._original_serials[serial] = self.find_original(original_serial)
 
 
-def device_of(task: object) -> int | None:
-    """Return the index of the device to which an item of the scheduler belongs, if any."""
-    return getattr(task.owner, "index", None) if isinstance(task, Task) else None
+def get_task_device(task: object) -> int | None:
+    """Return the index of the device that owns a task, or None for any other scheduler item."""
+    if not isinstance(task, Task):
+        return None
+    return getattr(task.owner, "index", None)

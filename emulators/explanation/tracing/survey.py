@@ -1,7 +1,7 @@
 """The survey of a long run: a replay that traces nothing, but finds out where to look.
 
-It notes when things have last happened, so its memory depends on the size of the program and of
-its state, and not on the length of the run.
+It records only when each thing last happened. Its memory therefore depends on the size of the
+program and of its state, and not on the length of the run. `planning` uses the result.
 """
 
 from __future__ import annotations
@@ -14,14 +14,13 @@ from typing import Any, NamedTuple
 
 from emulators.base.source_locations import SourceLocation, display_path
 from emulators.events.model import RawEvent
-from emulators.explanation.tracing.history import TracedEvent
+from emulators.explanation.tracing.history import TracedEvent, get_original_serial
 from emulators.explanation.tracing.sparse_tracer import (
     NamedEvents,
-    Plan,
     SparseTracer,
     StatementKey,
-    device_of,
-    original_serial,
+    TracePlan,
+    get_task_device,
 )
 from emulators.explanation.tracing.statements import Statement
 from emulators.kernel.scheduler import Task
@@ -31,16 +30,16 @@ from emulators.simulation.simulation import Simulation
 MAX_TICKS = 20_000_000
 """The length of the longest run that is explained."""
 MAX_TICKS_WITHOUT_WAIT = 5_000_000
-"""A task that runs for longer is taken to be in an endless loop."""
+"""A task that runs for longer is assumed to be in an endless loop."""
 _TICKS_BETWEEN_CHECKS = 1_000
-_CHECKS_IN_ENDLESS_LOOP = 20
-"""So many checks must find a task in the line of the endless loop, with no wait in between."""
-_MAX_CHANGES = 3
-_MAX_NAMED = 40
-_MAX_SENDS = 3
-_MAX_ENTRIES = 50_000
-"""The limit for the tables of items and of messages in transit."""
-_LANDMARKS = frozenset({"receive", "send", "crash", "restart"})
+_CHECKS_TO_CONFIRM_LOOP = 20
+"""This many checks must find a task in the line of the endless loop, with no wait in between."""
+_MAX_CHANGES_PER_VALUE = 3
+_MAX_NAMED_POSITIONS = 40
+_MAX_SENDS_PER_BURST = 3
+_MAX_TABLE_SIZE = 50_000
+"""The limit for the tables of written items and of messages in transit."""
+_LANDMARK_KINDS = frozenset({"receive", "send", "crash", "restart"})
 """The kinds of events of which an explanation may show each device's last one."""
 
 
@@ -48,20 +47,20 @@ _LANDMARKS = frozenset({"receive", "send", "crash", "restart"})
 class Burst:
     """The ticks in which a task runs from one wait to the next.
 
-    `previous_end` and `next_start` belong to the neighboring bursts of the same task, because the
-    statement that waits is a part of both. `sends` has the ticks at which the last messages that it
-    receives were sent.
+    `previous_end` and `next_start` belong to the neighboring bursts of the same task. They matter
+    because the statement that waits is a part of both bursts.
     """
 
     start: int
     end: int | None = None
     previous_end: int | None = None
     next_start: int | None = None
-    sends: tuple[int, ...] = ()
+    send_ticks: tuple[int, ...] = ()
+    """When the last few messages that the task receives in this burst were sent."""
 
 
-class Position(NamedTuple):
-    """A tick, and the burst that it is in."""
+class TickPosition(NamedTuple):
+    """A tick, and the burst that it lies in."""
 
     tick: int
     burst: Burst
@@ -69,186 +68,241 @@ class Position(NamedTuple):
 
 @dataclass
 class LastSeen:
-    """Where things have last happened, up to some point of a run."""
+    """Where things last happened, up to some point of a run."""
 
     statements: dict[int | None, dict[StatementKey, tuple[int, Burst]]] = field(
         default_factory=dict
     )
-    """By device."""
-    events: dict[tuple[str, int | None], Position] = field(default_factory=dict)
+    """By device and statement. The positions are plain tuples, which are faster to create."""
+    events: dict[tuple[str, int | None], TickPosition] = field(default_factory=dict)
     """By kind and device."""
-    items: dict[tuple[int | None, int], Position] = field(default_factory=dict)
-    """By device and by an expression such as ``table[key]``: the write that it has last read."""
-    changes: dict[Subject, deque[Position]] = field(default_factory=dict)
+    items: dict[tuple[int | None, int], TickPosition] = field(default_factory=dict)
+    """By device and by an expression such as ``table[key]``: the write that it last read."""
+    changes: dict[Subject, deque[TickPosition]] = field(default_factory=dict)
     """By watched value."""
 
     def copy(self) -> LastSeen:
         """Return a copy that later parts of the run do not change."""
         return LastSeen(
-            {device: dict(statements) for device, statements in self.statements.items()},
-            dict(self.events),
-            dict(self.items),
-            {subject: changes.copy() for subject, changes in self.changes.items()},
+            statements={device: table.copy() for device, table in self.statements.items()},
+            events=self.events.copy(),
+            items=self.items.copy(),
+            changes={subject: positions.copy() for subject, positions in self.changes.items()},
         )
 
 
+class SurveyGoal(NamedTuple):
+    """Where a run reached the violation or the step in question, and what came before that."""
+
+    position: TickPosition
+    last_seen: LastSeen
+
+
 class Survey(SparseTracer):
-    """Follows a whole run asleep. It is cut if the run is too long, or is in an endless loop."""
+    """Follows a whole run without tracing it, and cuts it if it is too long or never ends."""
 
     def __init__(self, about: Iterable[Subject], named: NamedEvents) -> None:
-        super().__init__(about, named, Plan([]))
+        super().__init__(about, named, TracePlan(stretches=[]))
         self.max_ticks = MAX_TICKS
         self.max_ticks_without_wait = MAX_TICKS_WITHOUT_WAIT
         self.endless_line: SourceLocation | None = None
-        """The line in which the watchdog has interrupted the run, if that is known."""
-        self._checks_in_endless_line: list[int] = []  # the tick before each, in the current burst
-        self._last_check = 0
+        """The line in which the watchdog interrupted the original run, if that is known."""
+
+        # The results.
         self.end_of_setup = 0
-        self.burst = Burst(0)
-        self.named_positions: deque[Position] = deque(maxlen=_MAX_NAMED)
+        """The tick at which all devices had been constructed."""
+        self.burst = Burst(start=0)
+        self.named_positions: deque[TickPosition] = deque(maxlen=_MAX_NAMED_POSITIONS)
+        """Where the events happened that the question names."""
         self.named_devices: set[int | None] = set()
-        self.last_seen = LastSeen(changes={key: deque(maxlen=_MAX_CHANGES) for key in self.values})
-        self.goal: tuple[Position, LastSeen] | None = None
-        """Where the run has reached the violation or the step in question, and what came before."""
+        self.last_seen = LastSeen()
+        for subject in self.values:
+            self.last_seen.changes[subject] = deque(maxlen=_MAX_CHANGES_PER_VALUE)
+        self.goal: SurveyGoal | None = None
+
+        self._next_switch_tick = _TICKS_BETWEEN_CHECKS
+        self._last_check_tick = 0
+        self._endless_line_ticks: list[int] = []
+        """The start of each interval between two checks in which this burst ran that line."""
         self._last_bursts: dict[Task, Burst] = {}
-        self._in_transit: dict[int, int] = {}
-        self._item_writes: dict[Hashable, Position] = {}
-        self._next_switch = _TICKS_BETWEEN_CHECKS
+        self._send_ticks: dict[int, int] = {}  # of the messages in transit, by serial
+        self._item_writes: dict[Hashable, TickPosition] = {}
+
+    @property
+    def position(self) -> TickPosition:
+        """Where the run is now."""
+        return TickPosition(self.ticks, self.burst)
 
     @property
     def start_of_loop(self) -> int:
         """A tick shortly before the endless loop in which the run is stuck."""
-        return max([self.burst.start, *self._checks_in_endless_line[:1]])
+        if self._endless_line_ticks:
+            return max(self.burst.start, self._endless_line_ticks[0])
+        return self.burst.start
 
     def watch(self, run: Simulation) -> None:
-        """Begin to follow a run whose devices are constructed."""
+        """Begin to follow a run. Its devices must be constructed, but not yet started."""
         super().watch(run)
         self.end_of_setup = self.ticks
 
-    def note_key(self, site: int, collection: str, is_write: bool, key: Any) -> Any:
-        """Note the write of an item, or look up the write that a read of it sees."""
-        if self._is_paused or not _is_plain_key(key):
-            return key
-        device = device_of(self._running_task())
-        item = device, collection, key
-        if not is_write:
-            if write := self._item_writes.get(item):
-                self.last_seen.items[device, site] = write
-        elif len(self._item_writes) < _MAX_ENTRIES or item in self._item_writes:
-            self._item_writes[item] = self._position()
-        return key
+    # -- limits
 
-    def _position(self) -> Position:
-        return Position(self.ticks, self.burst)
+    def _follow_plan(self) -> None:
+        """Do nothing, because a survey never wakes up."""
 
-    def _switch(self) -> None:
-        """Stay asleep."""
-
-    def _switch_before(self, statement: StatementKey) -> None:
-        """Cut the run if it has reached a limit."""
-        if self._has_been_in_endless_line():
-            self._checks_in_endless_line.append(self._last_check)
+    def _switch_before_statement(self, statement: StatementKey) -> None:
+        """Cut the run if it is too long or in an endless loop. This runs at regular intervals."""
+        if self._has_run_endless_line():
+            self._endless_line_ticks.append(self._last_check_tick)
         self._is_endless = (
-            len(self._checks_in_endless_line) >= _CHECKS_IN_ENDLESS_LOOP
+            len(self._endless_line_ticks) >= _CHECKS_TO_CONFIRM_LOOP
             or self.ticks - self.burst.start > self.max_ticks_without_wait
         )
         if self.is_cut or self._is_endless or self.ticks > self.max_ticks:
-            self._cut()
-        self._last_check = self.ticks
-        self._next_switch = self.ticks + _TICKS_BETWEEN_CHECKS
+            self._cut_run()
+        self._last_check_tick = self.ticks
+        self._next_switch_tick = self.ticks + _TICKS_BETWEEN_CHECKS
 
-    def _has_been_in_endless_line(self) -> bool:
+    def _has_run_endless_line(self) -> bool:
         """Return whether the running task has executed the `endless_line` since the last check."""
-        location = self.endless_line
-        if location is None:
+        if self.endless_line is None:
             return False
-        recent = (key for key, tick in self._begun.items() if tick > self._last_check)
-        return any(_is_at(self._statement(key), location) for key in recent)
+        for key, tick in self._task_statements.items():
+            is_recent = tick > self._last_check_tick
+            if is_recent and _is_at_location(self._get_statement(key), self.endless_line):
+                return True
+        return False
 
-    def _collect_statements(self, task: object) -> None:
-        if self._begun and not self.is_cut:
-            last = self.last_seen.statements.setdefault(device_of(task), {})
-            for statement, tick in self._begun.items():
-                last[statement] = tick, self.burst
-            self._begun.clear()
+    # -- statements and values
+
+    def record_key(self, site: int, collection: str, is_write: bool, key: Any) -> Any:
+        """Record where an item is written, or which write a read of it sees. Return `key`.
+
+        `site` is the number of the expression that accesses the item, and `collection` is the name
+        of the variable or attribute in that expression.
+        """
+        if self._is_paused or not _is_simple_key(key):
+            return key
+        device = get_task_device(self._get_running_task())
+        item = (device, collection, key)
+        if is_write:
+            if len(self._item_writes) < _MAX_TABLE_SIZE or item in self._item_writes:
+                self._item_writes[item] = self.position
+        elif write_position := self._item_writes.get(item):
+            self.last_seen.items[device, site] = write_position
+        return key
+
+    def _collect_task_statements(self, task: object) -> None:
+        """Record where the device of a task last began each statement of the current burst."""
+        if not self._task_statements or self.is_cut:
+            return
+        positions = self.last_seen.statements.setdefault(get_task_device(task), {})
+        for statement, tick in self._task_statements.items():
+            positions[statement] = (tick, self.burst)
+        self._task_statements.clear()
+
+    def _collect_changes(self, index: int | None) -> None:
+        """Record the position for each watched value that a device has changed in this burst."""
+        for subject, watched in self.values.items():
+            if subject.device != index:
+                continue
+            device = self._get_live_device(index)
+            if device is None:
+                continue
+            value = watched.read(device)
+            if value != watched.value:
+                watched.value = value
+                self.last_seen.changes[subject].append(self.position)
+
+    # -- bursts
 
     def _after_task(self, task: object) -> None:
+        """End the burst of a task that has stopped running, and begin the next burst."""
         if self.is_cut:
             return
-        self._collect_statements(task)
-        self._note_changes(device_of(task))
-        burst = self.burst
-        burst.end = self.ticks
+        self._collect_task_statements(task)
+        self._collect_changes(get_task_device(task))
+        self.burst.end = self.ticks
         if isinstance(task, Task):
-            if previous := self._last_bursts.pop(task, None):
-                previous.next_start = burst.start
-                burst.previous_end = previous.end
-            if task.alive:
-                self._last_bursts[task] = burst
+            self._link_to_previous_burst(task)
         super()._after_task(task)
-        self.burst = Burst(self.ticks)
-        self._checks_in_endless_line.clear()
+        self.burst = Burst(start=self.ticks)
+        self._endless_line_ticks.clear()
 
-    def _note_changes(self, index: int | None) -> None:
-        """Note the watched values that a device has changed in the current burst."""
-        for subject, watched in self.values.items():
-            device = self._device(index) if subject.device == index else None
-            if device is not None and (new := watched.read(device)) != watched.value:
-                watched.value = new
-                self.last_seen.changes[subject].append(self._position())
+    def _link_to_previous_burst(self, task: Task) -> None:
+        """Connect the current burst with the previous burst of the same task."""
+        previous_burst = self._last_bursts.pop(task, None)
+        if previous_burst is not None:
+            previous_burst.next_start = self.burst.start
+            self.burst.previous_end = previous_burst.end
+        if task.alive:
+            self._last_bursts[task] = self.burst
+
+    # -- events
 
     def on_event(self, event: RawEvent) -> None:
-        """Note where an event is, if an explanation may need it."""
+        """Record the position of an event, if an explanation may need it."""
         super().on_event(event)
         kind, _, device, subject = event
-        if kind in _LANDMARKS:
-            self.last_seen.events[kind, device] = self._position()
-        if kind == "send" and len(self._in_transit) < _MAX_ENTRIES:
-            self._in_transit[original_serial(subject)] = self.ticks
-        elif kind in ("receive", "lose"):
-            sent = self._in_transit.pop(original_serial(subject), None)
-            if sent is not None and kind == "receive":
-                self.burst.sends = (*self.burst.sends[1 - _MAX_SENDS :], sent)
-        if event in self._named:
-            self.named_positions.append(self._position())
+        if kind in _LANDMARK_KINDS:
+            self.last_seen.events[kind, device] = self.position
+        if event in self._named_events:
+            self.named_positions.append(self.position)
             self.named_devices.add(device)
+
+        if kind == "send" and len(self._send_ticks) < _MAX_TABLE_SIZE:
+            self._send_ticks[get_original_serial(subject)] = self.ticks
+        elif kind in ("receive", "lose"):
+            send_tick = self._send_ticks.pop(get_original_serial(subject), None)
+            if kind == "receive" and send_tick is not None:
+                send_ticks = (*self.burst.send_ticks, send_tick)
+                self.burst.send_ticks = send_ticks[-_MAX_SENDS_PER_BURST:]
 
     on_call = on_event
 
-    def _roles_of(self, event: RawEvent) -> list[Hashable]:
-        return []  # the survey needs no history
+    def _list_retention_keys(self, event: RawEvent) -> list[Hashable]:
+        """Return no keys, because a survey keeps no events."""
+        return []
 
-    def _check(self, happening: TracedEvent | None) -> None:
-        super()._check(happening)
-        if self._is_reached and self.goal is None:
-            self._note_goal()
+    # -- the goal
+
+    def _check_goal(self, event: TracedEvent | None) -> None:
+        """Check for the goal as every tracer does, and record the position at which it is met."""
+        super()._check_goal(event)
+        if self._has_reached_goal and self.goal is None:
+            self._record_goal()
 
     def _close(self) -> None:
+        """Record the end of the run, which is also the goal if there was no earlier one."""
         if self.goal is None:
-            self._note_goal()
+            self._record_goal()
         super()._close()
 
-    def _note_goal(self) -> None:
-        task = self._running_task()
-        self._collect_statements(task)
-        self._note_changes(device_of(task))
-        self.goal = self._position(), self.last_seen.copy()
+    def _record_goal(self) -> None:
+        """Make the present position the goal, and save what has been seen up to here."""
+        task = self._get_running_task()
+        self._collect_task_statements(task)
+        self._collect_changes(get_task_device(task))
+        self.goal = SurveyGoal(self.position, self.last_seen.copy())
 
 
-def _is_at(statement: Statement, location: SourceLocation) -> bool:
-    """Return whether a statement is in a line. The line of a ``def`` stands for its whole body."""
+def _is_at_location(statement: Statement, location: SourceLocation) -> bool:
+    """Return whether a statement is at a location. The line of a ``def`` stands for its body."""
     function = statement.function
-    node = function.node
-    is_at_entry = (
-        isinstance(node, ast.FunctionDef)
-        and node.name == location.function
-        and location.line in (node.lineno, *(decorator.lineno for decorator in node.decorator_list))
-    )
-    is_in_line = is_at_entry or location.line in statement.lines
-    return is_in_line and display_path(function.file) == location.file
+    if location.line in statement.lines or _is_defined_at(function.node, location):
+        return display_path(function.file) == location.file
+    return False
 
 
-def _is_plain_key(key: object) -> bool:
+def _is_defined_at(node: ast.AST, location: SourceLocation) -> bool:
+    """Return whether a location is the ``def`` line of a function, or one of its decorators."""
+    if not isinstance(node, ast.FunctionDef) or node.name != location.function:
+        return False
+    decorator_lines = [decorator.lineno for decorator in node.decorator_list]
+    return location.line == node.lineno or location.line in decorator_lines
+
+
+def _is_simple_key(key: object) -> bool:
     """Return whether a key can be hashed and compared without running code of the program."""
     if type(key) is tuple:
         return all(type(part) in (int, str) for part in key)

@@ -1,47 +1,93 @@
-"""Helpers that build and copy syntax nodes, so that instrumentation never changes a cached tree."""
+"""Helpers that build and copy syntax nodes, so that instrumentation never changes a cached tree.
+
+Every new node has an *anchor*: a node of the program whose line number it takes. That keeps the
+line numbers in tracebacks the same as without hooks.
+"""
 
 from __future__ import annotations
 
 import ast
+from collections.abc import Sequence
 from typing import Any, TypeVar
 
 _Node = TypeVar("_Node", bound=ast.AST)
-LOAD, STORE = ast.Load(), ast.Store()
+
+LOAD = ast.Load()
+STORE = ast.Store()
 
 
 def copy_node(node: _Node, /, **changes: Any) -> _Node:
-    """Return a copy of a node with some other fields."""
-    copied = type(node).__new__(type(node))
-    vars(copied).update(vars(node), **changes)
-    return copied
+    """Return a shallow copy of a node, in which the fields in `changes` are replaced."""
+    node_class = type(node)
+    duplicate = node_class.__new__(node_class)
+    vars(duplicate).update(vars(node), **changes)
+    return duplicate
 
 
-def new_node(kind: type[_Node], at: Any, /, **fields: Any) -> _Node:
-    """Return a new node on the first line of another one."""
-    node, line = kind.__new__(kind), at.lineno
+def make_node(node_class: type[_Node], anchor: Any, /, **fields: Any) -> _Node:
+    """Return a new syntax node that has the line number of the node `anchor`."""
+    # The constructor is bypassed, because the fields that it expects depend on Python's version.
+    node = node_class.__new__(node_class)
+    line = anchor.lineno
     vars(node).update(fields, lineno=line, end_lineno=line, col_offset=0, end_col_offset=0)
     return node
 
 
-def constant_node(value: object, at: ast.AST) -> ast.expr:
-    """Return a literal on the line of another node."""
-    return new_node(ast.Constant, at, value=value, kind=None)
+def make_constant(value: object, anchor: ast.AST) -> ast.expr:
+    """Return the node for a literal, on the line of `anchor`."""
+    return make_node(ast.Constant, anchor, value=value, kind=None)
 
 
-def name_node(name: str, at: ast.AST, context: ast.expr_context = LOAD) -> ast.expr:
-    """Return a variable on the line of another node."""
-    return new_node(ast.Name, at, id=name, ctx=context)
+def make_name(name: str, anchor: ast.AST, context: ast.expr_context = LOAD) -> ast.expr:
+    """Return the node for a variable, on the line of `anchor`."""
+    return make_node(ast.Name, anchor, id=name, ctx=context)
 
 
-def line_range(first: Any, last: Any = None) -> range:
-    """Return the line numbers from the start of one node to its end, or to that of `last`."""
-    return range(first.lineno, (last or first).end_lineno + 1)
+def make_attribute(variable: str, attribute: str, anchor: ast.AST) -> ast.expr:
+    """Return the node for ``variable.attribute``, on the line of `anchor`."""
+    owner = make_name(variable, anchor)
+    return make_node(ast.Attribute, anchor, value=owner, attr=attribute, ctx=LOAD)
 
 
-def names_bound_by(target: ast.AST | None) -> list[str]:
-    """Return the variables to which the target of an assignment gives a value."""
-    if isinstance(target, ast.Name):
-        return [target.id] if isinstance(target.ctx, ast.Store) else []
-    if isinstance(target, ast.Starred):
-        return names_bound_by(target.value)
-    return [name for part in getattr(target, "elts", ()) for name in names_bound_by(part)]
+def make_call(function: ast.expr, arguments: Sequence[object], anchor: ast.AST) -> ast.expr:
+    """Return the node for a call. An argument that is not a syntax node becomes a literal."""
+    argument_nodes = []
+    for argument in arguments:
+        if isinstance(argument, ast.expr):
+            argument_nodes.append(argument)
+        else:
+            argument_nodes.append(make_constant(argument, anchor))
+    return make_node(ast.Call, anchor, func=function, args=argument_nodes, keywords=[])
+
+
+def make_sequence(hook: ast.expr, result: ast.expr, anchor: ast.AST) -> ast.expr:
+    """Return an expression that first calls `hook`, and then evaluates to `result`.
+
+    The expression is ``hook or result``, so the hook must return None.
+    """
+    return make_node(ast.BoolOp, anchor, op=ast.Or(), values=[hook, result])
+
+
+def get_line_range(first: Any, last: Any = None) -> range:
+    """Return the line numbers from the start of the node `first` to the end of the node `last`.
+
+    Without `last`, these are the lines of `first`.
+    """
+    if last is None:
+        last = first
+    return range(first.lineno, last.end_lineno + 1)
+
+
+def list_bound_names(target: ast.AST) -> list[str]:
+    """Return the variables that the target of an assignment binds, from left to right."""
+    match target:
+        case ast.Name(id=name, ctx=ast.Store()):
+            return [name]
+        case ast.Starred(value=inner_target):
+            return list_bound_names(inner_target)
+        case ast.Tuple(elts=elements) | ast.List(elts=elements):
+            names = []
+            for element in elements:
+                names += list_bound_names(element)
+            return names
+    return []

@@ -1,10 +1,14 @@
-"""Tracer: the observer of a run whose program is instrumented. It writes their history."""
+"""The tracer: it observes a run of an instrumented program, and writes the history of that run.
+
+The hooks in `calls` record the statements. The tracer adds what they cannot see: the events of the
+run, the reason why each thread runs, and the changes of the watched values.
+"""
 
 from __future__ import annotations
 
 import ast
 import sys
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -12,12 +16,17 @@ from types import CodeType, FrameType
 from typing import Any
 
 from emulators.Device import Device
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import SERIAL, RawEnvelope
 from emulators.events.model import Observer, RawEvent, is_step_event
-from emulators.events.snapshots import part_of, snapshot
-from emulators.explanation.tracing.calls import TracedCall, add_child
+from emulators.explanation.tracing.calls import TracedCall
+from emulators.explanation.tracing.engine_hooks import (
+    find_firing_timer,
+    intercept_deliveries,
+    intercept_starts,
+)
 from emulators.explanation.tracing.executions import (
     BATCH,
+    MAX_RECORDED,
     MESSAGE,
     OUTSIDE,
     RESUME,
@@ -26,138 +35,130 @@ from emulators.explanation.tracing.executions import (
     Cause,
     Execution,
 )
-from emulators.explanation.tracing.expression_hooks import TRACER
+from emulators.explanation.tracing.expression_hooks import TRACER_VARIABLE
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
-from emulators.explanation.tracing.instrumentation import instrumented, instrumented_like
+from emulators.explanation.tracing.instrumentation import instrument, instrument_original
 from emulators.explanation.tracing.printed_lines import is_printed_by_program
 from emulators.explanation.tracing.scope_functions import SCOPE_FUNCTIONS
-from emulators.explanation.tracing.threads import TracedThread, find_message_scope
+from emulators.explanation.tracing.threads import (
+    TracedThread,
+    find_message_scope,
+    make_placeholder_cause,
+)
 from emulators.explanation.tracing.watched_values import ValueChange
-from emulators.inspection.attributes import attributes_of, variables_of
+from emulators.inspection.attributes import attributes_of
 from emulators.inspection.source import read_source
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.kernel.thread_state import thread_state
-from emulators.Medium import Medium, Timer
+from emulators.Medium import Medium
 from emulators.properties.subjects import Subject
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, RewrittenProgram
 
 MAX_EXECUTIONS = 150_000
-"""Statements that are traced in one run."""
+"""How many statements are traced in one run."""
 MESSAGE_STEP_KINDS = ("send", "receive", "undeliverable")
-_MOST_MESSAGES = 40
-_RING = Timer._ring.__code__
-
-
-def is_in_receive_all(task: object) -> bool:
-    """Return whether a task is suspended before `receive_all` has returned its messages."""
-    if not isinstance(task, Task) or task.coroutine is None:
-        return False
-    return any(frame.f_code is Medium.receive_all.__code__ for frame in task.coroutine.frames())
+"""The kinds of events in which a device sends or receives a message. Each begins a step."""
+_MAX_EVENTS_PER_EXECUTION = 12
 
 
 class Tracer(TraceHistory, Observer):
-    """Traces one run, which is loaded with its `program`, and given to `watch` before it begins.
+    """Traces one run.
 
-    When `is_enough` says so, after an event or a task, that is the `moment`, and the run ends as
-    soon as it `may_stop`. Between `sleep` and `wake`, the program runs without its hooks.
+    Load the run with the tracer's `program`, add the tracer to its observers, and call `watch`
+    before the run begins. Between `sleep` and `wake`, the program runs without its hooks.
     """
 
     counts_ticks = False
-    """Whether the program reports each statement to `begin`, even while the tracer sleeps."""
+    """Whether the program reports each statement to `count_statement`, even during sleep."""
 
     def __init__(self, about: Iterable[Subject]) -> None:
         super().__init__(about)
-        self.program = RewrittenProgram(self._compile, {TRACER: self, **SCOPE_FUNCTIONS})
+        self.program = RewrittenProgram(self._compile, {TRACER_VARIABLE: self, **SCOPE_FUNCTIONS})
         self.original_code: ProgramCode = {}
-        """The code of an earlier run that this one repeats, whatever its files say by now."""
+        """The code of an earlier run that this one repeats, even if its files have changed."""
         self.is_awake = True
+        self.on_message_change: Callable[[Cause | None, Execution | None], None] | None = None
+        """Called with a thread's new current message or None, and with the running execution."""
+
+        # When to end the run.
         self.limit = MAX_EXECUTIONS
         self.max_depth = sys.maxsize
-        self.on_limit: Callable[[], None] = self._cut
-        """Called after `limit` executions, or beyond `max_depth` calls. By default the run ends."""
-        self.on_message_change: Callable[[Cause | None, Execution | None], None] | None = None
-        """Called with the message that is now in hand, or None, and the execution that goes on."""
-        self.is_enough: Callable[[TracedEvent | None], bool] = lambda happening: False
+        self.on_limit: Callable[[], None] = self._cut_run
+        """Called after `limit` executions, or beyond `max_depth` nested calls."""
+        self.is_at_goal: Callable[[TracedEvent | None], bool] = lambda event: False
+        """Asked after each event, and with None after each task, until it sets the `goal_clock`."""
         self.may_stop: Callable[[], bool] = lambda: True
-        self._is_reached = self.has_stopped = False
-        self._is_settled = True
-        self._looks = {
-            subject.device: partial(self._look, subject.device) for subject in self.values
-        }
-        self._threads: dict[object, TracedThread] = {}
-        self._starters: dict[object, Execution | None] = {}  # of timers and threads
-        self._crashed: dict[int, Any] = {}
-        self._kept: list[object] = []  # so that no other object gets their identity
+        """Asked after each task from the goal on. The run is stopped once it returns True."""
+        self.has_stopped = False
+        """Whether the tracer has stopped the run after its goal."""
         self.is_closed = False
-        self._number = 0
+        """Whether the run is over. Checks may still call functions of the program."""
+        self._has_reached_goal = False
+        self._is_task_interrupted = False
+
+        self._last_number = 0  # of an event or a cause
+        self._threads: dict[object, TracedThread] = {}
+        self._origins: dict[int, Execution | None] = {}  # what started each timer and task, by `id`
+        self._crashed_devices: dict[int, Any] = {}
+        self._value_checks = {
+            subject.device: partial(self._check_values, subject.device) for subject in self.values
+        }
+
+    # -- attaching to a run
 
     def _compile(self, path: Path, tree: ast.Module | None) -> CodeType:
-        if path not in self.original_code:
-            file = instrumented(read_source(path), str(path), tree, self.counts_ticks)
-        elif (same := instrumented_like(self.original_code[path], path, tree)) is not None:
-            file = same
+        """Return the code of a program file with hooks. A `tree` replaces the file's own syntax."""
+        if path in self.original_code:
+            file = instrument_original(self.original_code[path], path, tree)
+            if file is None:  # the source is gone, so this file runs untraced
+                return self.original_code[path]
         else:
-            return self.original_code[path]
+            file = instrument(read_source(path), str(path), tree, counts_ticks=self.counts_ticks)
         self.functions[str(path)] = file.functions
         return file.code
 
     def watch(self, run: Simulation) -> None:
-        """Begin to follow a run whose devices are constructed."""
+        """Begin to follow a run. Its devices must be constructed, but not yet started."""
         self.run = run
-        kinds: dict[type[Port], type[Port]] = {}
-        for port in run.ports.values():
-            kind = type(port)
-            port.__class__ = kinds.get(kind) or kinds.setdefault(kind, self._reporting(kind))
-        run.set_timer = partial(self._set_timer, run.set_timer)  # type: ignore[method-assign]
-        run.scheduler.spawn = partial(self._spawn, run.scheduler.spawn)  # type: ignore[method-assign]
-        progress = run.scheduler.progress  # hooks take time: an endless loop ends at the limit
-        run.scheduler.progress = lambda: progress() + self.progress  # type: ignore[method-assign]
-        run.scheduler.after_step.append(self._after_task)
+        intercept_deliveries(run, self._record_delivery)
+        intercept_starts(run, self._record_origin)
+
+        # Hooks are slow, so statements must count as progress for the watchdog. An endless loop
+        # ends at the tracer's own limit.
+        scheduler = run.scheduler
+        get_progress = scheduler.progress
+        scheduler.progress = lambda: get_progress() + self.progress  # type: ignore[method-assign]
+
+        scheduler.after_step.append(self._after_task)
         run.before_close.insert(0, self._close)
-        for index in self._looks:
-            self._look_at_new_device(index, None)
+        for index in self._value_checks:
+            self._record_initial_values(index, restart=None)
 
-    def _reporting(self, kind: type[Port]) -> type[Port]:
-        """Return a class of ports that tells which object the program gets for each message."""
+    def _record_delivery(self, envelope: RawEnvelope, message: object) -> None:
+        """Link the message object that the program gets to its receipt, if that was traced."""
+        receipt = self.receipts.get(envelope[SERIAL])
+        if receipt is not None:
+            receipt.message = message
+            self.receipts_by_object[id(message)] = receipt
 
-        def deliver(port: Port, envelope: RawEnvelope) -> Any:
-            message = kind.deliver(port, envelope)
-            if envelope[1] in self.receipts:
-                cause = self.received[id(message)] = self.receipts[envelope[1]]
-                cause.message = message
-            return message
-
-        return type(kind.__name__, (kind,), {"__slots__": (), "deliver": deliver})
-
-    def _set_timer(
-        self, set_timer: Callable[..., None], index: int, delay: float, callback: Any
-    ) -> None:
-        self._note_starter(getattr(callback, "__self__", None))
-        set_timer(index, delay, callback)
-
-    def _spawn(self, spawn: Callable[..., Task], *arguments: Any, **named: Any) -> Task:
-        task = spawn(*arguments, **named)
-        self._note_starter(task)
-        return task
-
-    def _note_starter(self, timer_or_task: object) -> None:
+    def _record_origin(self, timer_or_task: object) -> None:
+        """Record that the current execution has started a timer or a task."""
         if self.is_awake:
-            self._starters[id(timer_or_task)] = self._thread().now
+            self._origins[id(timer_or_task)] = self._get_thread().current_execution
         else:
-            self._starters.pop(id(timer_or_task), None)  # that was an earlier start
+            # The origin is unknown, and that of an earlier start would be wrong.
+            self._origins.pop(id(timer_or_task), None)
 
-    def untraced(self, function: Callable[[Any], Any], device: Any) -> Any:
-        """Call a function with a device; the program's code that it runs leaves no history."""
-        with self.paused():
-            return function(device)
+    # -- pausing
 
     @contextmanager
     def paused(self) -> Iterator[None]:
-        """Context manager: the program's code that runs inside it leaves no history."""
-        was_awake, self.is_awake = self.is_awake, False
+        """Within this context, code of the program runs without leaving a trace."""
+        was_awake = self.is_awake
+        self.is_awake = False
         try:
             yield
         finally:
@@ -168,145 +169,190 @@ class Tracer(TraceHistory, Observer):
         self.is_awake = False
 
     def wake(self) -> None:
-        """Go on tracing, with no assumptions about the threads that have run in the meantime."""
+        """Resume tracing, without assumptions about the threads that have run in the meantime."""
         if self.is_awake:
             return
         self.is_awake = True
-        running = self._running_task()
-        for task, thread in self._threads.items():
-            if task is running or not isinstance(task, Task):  # `_after_task` has seen to the rest
+        # `_after_task` has already dealt with the tasks that are waiting.
+        running_task = self._get_running_task()
+        for key, thread in self._threads.items():
+            if key is running_task or not isinstance(key, Task):
                 thread.lose_track()
 
     def discard_past(self) -> None:
-        """Free the history so far, while the run goes on."""
-        self.unlink_executions()
-        for table in (self.executions, self.traced_events, self._kept):
-            table.clear()
-        for index in (self.calls, self.attributes, self.collections, self.sends, self._sent):
-            index.clear()
-        self._starters.clear()
-        self._threads = {
-            task: thread
-            for task, thread in self._threads.items()
-            if not isinstance(task, Task) or task.alive
-        }
-        unhandled = {cause for thread in self._threads.values() for cause in thread.batch}
-        self.received = {key: cause for key, cause in self.received.items() if cause in unhandled}
-        self.receipts = {key: cause for key, cause in self.receipts.items() if cause in unhandled}
+        """Free the history so far, but keep what is needed to trace the rest of the run."""
+        self._unlink_executions()
+        self.executions.clear()
+        self.traced_events.clear()
+        self.calls.clear()
+        self.attributes.clear()
+        self.collections.clear()
+        self.sends.clear()
+        self._sent_serials.clear()
+        self._pinned_objects.clear()
+        self._origins.clear()
+
+        unhandled: set[Cause] = set()
+        for key, thread in list(self._threads.items()):
+            if isinstance(key, Task) and not key.alive:
+                del self._threads[key]
+            else:
+                unhandled.update(thread.batch)
+        self.receipts = _filter_receipts(self.receipts, unhandled)
+        self.receipts_by_object = _filter_receipts(self.receipts_by_object, unhandled)
 
     # -- hooks of the program
 
-    def enter(
-        self, file: str, number: int, outer: TracedCall | None, *arguments: Any
+    def enter_function(
+        self, file: str, number: int, enclosing_call: TracedCall | None, *arguments: Any
     ) -> TracedCall:
-        """Begin a call of a function of a file."""
-        function, thread = self.functions[file][number], self._thread()
-        call, top = TracedCall(self, function, thread, outer), thread.top
-        if top is not None and top.now is not None:
-            call.caller = top.now
-            call.depth = top.depth + 1
-            add_child(top.now, call)
+        """Begin a call of the function with this number in a file, and return its hooks.
+
+        `enclosing_call` is the call in which the function was defined. This is a hot path.
+        """
+        function = self.functions[file][number]
+        thread = self._get_thread()
+        call = TracedCall(self, function, thread, enclosing_call)
+        caller = thread.current_execution
+        if caller is not None:
+            call.caller = caller
+            call.depth = caller.call.depth + 1
+            caller.add_child(call)
             if call.depth > self.max_depth:
                 self.on_limit()
-        if look := self._looks.get(thread.cause.device):
-            call.look = look
-            if top is None or top.now is None or top.now.statement.may_write:
-                look(call.caller)
+
+        check_values = self._value_checks.get(thread.cause.device)
+        if check_values is not None:
+            call.check_watched_values = check_values
+            # What has changed so far must not be blamed on the function's first statement.
+            if caller is None or caller.statement.may_write:
+                check_values(caller)
+
         call.arguments = arguments
         for argument in arguments:
-            if id(argument) in self.received:
-                call.handles(self.received[id(argument)])
+            if id(argument) in self.receipts_by_object:
+                call.touch_message(self.receipts_by_object[id(argument)])
+
         call.owner = thread.cause.device
         if call.owner is None and arguments and issubclass(type(arguments[0]), Device):
-            call.owner = attributes_of(arguments[0]).get("_id")
+            call.owner = attributes_of(arguments[0]).get("_id")  # a check calls a device's method
         self.calls.setdefault(function.name, []).append(call)
         return call
 
-    def apply(self, body: Callable[..., Any], *entry: Any) -> Any:
-        """Make a call of a lambda."""
-        call = self.enter(*entry)
-        try:
-            return body(*call.arguments, call)
-        finally:
-            call.leave()
+    def call_lambda(
+        self,
+        body: Callable[..., Any],
+        file: str,
+        number: int,
+        enclosing_call: TracedCall | None,
+        *arguments: Any,
+    ) -> Any:
+        """Trace a call of a lambda, which cannot contain the statements that enter and leave it.
 
-    def _cut(self) -> None:
-        """End the run, because it has executed `limit` statements."""
-        if not self.is_cut and self.run is not None:
-            self._close()
-            self.run.scheduler.stop("interrupted")
-        self.is_cut = True
-        raise Killed
+        `body` is the instrumented lambda. It takes its hooks as an additional last argument.
+        """
+        call = self.enter_function(file, number, enclosing_call, *arguments)
+        try:
+            return body(*arguments, call)
+        finally:
+            call.leave_function()
 
     # -- threads and their causes
 
-    def _thread(self) -> TracedThread:
-        """Return the thread that is running: a task, a device outside its tasks, or a check."""
-        scheduler = thread_state.active[0]
-        owner = None if scheduler is None or self.is_closed else scheduler.current_owner()
-        key = owner and (scheduler.current_task() or (owner, owner.device))
+    def _get_thread(self) -> TracedThread:
+        """Return the running thread with an up-to-date cause. It is created on first use."""
+        scheduler, _, _ = thread_state.active
+        port = None
+        if scheduler is not None and not self.is_closed:
+            port = scheduler.current_owner()
+
+        # Each task is a thread. So is a device outside its tasks, and so are all checks together.
+        key = None
+        if port is not None:
+            key = scheduler.current_task()
+            if key is None:
+                key = (port, port.device)
+
         thread = self._threads.get(key)
         if thread is None:
-            thread = self._threads[key] = TracedThread(self._first_cause(scheduler, owner))
-        elif not thread.cause.number:
-            self.resume(thread)
+            thread = TracedThread(self._make_first_cause(scheduler, port))
+            self._threads[key] = thread
+        elif thread.cause.number == 0:  # it has been waiting
+            self.resume_thread(thread)
         return thread
 
-    def _running_task(self) -> Task | None:
+    def _get_running_task(self) -> Task | None:
         return None if self.run is None else self.run.scheduler.current_task()
 
-    def resume(self, thread: TracedThread) -> Cause:
-        """Give a thread that goes on after a wait its new cause."""
+    def resume_thread(self, thread: TracedThread) -> Cause:
+        """Give a thread that continues after a wait a new cause, and return that cause."""
         time = self.run.scheduler.now if self.run else 0
-        thread.cause = self._cause(RESUME, thread.cause.device, time)
+        thread.cause = self._make_cause(RESUME, thread.cause.device, time)
         return thread.cause
 
-    def join(self, thread: TracedThread) -> Cause:
-        """Let all messages that a thread has just received be its cause."""
-        thread.current_message = thread.scope = None
+    def merge_batch(self, thread: TracedThread) -> Cause:
+        """Make all messages that a thread has just received its cause, and return that cause."""
+        thread.clear_current_message()
         if len(thread.batch) > 1:
-            thread.cause = self._cause(BATCH, thread.cause.device, thread.cause.time)
+            thread.cause = self._make_cause(BATCH, thread.cause.device, thread.cause.time)
             thread.cause.batch = thread.batch
         return thread.cause
 
-    def _first_cause(self, scheduler: Any, owner: Port | None) -> Cause:
-        if owner is None:
-            return Cause(OUTSIDE, None, sys.maxsize, 0, 0, 0)
+    def _make_first_cause(self, scheduler: Any, port: Port | None) -> Cause:
+        """Return why a new thread runs. `port` belongs to its device, and is None for a check."""
+        if port is None:
+            return Cause(OUTSIDE, device=None, number=sys.maxsize, step=0, first_step=0, time=0)
+
         task = scheduler.current_task()
-        if task is None or task is owner.main_task:
-            return self._cause(START, owner.index, scheduler.now)
-        frame: FrameType | None = sys._getframe()
-        while frame is not None and frame.f_code is not _RING:
-            frame = frame.f_back
-        cause = self._cause(TIMER if frame else RESUME, owner.index, scheduler.now)
-        cause.origin = self._starters.get(id(frame.f_locals["self"] if frame else task))
+        if task is None or task is port.main_task:
+            return self._make_cause(START, port.index, scheduler.now)
+
+        timer = find_firing_timer()
+        if timer is None:
+            cause = self._make_cause(RESUME, port.index, scheduler.now)
+            cause.origin = self._origins.get(id(task))
+        else:
+            cause = self._make_cause(TIMER, port.index, scheduler.now)
+            cause.origin = self._origins.get(id(timer))
         return cause
 
-    def _cause(self, kind: str, device: int | None, time: int) -> Cause:
-        self._number += 1
-        step = self.steps + (kind not in (MESSAGE, BATCH))
-        return Cause(kind, device, self._number, step, step, time)
+    def _make_cause(self, kind: str, device: int | None, time: int) -> Cause:
+        """Return a new cause with the next number."""
+        self._last_number += 1
+        # A receipt has begun a step already. Anything else leads up to the next step.
+        step = self.steps if kind in (MESSAGE, BATCH) else self.steps + 1
+        return Cause(kind, device, self._last_number, step=step, first_step=step, time=time)
 
     def _after_task(self, task: object) -> None:
-        """Note that a task waits, so that what it does next has another cause."""
+        """Record that a task has stopped running. The scheduler calls this after each step."""
         if self.run is None:  # detached, but still among the scheduler's callbacks
             return
-        scheduler, thread = self.run.scheduler, self._threads.get(task) if task else None
-        self._last_wait = self._last_wait if self.is_cut else len(self.executions)
-        self._is_settled = not (scheduler.interrupted and task in scheduler.ready)  # or is stepped
+        if not self.is_cut:
+            self._last_wait_clock = len(self.executions)
+
+        # A task that is interrupted, as when the user steps, is not waiting for anything.
+        scheduler = self.run.scheduler
+        self._is_task_interrupted = scheduler.interrupted and task in scheduler.ready
         if not self.is_awake:
             self._lose_track_of(task)
-        elif thread is not None and self._is_settled:
-            device = thread.cause.device
-            if device in self._looks:
-                self._look(device, thread.now, thread)
-            if not (thread.batch and is_in_receive_all(task)):  # as when its device is paused
-                thread.wait()
-            thread.is_lost = False
-        self._check(None)
+        elif task is not None and task in self._threads and not self._is_task_interrupted:
+            self._record_wait(task)
+        self._check_goal(None)
+
+    def _record_wait(self, task: object) -> None:
+        """Record that a traced task waits, so that what it does next has another cause."""
+        thread = self._threads[task]
+        device = thread.cause.device
+        if device in self._value_checks:
+            self._check_values(device, thread.current_execution, thread)
+        # A device can be paused inside `receive_all`. It has yet to handle those messages.
+        is_batch_incomplete = bool(thread.batch) and is_in_receive_all(task)
+        if not is_batch_incomplete:
+            thread.begin_wait()
+        thread.may_be_in_untraced_statement = False
 
     def _lose_track_of(self, task: object) -> None:
-        """Note that a task has run while the tracer slept."""
+        """Record that a task has run while the tracer slept."""
         if not isinstance(task, Task):
             return
         if task in self._threads:
@@ -315,184 +361,222 @@ class Tracer(TraceHistory, Observer):
                 del self._threads[task]
         elif task.alive and task.owner is not None:
             # Without a thread, whatever it does first when traced would look like its start.
-            thread = self._threads[task] = TracedThread(Cause(RESUME, task.owner.index, 0, 0, 0, 0))
-            thread.is_lost = True
+            thread = TracedThread(make_placeholder_cause(task.owner.index))
+            thread.may_be_in_untraced_statement = True
+            self._threads[task] = thread
 
     # -- events
 
     def on_event(self, event: RawEvent) -> None:
-        """Keep an event, with the execution that has caused it."""
-        kind, _, device, subject = event
+        """Record an event of the run, with the execution that has produced it."""
         if self.is_closed:
-            self._late.append(
-                TracedEvent(event, self._number, self.steps, len(self.executions), None, None)
-            )
+            self._events_after_run.append(self._make_traced_event(event))
             return
-        self.steps += is_step_event(event)
+        if is_step_event(event):
+            self.steps += 1
         if not self.is_awake:
             return
-        self._number += 1
-        thread = self._thread()
-        is_own = device is not None and thread.cause.device == device
-        now = thread.now if is_own else None
-        if kind == "receive" and is_own:
-            self._receive(event, thread, now)
-        elif kind in MESSAGE_STEP_KINDS and is_own:
-            self._move_changes_to_this_send(thread.cause)
-            thread.cause.step = self.steps
-        elif is_own and is_step_event(event):
-            thread.cause.step = self.steps
-        if now is not None and kind != "receive":
-            now.step = now.cause.step if now.cause is thread.cause else now.step
-            now.events += (event,) * (len(now.events) < 12)
-        cause = thread.cause if is_own else None
-        happening = TracedEvent(
-            event,
-            self._number,
-            self.steps,
-            len(self.executions),
-            self.receipts.get(subject[1]) if kind == "receive" else cause,
-            now,
-        )
-        self._keep(happening)
-        self._check(happening)
+
+        kind, _, device, subject = event
+        self._last_number += 1
+        thread = self._get_thread()
+        cause = None
+        execution = None
+        # The running thread need not have produced the event. It may be a fault, for example.
+        if device is not None and device == thread.cause.device:
+            execution = thread.current_execution
+            if kind == "receive":
+                self._record_receipt(event, thread)
+            else:
+                self._record_action(event, thread)
+            cause = thread.cause
+        if kind == "receive":
+            cause = self.receipts.get(subject[SERIAL])
+
+        traced_event = self._make_traced_event(event, cause, execution)
+        self._store_event(traced_event)
+        self._check_goal(traced_event)
 
     on_call = on_event
 
     def on_output(self, text: str, writer: FrameType) -> None:
-        """Keep what the program prints, with the execution that prints it."""
+        """Record what the program prints. `writer` is the frame that writes to the stream."""
         if not self.is_awake or not is_printed_by_program(writer):
             return
-        execution = self._thread().now
+        execution = self._get_thread().current_execution
         if execution is not None:
             self.printed.add(text, execution)
 
-    def _keep(self, happening: TracedEvent) -> None:
-        """Add an event to the history, and to the indexes of its kind."""
-        kind, time, device, subject = happening.event
-        self.traced_events.append(happening)
-        if kind in ("send", "undeliverable"):
-            self.sends[subject[1]] = happening
-            self._sent.setdefault(happening.cause, []).append(subject[1])
-        elif kind == "duplicate":
-            self._originals[subject[1]] = self.find_original(subject.original)
-        elif kind == "crash" and self.run is not None:
-            self._crashed[device] = self.run.ports[device].device
-        elif kind == "restart":
-            self._join_lives(device, happening.number)
-            self._look_at_new_device(device, self._cause(START, device, time))
+    def _make_traced_event(
+        self, event: RawEvent, cause: Cause | None = None, execution: Execution | None = None
+    ) -> TracedEvent:
+        """Return an event together with the present position in the history."""
+        clock = len(self.executions)
+        return TracedEvent(event, self._last_number, self.steps, clock, cause, execution)
 
-    def _receive(self, event: RawEvent, thread: TracedThread, now: Execution | None) -> None:
-        """Let a message be the cause; several that one statement takes are so together."""
+    def _record_receipt(self, event: RawEvent, thread: TracedThread) -> None:
+        """Make a received message the cause of what its thread does next."""
         _, time, device, envelope = event
-        cause = self.receipts[envelope[1]] = self._cause(MESSAGE, device, time)
-        cause.event, cause.taken_by = event, now
-        thread.batch.append(cause)
-        if now is None:  # untraced code takes it, so it is in hand only when traced code uses it
-            thread.cause = cause
-            thread.current_message = thread.scope = None
+        execution = thread.current_execution
+        receipt = self._make_cause(MESSAGE, device, time)
+        receipt.event = event
+        receipt.taken_by = execution
+        self.receipts[envelope[SERIAL]] = receipt
+        thread.batch.append(receipt)
+
+        if execution is None:  # the message becomes current only when traced code uses it
+            thread.cause = receipt
+            thread.clear_current_message()
             return
-        is_further = now.number == len(self.executions) - 1 and len(thread.batch) > 1
-        if is_further and thread.batch[-2] in now.messages:
-            now.cause, now.current_message = self.join(thread), None
+
+        # If one statement takes several messages in a row, they are its cause together.
+        is_latest_execution = execution.number == len(self.executions) - 1
+        has_previous_message = len(thread.batch) > 1 and thread.batch[-2] in execution.messages
+        if is_latest_execution and has_previous_message:
+            execution.cause = self.merge_batch(thread)
+            execution.current_message = None
         else:
-            thread.take_up(cause, find_message_scope(cause, now))
-            now.cause = now.current_message = cause
-        now.step = self.steps
-        now.messages = (*now.messages[-_MOST_MESSAGES:], cause)
+            thread.begin_message(receipt, find_message_scope(receipt, execution))
+            execution.cause = receipt
+            execution.current_message = receipt
+        execution.step = self.steps
+        execution.messages = (*execution.messages[-MAX_RECORDED:], receipt)
 
-    def _join_lives(self, index: int, restart: int) -> None:
-        """Let the attributes of a restarted device go on from their writes before the crash."""
-        assert self.run is not None
-        old, new = self._crashed.get(index), self.run.ports[index].device
-        stable = getattr(type(new), "stable", ())
-        for name, value in variables_of(new).items():
-            before = self.attributes.get((id(old), name))
-            write, was = self.attributes.get((id(new), name)), snapshot(part_of(old, name))
-            if before is not None and isinstance(stable, (list, tuple)) and name in stable:
-                self.attributes[id(new), name] = before
-                if changes := self.collections.get(id(part_of(old, name))):
-                    self.collections[id(value)] = changes
-                    self._kept.append(value)
-            elif write is not None and was != snapshot(value):
-                write.previous, write.old, write.restart = before, was, restart
+    def _record_action(self, event: RawEvent, thread: TracedThread) -> None:
+        """Attach an event, such as a send, to the cause and the execution that have produced it."""
+        kind, _, _, _ = event
+        cause = thread.cause
+        if kind in MESSAGE_STEP_KINDS:
+            self._move_changes_to_this_send(cause)
+        if is_step_event(event):
+            cause.step = self.steps
 
-    def _check(self, happening: TracedEvent | None) -> None:
-        """Note the moment, which lasts as long as a message is handled; then stop the run."""
-        if not self._is_reached and self.is_enough(happening):
-            self._is_reached = True
-            if happening is not None and happening.event[0] != "receive":
+        execution = thread.current_execution
+        if execution is None:
+            return
+        if execution.cause is cause:
+            execution.step = cause.step
+        if len(execution.events) < _MAX_EVENTS_PER_EXECUTION:
+            execution.events += (event,)
+
+    def _store_event(self, traced_event: TracedEvent) -> None:
+        """Add an event to the history, and update the tables that depend on its kind."""
+        kind, time, device, subject = traced_event.event
+        self.traced_events.append(traced_event)
+        if kind in ("send", "undeliverable"):
+            self.sends[subject[SERIAL]] = traced_event
+            self._sent_serials.setdefault(traced_event.cause, []).append(subject[SERIAL])
+        elif kind == "duplicate":
+            self._original_serials[subject[SERIAL]] = self.find_original(subject.original)
+        elif kind == "crash" and self.run is not None:
+            self._crashed_devices[device] = self.run.ports[device].device
+        elif kind == "restart":
+            assert self.run is not None
+            old_device = self._crashed_devices.get(device)
+            new_device = self.run.ports[device].device
+            self._link_writes_across_restart(old_device, new_device, traced_event.number)
+            self._record_initial_values(device, restart=self._make_cause(START, device, time))
+
+    # -- ending the run
+
+    def _check_goal(self, event: TracedEvent | None) -> None:
+        """Record when the run reaches its goal, and stop the run as soon as possible after that.
+
+        This is called after each event, and with None after each task.
+        """
+        if not self._has_reached_goal and self.is_at_goal(event):
+            self._has_reached_goal = True
+            # The goal includes the handling of a received message, up to the end of the task.
+            if event is not None and event.kind != "receive":
                 self.goal_clock = len(self.executions)
-        if self._is_reached and happening is None and self._is_settled and self.run is not None:
+
+        is_between_tasks = event is None and not self._is_task_interrupted
+        if self._has_reached_goal and is_between_tasks and self.run is not None:
             self.goal_clock = min(self.goal_clock, len(self.executions))
             if self.may_stop():
                 self.has_stopped = True
                 self.run.scheduler.stop("interrupted")
 
+    def _cut_run(self) -> None:
+        """End the run in the middle of a statement, because it is too long. Raises `Killed`."""
+        if not self.is_cut and self.run is not None:
+            self._close()
+            self.run.scheduler.stop("interrupted")
+        self.is_cut = True
+        raise Killed
+
     def _close(self) -> None:
-        """Note where the devices wait, before their tasks are ended."""
+        """Record where each device waits at the end of the run, before its tasks are ended."""
         if self.is_closed or self.run is None:
             return
         for index, port in self.run.ports.items():
             if not port.ended:
                 thread = self._threads.get(port.main_task)
-                self.waiting[index] = thread.now if thread else None
+                self.waiting[index] = thread.current_execution if thread else None
         self.goal_clock = min(self.goal_clock, len(self.executions))
         self.is_closed = True
 
     # -- watched values
 
-    def _look(
+    def _get_live_device(self, index: int | None) -> Device | None:
+        """Return the device with an index, or None if it has not started or the run is over."""
+        if self.run is None or self.is_closed:
+            return None
+        port = self.run.ports.get(index)
+        if port is None or port.main_task is None:
+            return None
+        return port.device
+
+    def _check_values(
         self, index: int | None, execution: Execution | None, thread: TracedThread | None = None
     ) -> None:
-        """Note the changes in the values of a device; `execution` has made them."""
-        device = self._device(index)
+        """Record the changes in the watched values of a device, and attribute them to `execution`.
+
+        Without an execution they are attributed to `thread`, or else to the running thread.
+        """
+        device = self._get_live_device(index)
         if device is None:
             return
         for watched in self.values.values():
             if watched.subject.device != index:
                 continue
-            if (new := watched.read(device)) != watched.value or watched.hides(execution):
-                cause = execution.cause if execution else (thread or self._thread()).cause
-                step = execution.step if execution else cause.step
-                change = ValueChange(
-                    len(self.executions), watched.value, new, cause, step, execution
-                )
-                if execution is None and (thread or self._thread()).is_lost:
-                    change = change._replace(is_untraced=True)
-                watched.changes.append(change)
-                watched.value = new
+            value = watched.read(device)
+            if value != watched.value or watched.may_have_hidden_change(execution):
+                watched.add_change(self._make_change(watched.value, value, execution, thread))
 
-    def _device(self, index: int | None) -> Device | None:
-        """Return a device, if it has started and the run is not over."""
-        port = None if self.run is None or self.is_closed else self.run.ports.get(index)
-        return None if port is None or port.main_task is None else port.device
+    def _make_change(
+        self, old: Any, new: Any, execution: Execution | None, thread: TracedThread | None
+    ) -> ValueChange:
+        """Return a change that `execution` has made, or else `thread`, or else the running one."""
+        clock = len(self.executions)
+        if execution is not None:
+            return ValueChange(clock, old, new, execution.cause, execution.step, execution)
+        if thread is None:
+            thread = self._get_thread()
+        is_untraced = thread.may_be_in_untraced_statement
+        return ValueChange(
+            clock, old, new, thread.cause, thread.cause.step, is_untraced=is_untraced
+        )
 
     def _move_changes_to_this_send(self, cause: Cause) -> None:
-        """Let what has changed between two sends belong to the second, as the picture has it."""
-        last = next(reversed(self.sends.values()), None) if cause.device in self._looks else None
-        if last is None or last.cause is not cause:
+        """Assign the changes between two sends for one cause to the step of the second send.
+
+        That is the step at which the stepping views first show them.
+        """
+        if cause.device not in self._value_checks or not self.sends:
             return
-        for watched in self.values.values():
-            changes, at = watched.changes, len(watched.changes)
-            while at and changes[at - 1].cause is cause and changes[at - 1].clock > last.clock:
-                at -= 1
-                changes[at] = changes[at]._replace(step=self.steps)
+        previous_send = next(reversed(self.sends.values()))
+        if previous_send.cause is cause:
+            for watched in self.values.values():
+                watched.move_recent_changes(cause, since=previous_send.clock, step=self.steps)
 
-    def _look_at_new_device(self, index: int | None, restart: Cause | None) -> None:
-        """Note the values with which a device begins, at first or after a `restart`."""
-        device = self.run.ports[index].device if self.run and index in self.run.ports else None
-        for watched in self.values.values() if device is not None else ():
-            if watched.subject.device == index and (new := watched.read(device)) != watched.value:
-                writer = self._first_writer(device, watched.path[0])
-                cause = restart or (writer.cause if writer else None)
-                clock, old, watched.value = len(self.executions), watched.value, new
-                change = ValueChange(
-                    clock, old, new, cause, self.steps, writer, restart is not None
-                )
-                watched.changes.append(change)
 
-    def _first_writer(self, device: Any, name: Hashable) -> Execution | None:
-        """Return the execution by which a constructor has set an attribute."""
-        writes = (self.attributes.get((id(device), f"{mark}{name}")) for mark in ("", "_"))
-        return next((write.execution for write in writes if write), None)
+def is_in_receive_all(task: object) -> bool:
+    """Return whether a task is suspended inside `receive_all`, before it has got its messages."""
+    if not isinstance(task, Task) or task.coroutine is None:
+        return False
+    return any(frame.f_code is Medium.receive_all.__code__ for frame in task.coroutine.frames())
+
+
+def _filter_receipts(receipts: dict[int, Cause], wanted: set[Cause]) -> dict[int, Cause]:
+    return {key: receipt for key, receipt in receipts.items() if receipt in wanted}

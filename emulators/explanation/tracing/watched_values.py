@@ -1,8 +1,12 @@
-"""Watched values: the history of a value that a question is about, whoever has changed it."""
+"""Follows the values that a question or a violation is about.
+
+The tracer reads such a value again after every statement that may write. Its list of changes is
+therefore complete, even if the program changes it through an alias.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Sequence
+from collections.abc import Callable, Hashable
 from types import CodeType
 from typing import Any, NamedTuple
 
@@ -13,109 +17,155 @@ from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.inspection.attributes import class_attribute, variables_of
 from emulators.properties.subjects import Subject
 
-_WIDTH, _DEPTH = 200, 5
+_SNAPSHOT_WIDTH = 200
+_SNAPSHOT_DEPTH = 5
 
 
 class ValueChange(NamedTuple):
-    """A new value. `execution` has written it; None is given code. `clock` counts executions.
-
-    A change that `is_untraced` sums up what has happened to the value in a gap of the history.
-    """
+    """A change of a watched value, with its snapshots before and after."""
 
     clock: int
+    """The number of executions before the change was noticed."""
     old: Any
     new: Any
     cause: Cause | None
     step: int
     execution: Execution | None = None
+    """The execution that made the change, or None if that code was not traced."""
     is_restart: bool = False
     is_untraced: bool = False
+    """Whether this sums up all that happened to the value in a gap of the history."""
+
+
+class SetMembership(NamedTuple):
+    """The two sides of ``element in collection``, as text."""
+
+    element: str
+    collection: str
 
 
 class WatchedValue:
-    """The changes of one value of a device. `name` is the expression for it.
-
-    If the value is whether an element is in a set, `membership` has the expressions for both.
-    """
+    """One value of a device, and the changes that it has gone through."""
 
     def __init__(self, subject: Subject) -> None:
+        attribute, *keys = subject.path
         self.subject = subject
         self.changes: list[ValueChange] = []
-        self.path = subject.path
-        self.name = str(subject.path[0]) + "".join(
-            f"[{format_value(key)}]" for key in subject.path[1:]
-        )
-        self.membership: tuple[str, str] | None = None
         self.value: Any = ABSENT
+        """The snapshot after the last change."""
+        self.path = subject.path
+        """The attributes and keys that lead from the device to the value."""
+        self.name = str(attribute) + "".join(f"[{format_value(key)}]" for key in keys)
+        """The expression for the value, as a report shows it."""
+        self.membership: SetMembership | None = None
+        """This is set if the value is whether an element is in a set."""
         self._object: object = None
 
     def read(self, device: Any) -> Any:
-        """Return the snapshot of the value that a device has now."""
-        self.path = path = (*_stored_as(device, str(self.subject.path[0])), *self.subject.path[1:])
-        value, name, membership = device, "", None
-        for key in path:
-            is_collection = issubclass(type(value), (*CONTAINERS, frozenset))
-            is_attribute = isinstance(key, str) and not is_collection
-            if value is ABSENT or (not isinstance(key, str) and _is_object(value)):
-                break  # an object of the program's own is watched as a whole
-            if issubclass(type(value), (set, frozenset)):
-                membership = format_value(key), name.removeprefix(".")
-                name = f"({format_value(key)} in {name.removeprefix('.')})"
-            else:
-                name += f".{key}" if is_attribute else f"[{format_value(key)}]"
-            value = part_of(value, key)
-        if value is not ABSENT:
-            self.name, self.membership = name.removeprefix("."), membership
-        self._object = value
-        return snapshot(value, _WIDTH, _DEPTH)
+        """Return a snapshot of the value that a device has now.
 
-    def hides(self, execution: Execution | None) -> bool:
-        """Return whether an execution has written to the value, beyond what its snapshot has."""
-        if execution is None or (self.changes and self.changes[-1].execution is execution):
+        This also updates `path`, `name` and `membership`, which depend on the device's objects.
+        """
+        attribute, *keys = self.subject.path
+        self.path = (*_find_storage_path(device, str(attribute)), *keys)
+        self._object = self._follow_path(device)
+        return snapshot(self._object, _SNAPSHOT_WIDTH, _SNAPSHOT_DEPTH)
+
+    def _follow_path(self, device: Any) -> Any:
+        """Return the object at the end of `path`, and name the value after the way to it."""
+        value = device
+        name = ""
+        membership = None
+        for key in self.path:
+            if not isinstance(key, str) and _is_custom_object(value):
+                break  # indexing would run the program's code, so the whole object is watched
+            if issubclass(type(value), (set, frozenset)):
+                membership = SetMembership(format_value(key), name.removeprefix("."))
+                name = f"({membership.element} in {membership.collection})"
+            elif isinstance(key, str) and not issubclass(type(value), CONTAINERS):
+                name += f".{key}"
+            else:
+                name += f"[{format_value(key)}]"
+            value = part_of(value, key)
+            if value is ABSENT:
+                return ABSENT
+        self.name = name.removeprefix(".")
+        self.membership = membership
+        return value
+
+    def add_change(self, change: ValueChange) -> None:
+        """Record a change, whose new snapshot becomes the current `value`."""
+        self.changes.append(change)
+        self.value = change.new
+
+    def may_have_hidden_change(self, execution: Execution | None) -> bool:
+        """Return whether an execution has written to the value where its snapshot may not show it.
+
+        The snapshot of a large value has only a part of it.
+        """
+        if execution is None:
             return False
-        writes = any(write.owner is self._object for write in execution.writes)
-        return writes and not is_whole(self.value)
+        if self.changes and self.changes[-1].execution is execution:  # it is recorded already
+            return False
+        has_written = any(write.owner is self._object for write in execution.writes)
+        return has_written and not is_whole(self.value)
+
+    def move_recent_changes(self, cause: Cause, since: int, step: int) -> None:
+        """Assign the latest changes to `step`: those for `cause` after the clock `since`."""
+        for index in reversed(range(len(self.changes))):
+            change = self.changes[index]
+            if change.cause is not cause or change.clock <= since:
+                break
+            self.changes[index] = change._replace(step=step)
 
     def list_changes_until(self, clock: int, step: int | None = None) -> list[ValueChange]:
-        """Return the changes before so many executions, and up to a step."""
-        early = (change for change in self.changes if change.clock <= clock)
-        return [change for change in early if step is None or change.step <= step]
+        """Return the changes up to a clock and, if one is given, up to a step."""
+        changes = [change for change in self.changes if change.clock <= clock]
+        if step is None:
+            return changes
+        return [change for change in changes if change.step <= step]
 
 
 class ComputedValue(WatchedValue):
-    """The changes of a text that a function computes from a device; None is no value.
-
-    While the device is between two statements the function may fail, and then nothing has changed.
-    """
+    """A watched text that a function computes from a device. It returns None for "no value"."""
 
     def __init__(self, subject: Subject, compute: Callable[[Any], str | None]) -> None:
         super().__init__(subject)
         self._compute = compute
 
     def read(self, device: Any) -> Any:
-        """Return the snapshot of the value that a device has now."""
+        """Return a snapshot of the text that the function computes now."""
         try:
             text = self._compute(device)
         except Exception:
+            # Between two statements, the device may be in a state that the function cannot handle.
             return self.value
         return ABSENT if text is None else Word(text)
 
 
-def _is_object(value: Any) -> bool:
-    return not issubclass(type(value), (*CONTAINERS, tuple, frozenset)) and bool(
-        variables_of(value)
-    )
+def _is_custom_object(value: Any) -> bool:
+    """Return whether a value has attributes of its own, and is not a built-in collection."""
+    if issubclass(type(value), (*CONTAINERS, tuple, frozenset)):
+        return False
+    return bool(variables_of(value))
 
 
-def _stored_as(device: Any, name: str) -> Sequence[Hashable]:
-    """Return the path of an attribute; for a property, that of the variables which it reads."""
+def _find_storage_path(device: Any, name: str) -> list[Hashable]:
+    """Return the chain of attributes in which a device stores the attribute `name`.
+
+    Usually that is just the name. A property must not be called, so the names in its code are
+    followed instead: ``return self._state.term`` gives ``["_state", "term"]``.
+    """
     getter = getattr(class_attribute(type(device), name), "fget", None)
     code = getattr(getter, "__code__", None)
     if not isinstance(code, CodeType):
-        return (name,)
-    path, value = [], device
-    for read in code.co_names:
-        if read in variables_of(value):
-            path.append(read)
-            value = variables_of(value)[read]
-    return path or (name,)
+        return [name]
+
+    path: list[Hashable] = []
+    owner = device
+    for attribute in code.co_names:
+        variables = variables_of(owner)
+        if attribute in variables:
+            path.append(attribute)
+            owner = variables[attribute]
+    return path or [name]

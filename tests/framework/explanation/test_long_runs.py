@@ -25,7 +25,13 @@ def small_limits(monkeypatch):
     """Let a run of a few hundred messages count as long."""
     monkeypatch.setattr(tracer, "MAX_EXECUTIONS", 500)
     monkeypatch.setattr(queries, "MAX_EXECUTIONS", 2_000)
-    for name in ("_MAX_WHOLE", "_BEGINNING", "_LAST_STRETCH", "_END", "_AROUND_NAMED"):
+    for name in (
+        "_MAX_TICKS_FOR_WHOLE_RUN",
+        "_TICKS_AFTER_SETUP",
+        "_TICKS_BEFORE_GOAL",
+        "_TICKS_AT_END",
+        "_TICKS_AROUND_NAMED_EVENT",
+    ):
         monkeypatch.setattr(planning, name, getattr(planning, name) // 50)
 
 
@@ -90,7 +96,7 @@ def test_a_failure_in_the_middle_of_a_run_is_traced_there(tmp_path):
 
 @pytest.mark.parametrize("name", ["self.x", "local"])
 def test_a_write_is_not_shown_if_a_gap_has_replaced_it(tmp_path, monkeypatch, name):
-    monkeypatch.setattr(planning, "_BUDGET", 0)
+    monkeypatch.setattr(planning, "_OPTIONAL_TICKS_BUDGET", 0)
     turn = f"if turn == 0:\n    {name} = turn + 5\nif turn == 300:\n    {name} = 7"
     why = explain(ping_pong(tmp_path, turn, f"assert {name} == 0"), FAILURE)
     assert line_with(why, "assert").values.endswith("= 7")
@@ -147,7 +153,7 @@ def test_a_late_deadlock_says_where_each_device_waits(tmp_path):
 
 
 def test_a_message_in_a_gap_is_neither_unsent_nor_unreceived(tmp_path, monkeypatch):
-    monkeypatch.setattr(planning, "_BUDGET", 0)
+    monkeypatch.setattr(planning, "_OPTIONAL_TICKS_BUDGET", 0)
     stuck = replace(DEADLOCK, about=(about.device(2),))
     why = explain(config_of(tmp_path, RELAY, devices=3, type="async"), stuck)
     assert "The last message sent to it, Note from device 1, was received." in why.steps[-1].text

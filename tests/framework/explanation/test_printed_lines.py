@@ -33,7 +33,7 @@ def test_a_line_belongs_to_the_message_that_was_being_handled(tmp_path, capsys):
     start, first, second = printed
     assert [line.text for line in printed] == ["sending", "got 7", "got 8"]
     assert [line.cause.kind for line in printed] == [START, MESSAGE, MESSAGE]
-    assert printed.under(second.cause) == [second]
+    assert printed.find_lines([second.cause]) == [second]
     assert first.execution.statement is second.execution.statement is not start.execution.statement
     assert capsys.readouterr().out == ""
 

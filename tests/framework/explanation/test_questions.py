@@ -408,7 +408,7 @@ def test_a_long_computation_is_not_taken_for_a_wait(tmp_path, monkeypatch):
 
 
 def test_an_earlier_message_stands_for_one_that_is_late_in_a_flood(tmp_path, monkeypatch):
-    monkeypatch.setattr("emulators.explanation.queries._TICKS_OF_FLOOD", 2_000)
+    monkeypatch.setattr("emulators.explanation.queries._MAX_FLOOD_TICKS", 2_000)
     text = """
     class Node(Device):
         def run(self):

@@ -1,0 +1,72 @@
+"""Gets the facts out of the engine that a tracer needs, but that are not events of the run.
+
+Only a traced run is patched, so the engine has no hooks for this and other runs pay nothing.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from types import FrameType
+from typing import Any
+
+from emulators.events.envelopes import RawEnvelope
+from emulators.kernel.scheduler import Task
+from emulators.Medium import Timer
+from emulators.simulation.port import Port
+from emulators.simulation.simulation import Simulation
+
+DeliveryListener = Callable[[RawEnvelope, object], None]
+"""Called with an envelope, and with the message object that the program gets for it."""
+
+_TIMER_CODE = Timer._ring.__code__
+
+
+def intercept_deliveries(run: Simulation, listener: DeliveryListener) -> None:
+    """Make the ports of a run call `listener` for each message that they hand to the program."""
+    port_classes = {type(port) for port in run.ports.values()}
+    subclasses = {base: _make_reporting_subclass(base, listener) for base in port_classes}
+    for port in run.ports.values():
+        port.__class__ = subclasses[type(port)]
+
+
+def _make_reporting_subclass(base: type[Port], listener: DeliveryListener) -> type[Port]:
+    """Return a subclass of a port class that calls `listener` for each delivered message."""
+
+    def deliver(port: Port, envelope: RawEnvelope) -> Any:
+        message = base.deliver(port, envelope)
+        listener(envelope, message)
+        return message
+
+    # The subclass must not add slots, or it could not be assigned to an existing port.
+    return type(base.__name__, (base,), {"__slots__": (), "deliver": deliver})
+
+
+def intercept_starts(run: Simulation, listener: Callable[[object], None]) -> None:
+    """Make a run call `listener` with each timer that is set, and each task that is started."""
+    original_set_timer = run.set_timer
+    original_spawn = run.scheduler.spawn
+
+    def set_timer(index: int, delay: float, callback: Any) -> None:
+        timer = getattr(callback, "__self__", None)
+        listener(timer)
+        original_set_timer(index, delay, callback)
+
+    def spawn(*arguments: Any, **keywords: Any) -> Task:
+        task = original_spawn(*arguments, **keywords)
+        listener(task)
+        return task
+
+    run.set_timer = set_timer  # type: ignore[method-assign]
+    run.scheduler.spawn = spawn  # type: ignore[method-assign]
+
+
+def find_firing_timer() -> Timer | None:
+    """Return the timer whose callback is running, by searching the call stack."""
+    frame: FrameType | None = sys._getframe()
+    while frame is not None:
+        if frame.f_code is _TIMER_CODE:
+            timer: Timer = frame.f_locals["self"]
+            return timer
+        frame = frame.f_back
+    return None
