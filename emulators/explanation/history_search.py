@@ -122,19 +122,32 @@ class HistorySearch:
         """
         conditions = []
         for statement, outcomes in self._get_skipping_outcomes(frozenset(effects)).items():
-            recent_executions = self._list_recent_executions(
+            executions = self._list_recent_executions(
                 statement, device, before, limit=_MAX_CONDITION_LOOK_BACK
             )
-            candidates = [
-                execution
-                for execution in recent_executions
-                if execution.number > since and _has_decided(execution, outcomes)
-            ]
-            if candidates:
-                conditions.append(self._prefer_keys(candidates)[0])
+            recent_executions = [execution for execution in executions if execution.number > since]
+            if condition := self._choose_decision(recent_executions, outcomes):
+                conditions.append(condition)
         return sorted(
             conditions, key=lambda condition: (has_iterated(condition), -condition.number)
         )
+
+    def _choose_decision(
+        self, executions: Sequence[Execution], outcomes: Collection[bool]
+    ) -> Execution | None:
+        """Return the first of these executions of a condition that had one of `outcomes`.
+
+        One that has seen the keys in question is preferred.
+        """
+        fallback = None
+        for execution in executions:
+            if not _has_decided(execution, outcomes):
+                continue
+            if not self._keys or self.has_seen_keys(execution):
+                return execution
+            if fallback is None:
+                fallback = execution
+        return fallback
 
     def _find_skipping_outcomes(self, effects: frozenset[str]) -> dict[Statement, set[bool]]:
         """Return the conditions that can skip any of `effects`, each with the outcomes that do."""

@@ -83,15 +83,16 @@ def explain(
     about = list_subjects(violation)
     if repeat is None:
         repeat = make_repetition(config, recording, about)
+    shows_at_start = is_flood(violation, has_flooded)
     question = _ViolationQuestion(
         config=config,
         program=program,
         repeat=repeat,
         about=about,
         named_events=NamedEvents(about, violation.events),
-        is_flood=has_flooded or is_flood(violation, has_flooded),
+        is_flood=has_flooded or shows_at_start,
         violation=violation,
-        shows_at_start=is_flood(violation, has_flooded),
+        shows_at_start=shows_at_start,
         endless_line=endless_line,
     )
     is_long_run = (

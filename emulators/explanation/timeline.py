@@ -248,7 +248,7 @@ class TimelineBuilder:
         return not (enters_other_call and needs_second_step and rest_fits_one_step)
 
     def _make_entries(self, parts: list[_CausePart], first_step: StepDraft | None) -> list[_Entry]:
-        """Return the steps for the parts of a cause. A `first_step` replaces the usual first one."""
+        """Return the steps for the parts of a cause. `first_step` replaces the usual first one."""
         entries = []
         for part in parts:
             if part.is_first and first_step is not None:
@@ -304,7 +304,7 @@ class TimelineBuilder:
         return StepDraft(position, sentence, device, step, cause, effect=_join_effects(changes))
 
     def _compose_sentence(self, part: _CausePart, device: int | None, actions: str) -> str:
-        """Return the text of a step. `actions` is what the device does, such as "sends …", or ""."""
+        """Return the text of a step. `actions` is "" or what the device does, as in "sends …"."""
         if not actions:
             return f"{self._describe_part(part)}."
         if not part.is_first or part.cause.kind == RESUME:

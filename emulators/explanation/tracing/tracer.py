@@ -525,7 +525,8 @@ class Tracer(TraceHistory, Observer):
         port = self.run.ports.get(index)
         if port is None or port.main_task is None:
             return None
-        return port.device
+        device: Device = port.device
+        return device
 
     def _check_values(
         self, index: int | None, execution: Execution | None, thread: TracedThread | None = None
