@@ -452,14 +452,14 @@ def _is_shown_by_line(effect: StepEffect, selection: Sequence[Execution]) -> boo
     """Return whether the values beside a selected line already tell of an effect."""
     if effect.execution is None or effect.execution not in selection:
         return False
-    if effect.event is not None:
-        return effect.event.kind in ("send", "undeliverable")
+    if effect.traced_event is not None:
+        return effect.traced_event.kind in ("send", "undeliverable")
     return effect.text in describe_result(effect.execution)
 
 
 def _is_action(effect: StepEffect) -> bool:
     """Return whether the text of an effect can follow the name of its device, as "sends …" can."""
-    return effect.event is not None and not effect.text.startswith("its ")
+    return effect.traced_event is not None and not effect.text.startswith("its ")
 
 
 def _join_effects(effects: Sequence[StepEffect], separator: str = "; ") -> str:
