@@ -28,7 +28,7 @@ from docs.tools.scene_page import (
 from emulators.__main__ import main as run_command
 from emulators.base.device_names import device_name
 from emulators.visualization.description import Mark, Step
-from emulators.visualization.marks import value_in_words
+from emulators.visualization.marks import describe_mark_value
 from emulators.visualization.sentences import plain
 from emulators.window.main_window import MainWindow
 
@@ -195,4 +195,4 @@ class ScenePlayer:
 def _text_of(mark: Mark) -> str:
     if mark.kind == "cells":
         return " ".join(cell.text for cell in mark.cells)
-    return value_in_words(mark)
+    return describe_mark_value(mark)

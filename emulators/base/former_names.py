@@ -2558,6 +2558,54 @@ RENAMED = {
         "Trial.judges_progress": "checks_liveness",
         "Trial.judges_safety": "checks_safety",
     },
+    "visualization.block_tree": {
+        "blocks": "build_block_tree",
+        "rows_of": "assign_rows",
+    },
+    "visualization.drawing": {
+        "text_width": "measure_text",
+    },
+    "visualization.marks": {
+        "LOOKS": "STYLE_KEYS",
+        "compared": "flag_changes",
+        "marks_of": "parse_marks",
+        "merged": "merge_marks",
+        "short": "format_mark_value",
+    },
+    "visualization.network.board": {
+        "BoardBuilder.of": "build",
+        "Boards": "BoardBuilder",
+    },
+    "visualization.network.cards": {
+        "SOME": "MAX_MEDIUM_NETWORK",
+        "in_words": "describe_card",
+    },
+    "visualization.network.layout": {
+        "em_of": "choose_font_size",
+        "positions": "compute_positions",
+    },
+    "visualization.network.link_layout": {
+        "Way": "Curve",
+    },
+    "visualization.network.links": {
+        "ends_of": "get_endpoints",
+        "pill_of": "build_pill",
+    },
+    "visualization.packing": {
+        "packed": "pack_description",
+        "reworded": "replace_texts",
+        "unpacked": "unpack_description",
+    },
+    "visualization.shapes": {
+        "Box.grown": "inflate",
+        "Box.moved_into": "clamp_to",
+        "Point.part_way": "interpolate",
+        "Point.towards": "move_towards",
+    },
+    "visualization.tiles": {
+        "shifted": "shift_shapes",
+        "wrapped": "draw_wrapped_text",
+    },
     "website.continuation": {
         "Sequel": "Continuation",
     },

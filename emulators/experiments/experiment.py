@@ -22,7 +22,7 @@ from emulators.experiments import data_files, report
 from emulators.experiments.findings import GrowthFinding, analyze_curve
 from emulators.experiments.plan import DEVICES, PROGRAM_OPTIONS
 from emulators.experiments.results import ExperimentResults
-from emulators.visualization.missing_glyphs import glyph_warning
+from emulators.visualization.missing_glyphs import format_glyph_warning
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
@@ -157,7 +157,11 @@ class Experiment:
         except OSError as error:
             raise UsageError(f"cannot write {path}: {error.strerror}") from None
         if missing_glyphs:
-            warn(glyph_warning(path.name, missing_glyphs, "save the figure as .svg to keep them"))
+            warn(
+                format_glyph_warning(
+                    path.name, missing_glyphs, "save the figure as .svg to keep them"
+                )
+            )
 
     def _render_figure(self, file_format: str) -> tuple[bytes, list[str]]:
         """Return the figure as the content of a file, and the characters that its font lacks."""

@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from emulators.explanation.answer import Why
-from emulators.visualization.packing import packed
+from emulators.visualization.packing import pack_description
 from emulators.visualization.story import Story, illustrated
 
 PLAYER = Path(__file__).with_name("player.html")
@@ -18,8 +18,12 @@ PLAYER = Path(__file__).with_name("player.html")
 
 def page_of(story: Story, why: Why | None = None, playing: object = None) -> str:
     """Return the HTML page of a story, with `why` it fails, and what `playing` it needs."""
-    data = {"title": story.title, "about": story.about, "story": packed(illustrated(story))}
-    data |= {} if playing is None else {"playing": packed(playing)}
+    data = {
+        "title": story.title,
+        "about": story.about,
+        "story": pack_description(illustrated(story)),
+    }
+    data |= {} if playing is None else {"playing": pack_description(playing)}
     return page(data | {"why": why.as_dict()} if why else data)
 
 

@@ -30,7 +30,7 @@ from emulators.visualization.description import EventRow
 from emulators.visualization.failure.findings import findings_of
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
-from emulators.visualization.packing import packed
+from emulators.visualization.packing import pack_description
 from emulators.visualization.story import Story, illustrated, story_of
 
 MOST_EVENTS = 200_000
@@ -217,7 +217,7 @@ def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:
     return {
         "title": story.title,
         "about": story.about,
-        "story": packed(illustrated(story) if is_playable else story),
+        "story": pack_description(illustrated(story) if is_playable else story),
         **event_table(story.rows, len(end.devices)),
         "properties": [
             {"name": light.name, "holds": light.holds, "text": light.text} for light in end.lights

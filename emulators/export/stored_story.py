@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from emulators.visualization import description
 from emulators.visualization.description import Step
-from emulators.visualization.packing import packed, unpacked
+from emulators.visualization.packing import pack_description, unpack_description
 from emulators.visualization.story import Story, story_from
 
 DAMAGE = (ValueError, TypeError, LookupError, AttributeError, RecursionError)
@@ -23,7 +23,7 @@ DAMAGE = (ValueError, TypeError, LookupError, AttributeError, RecursionError)
 def stored(story: Story, steps: Sequence[Step]) -> dict[str, Any]:
     """Return the beginning of a story, with these first `steps` in place of its own."""
     rows = tuple(replace(row, line=0) for row in story.rows[: steps[-1].rows])
-    return packed((story.title, story.about, tuple(steps), rows))
+    return pack_description((story.title, story.about, tuple(steps), rows))
 
 
 def restored(content: dict[str, Any]) -> Story:
@@ -33,4 +33,4 @@ def restored(content: dict[str, Any]) -> Story:
         for kind in vars(description).values()
         if isinstance(kind, type) and issubclass(kind, (Struct, tuple))
     ]
-    return story_from(*unpacked(content, kinds))
+    return story_from(*unpack_description(content, kinds))

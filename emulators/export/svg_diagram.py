@@ -16,7 +16,7 @@ from emulators.visualization.diagram.labels import LINE, wrapped
 from emulators.visualization.diagram.layout import Choices, Diagram
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import FLYING, EventIndex
-from emulators.visualization.packing import unpacked
+from emulators.visualization.packing import unpack_description
 from emulators.visualization.sentences import plain
 from emulators.visualization.story import Story
 
@@ -56,7 +56,7 @@ def svg(data: dict[str, Any]) -> str:
 
 def story_in(data: dict[str, Any]) -> Story:
     """Return as much of the story in the data of a run as a diagram needs."""
-    story: Story = unpacked(
+    story: Story = unpack_description(
         data["story"], (Story, Step, DeviceView, EventRow, Failure, Focus, Part)
     )
     return story

@@ -8,7 +8,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.visualization.drawing import Shape
-from emulators.visualization.tiles import LINE, Tile, beside, dot, fitted, more, shifted
+from emulators.visualization.tiles import LINE, Tile, beside, dot, fitted, more, shift_shapes
 
 Chain = Sequence[tuple[str, str]]
 """Blocks from the first one on, each as its name and that of its parent."""
@@ -29,7 +29,7 @@ class Block(NamedTuple):
     holders: tuple[int, ...] = ()
 
 
-def blocks(
+def build_block_tree(
     chains: Sequence[Chain], miners: Mapping[str, int], sent: Iterable[Block] = ()
 ) -> tuple[Block, ...]:
     """Return the blocks in the chains of all devices and beside them, parents first.
@@ -53,7 +53,7 @@ def blocks(
     return tuple(sorted(found.values(), key=lambda block: block.height))
 
 
-def rows_of(tree: Sequence[Block]) -> dict[str, int]:
+def assign_rows(tree: Sequence[Block]) -> dict[str, int]:
     """Return the row of each block: the longest chain in the first, each fork in one of its own."""
     known = {block.name: block for block in tree}
     rows: dict[str, int] = {}
@@ -77,7 +77,7 @@ def trees_of(tree: tuple[Block, ...]) -> tuple[Tile, ...]:
 
     A block has the color of its miner; above it stand the devices whose last block it is.
     """
-    rows = rows_of(tree)
+    rows = assign_rows(tree)
     return tuple(_drawing(tree, rows, *size) for size in _SIZES) if tree else ()
 
 
@@ -99,11 +99,11 @@ def _drawing(tree: Sequence[Block], rows: Mapping[str, int], columns: int, lines
         if block.height:
             left, top = corners.get(block.parent, (x - _ACROSS + 0.4, y))
             way = (left + _WIDE, top, x - 0.45, top, x - 0.45, y, x, y)
-            shapes += shifted([Shape("line", way, "muted", width=0.14)], 0, _HIGH / 2)
-        shapes += shifted(_block(block), x, y)
+            shapes += shift_shapes([Shape("line", way, "muted", width=0.14)], 0, _HIGH / 2)
+        shapes += shift_shapes(_block(block), x, y)
     if folded := len(tree) - len(shown):
         count = more(folded)
-        shapes += shifted(count.shapes, max(0, _LEFT - 0.6 - count.width), LINE + 0.25)
+        shapes += shift_shapes(count.shapes, max(0, _LEFT - 0.6 - count.width), LINE + 0.25)
     return Tile(_LEFT + _ACROSS * columns - 0.3, _DOWN * lines, tuple(shapes))
 
 
@@ -117,5 +117,5 @@ def _block(block: Block) -> tuple[Shape, ...]:
     return (
         Shape("box", (0, 0, _WIDE, _HIGH, 0.25), fill=fill),
         Shape("text", (_WIDE / 2, _HIGH / 2), "on_color", "", text, True, "middle"),
-        *shifted(holders.shapes, 0, -LINE - 0.1),
+        *shift_shapes(holders.shapes, 0, -LINE - 0.1),
     )

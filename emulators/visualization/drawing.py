@@ -62,7 +62,7 @@ class Shape(Struct, frozen=True, gc=False):
 
 
 @lru_cache(maxsize=4096)
-def text_width(text: str, bold: bool = False) -> float:
+def measure_text(text: str, bold: bool = False) -> float:
     """Return how wide a text of size 1 is at most."""
     widths = (
         _WIDTHS.get(letter) or (1.1 if east_asian_width(letter) in "WF" else 0.75)

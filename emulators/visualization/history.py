@@ -12,7 +12,7 @@ from emulators.base.time_units import seconds
 from emulators.events import causality
 from emulators.visualization.description import STEPS, EventRow, is_step_row
 from emulators.visualization.diagram.columns import Columns
-from emulators.visualization.partitions import Groups, Partition, groups_in, partition_of
+from emulators.visualization.partitions import Groups, Partition, combine_splits, parse_split
 
 NETWORK_EVENTS = frozenset(
     {"pick", "lose", "duplicate", "delay", "corrupt", "partition", "heal", "swap", "round"}
@@ -168,10 +168,10 @@ class EventIndex:
         row, spans, devices = self.rows[at], self.partitions, range(len(self.lanes))
         self._changes.append(at)
         if row.kind == "partition":
-            self._splits.append(groups_in(row.text))
-        elif groups_in(row.text) in self._splits:
-            self._splits.remove(groups_in(row.text))
-        partition, start = partition_of(tuple(self._splits), len(devices)), at
+            self._splits.append(parse_split(row.text))
+        elif parse_split(row.text) in self._splits:
+            self._splits.remove(parse_split(row.text))
+        partition, start = combine_splits(tuple(self._splits), len(devices)), at
         if spans and spans[-1].end is None:
             first = self.rows[spans[-1].start]
             if partition == spans[-1].partition:
@@ -181,7 +181,7 @@ class EventIndex:
             else:
                 spans[-1].end = at
         if partition:
-            lanes = partition.ordered(spans[-1].lanes if spans else devices)
+            lanes = partition.sort_by_group(spans[-1].lanes if spans else devices)
             spans.append(Span("partition", None, start, None, "", partition, lanes))
 
     def _time_of(self, row: EventRow) -> str:

@@ -25,7 +25,7 @@ def _word(mark: Mark) -> str:
     return mark.text if mark.kind == "role" else mark.name
 
 
-def new_marks(step: Step) -> dict[str, str]:
+def find_changed_marks(step: Step) -> dict[str, str]:
     """Return the words of the roles and marks that a step changes, each with what it means."""
     words = {
         _word(mark).lower(): _MEANINGS.get(mark.kind, "“{}” changes at a device").format(
@@ -40,7 +40,9 @@ def new_marks(step: Step) -> dict[str, str]:
     return words
 
 
-def coming_steps(config: RunConfig, stepper: Stepper) -> Iterator[tuple[Step, Sequence[EventRow]]]:
+def iter_coming_steps(
+    config: RunConfig, stepper: Stepper
+) -> Iterator[tuple[Step, Sequence[EventRow]]]:
     """Yield the steps after the present one, each with the events so far. The run stays."""
     with closing(Lookahead()) as lookahead:
         for number in range(stepper.position + 1, stepper.position + 1 + _MOST_STEPS):
@@ -58,8 +60,8 @@ def seek_mark(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | 
     seen: dict[str, str] = {}
     known: set[str] = set()
     count = 0
-    for step, rows in coming_steps(config, stepper):
-        seen |= new_marks(step)
+    for step, rows in iter_coming_steps(config, stepper):
+        seen |= find_changed_marks(step)
         if word in seen:
             yield step.number
             return

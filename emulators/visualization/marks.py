@@ -12,7 +12,7 @@ from emulators.events.value_text import format_phrase
 from emulators.visualization.description import Cell, Mark
 
 KINDS = ("role", "holds", "values", "dots", "pips", "cells", "points")
-LOOKS = ("text", "color", "shape", "name")
+STYLE_KEYS = ("text", "color", "shape", "name")
 """Keys of an appearance that are no marks."""
 NO_VALUE = "–"
 MOST_MARKS = 24
@@ -33,14 +33,14 @@ class WrongMark(ValueError):
     """Raised for an appearance that is not in the form of marks; the text says how it should be."""
 
 
-def marks_of(appearance: object, devices: int | None = None) -> tuple[Mark, ...]:
+def parse_marks(appearance: object, devices: int | None = None) -> tuple[Mark, ...]:
     """Return the marks of an appearance among so many devices, in its order. Raises `WrongMark`."""
     if not isinstance(appearance, Mapping):
         raise WrongMark('it must return a dictionary, such as {"role": "leader"}')
     marks: list[Mark] = []
     for kind, said in appearance.items():
         if kind not in KINDS:
-            known = (*KINDS, *LOOKS, "bold")
+            known = (*KINDS, *STYLE_KEYS, "bold")
             if kind not in known and (meant := closest_match(str(kind), KINDS)):
                 raise WrongMark(f'there is no key "{kind}"; did you mean "{meant}"?')
         elif said is not None:
@@ -58,14 +58,14 @@ def marks_of(appearance: object, devices: int | None = None) -> tuple[Mark, ...]
 def _marks(kind: str, said: Any, bold: bool) -> Iterator[Mark]:
     if kind == "role":
         if said != "":
-            yield Mark(kind, kind, short(said), bold=bold)
+            yield Mark(kind, kind, format_mark_value(said), bold=bold)
     elif kind == "holds":
-        yield from (Mark(kind, short(name)) for name in _several(said))
+        yield from (Mark(kind, format_mark_value(name)) for name in _several(said))
     else:
-        yield from (_READERS[kind](short(name), value) for name, value in said.items())
+        yield from (_READERS[kind](format_mark_value(name), value) for name, value in said.items())
 
 
-def short(value: object) -> str:
+def format_mark_value(value: object) -> str:
     """Return a value as a short text in one line."""
     if value is None:
         return NO_VALUE
@@ -77,7 +77,9 @@ def _several(said: Any) -> list[Any]:
     if said is None:
         return []
     if isinstance(said, (set, frozenset)):
-        return sorted(said, key=lambda thing: (len(short(thing)), short(thing)))
+        return sorted(
+            said, key=lambda thing: (len(format_mark_value(thing)), format_mark_value(thing))
+        )
     return [said] if isinstance(said, str) or not isinstance(said, Iterable) else list(said)
 
 
@@ -103,9 +105,9 @@ def _cells(name: str, said: Any) -> Mark:
     entries = said[0] if has_final else said
     entries = list(entries) if isinstance(entries, str) else _several(entries)
     cells = tuple(
-        Cell(short(entry[0]), short(entry[1]))
+        Cell(format_mark_value(entry[0]), format_mark_value(entry[1]))
         if type(entry) is tuple and len(entry) == 2
-        else Cell(short(entry))
+        else Cell(format_mark_value(entry))
         for entry in entries[-MOST_CELLS:]
     )
     final = (min(max(said[1], 0), len(entries)),) if has_final else ()
@@ -114,7 +116,7 @@ def _cells(name: str, said: Any) -> Mark:
 
 
 _READERS: dict[str, Callable[[str, Any], Mark]] = {
-    "values": lambda name, said: Mark("values", name, short(said)),
+    "values": lambda name, said: Mark("values", name, format_mark_value(said)),
     "dots": lambda name, said: Mark("dots", name, numbers=tuple(sorted(_devices(said)))),
     "pips": _pips,
     "cells": _cells,
@@ -122,7 +124,7 @@ _READERS: dict[str, Callable[[str, Any], Mark]] = {
 }
 
 
-def value_in_words(mark: Mark) -> str:
+def describe_mark_value(mark: Mark) -> str:
     """Return what a mark shows, without its name, such as ``2 of 5``."""
     if mark.kind == "pips":
         return "{} of {}".format(*mark.numbers)
@@ -145,12 +147,12 @@ def _some(items: Sequence[str], skipped: int = 0) -> str:
     return ", ".join([f"{others} more"] * bool(others) + [*items[-_MOST_ITEMS:]])
 
 
-def merged(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
+def merge_marks(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
     """Return the marks of a declaration and a device's own, which replace those of their names."""
     return tuple({(mark.kind, mark.name): mark for mark in (*declared, *own)}.values())
 
 
-def compared(before: Iterable[Mark], now: Iterable[Mark]) -> tuple[Mark, ...]:
+def flag_changes(before: Iterable[Mark], now: Iterable[Mark]) -> tuple[Mark, ...]:
     """Return marks with what has changed in them since an earlier moment."""
     known = {(mark.kind, mark.name): mark for mark in before}
     return tuple(_compared(known.get((mark.kind, mark.name)), mark) for mark in now)

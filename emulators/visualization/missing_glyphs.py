@@ -7,7 +7,7 @@ from collections.abc import Sequence
 _MAX_LISTED = 8
 
 
-def glyph_warning(file_name: str, characters: Sequence[str], advice: str) -> str:
+def format_glyph_warning(file_name: str, characters: Sequence[str], advice: str) -> str:
     """Return a warning that names the characters without a font, or "" if there are none."""
     if not characters:
         return ""

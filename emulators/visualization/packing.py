@@ -25,7 +25,7 @@ _Kind = tuple[int, Callable[[Any], Iterable[Any]], list[Any]]
 """The number of a type, what reads the fields of its values, and their defaults, the last first."""
 
 
-def packed(value: object) -> dict[str, Any]:
+def pack_description(value: object) -> dict[str, Any]:
     """Return a description as JSON values."""
     packer = _Packer()
     with rare_garbage_collection(GC_THRESHOLD_MANY_RUNS):
@@ -33,7 +33,7 @@ def packed(value: object) -> dict[str, Any]:
     return {"types": packer.types, "pool": packer.pool}
 
 
-def reworded(data: Mapping[str, Any], change: Callable[[str], str]) -> dict[str, Any]:
+def replace_texts(data: Mapping[str, Any], change: Callable[[str], str]) -> dict[str, Any]:
     """Return a packed description with a change made to each of its texts."""
     pool = [change(entry) if isinstance(entry, str) else entry for entry in data["pool"]]
     return {**data, "pool": pool}
@@ -101,7 +101,7 @@ def _in_base_36(number: int) -> str:
 _beginning = lru_cache(maxsize=8)(_in_base_36)
 
 
-def unpacked(data: Mapping[str, Any], kinds: Iterable[type]) -> Any:
+def unpack_description(data: Mapping[str, Any], kinds: Iterable[type]) -> Any:
     """Return a packed description. A field or a type that is not among `kinds` is left out.
 
     Raises `ValueError`, `TypeError` or `LookupError` if the data are damaged.

@@ -28,16 +28,16 @@ class Partition(Struct, frozen=True):
         return bool(self.groups or self.cuts)
 
     @property
-    def sides(self) -> dict[int, int]:
+    def group_indices(self) -> dict[int, int]:
         """The number of the group of each device that is in one."""
         return {device: at for at, group in enumerate(self.groups) for device in group}
 
-    def ordered(self, devices: Sequence[int]) -> tuple[int, ...]:
+    def sort_by_group(self, devices: Sequence[int]) -> tuple[int, ...]:
         """Return devices group by group; those that are in none come last."""
-        sides = self.sides
+        sides = self.group_indices
         return tuple(sorted(devices, key=lambda device: sides.get(device, len(self.groups))))
 
-    def name(self, labels: Sequence[str]) -> str:
+    def format_name(self, labels: Sequence[str]) -> str:
         """Return what it is called, as in ``partition 1 2 | 0 3 4``; a long one by its sizes."""
         if len({*labels}) < len(labels):
             labels = [*map(str, range(len(labels)))]
@@ -54,7 +54,7 @@ class Partition(Struct, frozen=True):
 
 
 @lru_cache(maxsize=64)
-def partition_of(splits: tuple[Groups, ...], devices: int) -> Partition:
+def combine_splits(splits: tuple[Groups, ...], devices: int) -> Partition:
     """Return what some partitions and cut links make together among so many devices.
 
     Groups of consecutive devices keep their order; of others the smallest comes first.
@@ -75,7 +75,7 @@ def partition_of(splits: tuple[Groups, ...], devices: int) -> Partition:
     return Partition(tuple(map(tuple, groups)), tuple(sorted(cuts)))
 
 
-def groups_in(text: str) -> Groups:
+def parse_split(text: str) -> Groups:
     """Return the groups in the text of an event, such as ``0 1 | 2``."""
     sides = (side.split() for side in text.split("|"))
     return tuple(tuple(int(word) for word in side if word.isdecimal()) for side in sides)

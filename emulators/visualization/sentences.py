@@ -24,7 +24,7 @@ from emulators.events.event_text import OTHER_ENDS, describe_groups, shorten
 from emulators.events.model import is_framework_class
 from emulators.events.wording import WORDINGS, sentence_template, wording_of
 from emulators.visualization.description import NOBODY, DeviceView, EventRow, Part, Sentence
-from emulators.visualization.partitions import Partition, groups_in
+from emulators.visualization.partitions import Partition, parse_split
 
 __all__ = ["Names"]
 
@@ -111,7 +111,7 @@ def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
     if event.kind == "idle":
         return with_devices(text, names)
     if event.kind in ("partition", "heal"):
-        text = describe_groups(groups_in(text), names)
+        text = describe_groups(parse_split(text), names)
     return _fill_event(
         template or event.wording or sentence_template(event.kind, event.device, text),
         event.kind,

@@ -19,11 +19,11 @@ class Point(NamedTuple):
     x: float
     y: float
 
-    def towards(self, other: Point, distance: float) -> Point:
+    def move_towards(self, other: Point, distance: float) -> Point:
         """Return the point at a distance from this one in the direction of another."""
-        return self.part_way(other, distance / (math.dist(self, other) or 1.0))
+        return self.interpolate(other, distance / (math.dist(self, other) or 1.0))
 
-    def part_way(self, other: Point, share: float) -> Point:
+    def interpolate(self, other: Point, share: float) -> Point:
         """Return the point after a share of the way to another."""
         return Point(self.x + (other.x - self.x) * share, self.y + (other.y - self.y) * share)
 
@@ -46,11 +46,11 @@ class Box(NamedTuple):
         """The middle of the rectangle."""
         return Point(self.x + self.width / 2, self.y + self.height / 2)
 
-    def grown(self, rim: float) -> Box:
+    def inflate(self, rim: float) -> Box:
         """Return the rectangle with a rim around it."""
         return Box(self.x - rim, self.y - rim, self.width + 2 * rim, self.height + 2 * rim)
 
-    def moved_into(self, other: Box) -> Box:
+    def clamp_to(self, other: Box) -> Box:
         """Return the rectangle at the nearest place inside another."""
         x = max(other.x, min(self.x, other.x + other.width - self.width))
         y = max(other.y, min(self.y, other.y + other.height - self.height))
@@ -93,7 +93,7 @@ def distance_to_line(point: Point, one: Point, other: Point) -> float:
         return math.dist(point, one)
     along = (point.x - one.x) * (other.x - one.x) + (point.y - one.y) * (other.y - one.y)
     share = min(1.0, max(0.0, along / length**2))
-    return math.dist(point, one.towards(other, share * length))
+    return math.dist(point, one.move_towards(other, share * length))
 
 
 # -- shapes

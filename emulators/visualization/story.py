@@ -17,8 +17,8 @@ from emulators.visualization.failure.indicators import Label, list_indicator_lin
 from emulators.visualization.failure.wording import is_failure_step, promote_failure_to_headline
 from emulators.visualization.history import Arrow, EventIndex, Span, lanes_at
 from emulators.visualization.narration.narrator import Narrator
-from emulators.visualization.network.board import Board, Boards
-from emulators.visualization.network.links import Pill, pill_of
+from emulators.visualization.network.board import Board, BoardBuilder
+from emulators.visualization.network.links import Pill, build_pill
 from emulators.visualization.sentences import names_of, shown, words_of
 
 _AROUND = 12
@@ -94,7 +94,7 @@ def story_from(title: str, about: str, steps: tuple[Step, ...], rows: Sequence[E
     is_small = len(history) * len(history.lanes) <= _MOST_PASTS
     names = names_of(steps[-1].devices)
     for span in history.partitions:
-        span.text = span.partition.name([view.label for view in steps[-1].devices])
+        span.text = span.partition.format_name([view.label for view in steps[-1].devices])
     return Story(
         title,
         about,
@@ -118,7 +118,7 @@ def illustrated(story: Story) -> Story:
     arrows = [arrow for arrow in story.arrows if arrow.fate != "nobody"]
     starts = [arrow.start for arrow in arrows]
     ends = sorted(arrow.end for arrow in arrows if arrow.end is not None)
-    boards = Boards(story.steps)
+    boards = BoardBuilder(story.steps)
     rows = story.rows
     count = len(story.steps[-1].devices)
     failing = next(filter(is_failure_step, story.steps), None)
@@ -127,7 +127,7 @@ def illustrated(story: Story) -> Story:
         labels=tuple(_indicators(story.steps)),
         headed=failing and promote_failure_to_headline(failing, rows),
         boards=tuple(
-            boards.of(
+            boards.build(
                 step,
                 rows,
                 bisect_left(starts, step.rows) - bisect_left(ends, step.rows),
@@ -136,7 +136,7 @@ def illustrated(story: Story) -> Story:
             for step in story.steps
         ),
         pills=tuple(
-            None if row.source is None else pill_of(row.text, row.marks, count) for row in rows
+            None if row.source is None else build_pill(row.text, row.marks, count) for row in rows
         ),
     )
 

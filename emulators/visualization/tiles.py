@@ -8,7 +8,7 @@ from functools import lru_cache, partial
 from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.visualization.drawing import Shape, text_width
+from emulators.visualization.drawing import Shape, measure_text
 from emulators.visualization.shapes import elided
 
 LINE = 1.4
@@ -27,7 +27,7 @@ class Tile(Struct, frozen=True, gc=False):
 Rows = tuple[Tile, ...]
 
 
-def shifted(shapes: Iterable[Shape], x: float, y: float) -> tuple[Shape, ...]:
+def shift_shapes(shapes: Iterable[Shape], x: float, y: float) -> tuple[Shape, ...]:
     """Return shapes at another place."""
     return tuple(_shifted(shape, x, y) for shape in shapes) if x or y else tuple(shapes)
 
@@ -41,12 +41,12 @@ def _shifted(shape: Shape, x: float, y: float) -> Shape:
 
 def room_for(text: str, bold: bool = False) -> float:
     """Return the width of a text, as a short number."""
-    return round(text_width(text, bold), 2)
+    return round(measure_text(text, bold), 2)
 
 
 def fitted(text: str, width: float, bold: bool = False) -> str:
     """Return a text that ends in … if it is too wide."""
-    return elided(text, width, partial(text_width, bold=bold))
+    return elided(text, width, partial(measure_text, bold=bold))
 
 
 @lru_cache(maxsize=4096)
@@ -57,12 +57,14 @@ def words(text: str, ink: str = "", bold: bool = False, anchor: str = "start") -
     return Tile(width, LINE, (Shape("text", (x, LINE / 2), ink, "", text, bold, anchor),))
 
 
-def wrapped(text: str, width: float, ink: str = "", bold: bool = False, most: int = 3) -> Rows:
+def draw_wrapped_text(
+    text: str, width: float, ink: str = "", bold: bool = False, most: int = 3
+) -> Rows:
     """Return a text in so many lines at most. It is broken at spaces only."""
     lines: list[str] = []
-    while len(lines) < most - 1 and text_width(text, bold) > width:
+    while len(lines) < most - 1 and measure_text(text, bold) > width:
         end = text.rfind(" ", 0, len(fitted(text, width, bold)) + 1)
-        if end > 0 and text_width(text[:end], bold) > width:
+        if end > 0 and measure_text(text[:end], bold) > width:
             end = text.rfind(" ", 0, end)
         if end <= 0:
             break
@@ -74,8 +76,8 @@ def wrapped(text: str, width: float, ink: str = "", bold: bool = False, most: in
 def badge(text: str, width: float, fill: str = "line", bold: bool = False) -> Rows:
     """Return a text on a rounded ground, in several lines if need be."""
     is_dark = fill != "line"
-    bold = bold and text_width(text, True) + 0.6 <= width
-    lines = wrapped(text, width - 0.4, "on_color" if is_dark else "", bold)
+    bold = bold and measure_text(text, True) + 0.6 <= width
+    lines = draw_wrapped_text(text, width - 0.4, "on_color" if is_dark else "", bold)
     wide = min(width, round(max((line.width for line in lines), default=0) + 0.9, 2))
     shapes = [Shape("box", (0, 0, wide, LINE * len(lines), LINE / 2), fill=fill)]
     for number, line in enumerate(lines):
@@ -98,7 +100,7 @@ def beside(tiles: Sequence[Tile], gap: float = GAP) -> Tile:
     height, x = max((tile.height for tile in tiles), default=0.0), 0.0
     shapes: list[Shape] = []
     for tile in tiles:
-        shapes += shifted(tile.shapes, x, (height - tile.height) / 2)
+        shapes += shift_shapes(tile.shapes, x, (height - tile.height) / 2)
         x += tile.width + gap
     return Tile(round(max(0.0, x - gap), 2), height, tuple(shapes))
 
@@ -108,7 +110,7 @@ def below(tiles: Sequence[Tile], align: float = 0.0, gap: float = 0.15) -> Tile:
     width, y = max((tile.width for tile in tiles), default=0.0), 0.0
     shapes: list[Shape] = []
     for tile in tiles:
-        shapes += shifted(tile.shapes, (width - tile.width) * align, y)
+        shapes += shift_shapes(tile.shapes, (width - tile.width) * align, y)
         y += tile.height + gap
     return Tile(width, round(max(0.0, y - gap), 2), tuple(shapes))
 

@@ -11,7 +11,7 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.watch_file import read_watch_file
 from emulators.runs.run import in_steps
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.marks import marks_of
+from emulators.visualization.marks import parse_marks
 
 pytestmark = pytest.mark.content
 SOLUTIONS = Path(__file__).parents[1] / "solutions"
@@ -54,5 +54,5 @@ class Unusual:
 def test_state_that_is_kept_in_another_way_gives_no_marks(lecture):
     picture = BUILTIN_COURSE[lecture].picture
     for content in (None, "text", {(): "far"}, object()):
-        marks = marks_of(picture.marks(Unusual(content)))
+        marks = parse_marks(picture.marks(Unusual(content)))
         assert [mark.name for mark in marks if mark.name != "stored"] == []

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from emulators.base.device_names import NO_NAMES, Names, name_with_index
 from emulators.events.text_output import colorize, colorize_for_device
 from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, Step
-from emulators.visualization.marks import value_in_words
+from emulators.visualization.marks import describe_mark_value
 from emulators.visualization.narration.state import name_devices_in_route
 from emulators.visualization.sentences import names_of
 
@@ -38,7 +38,7 @@ def mark_in_words(mark: Mark) -> str:
         return mark.text
     if mark.kind == "holds":
         return f"holds {mark.name}"
-    return f"{mark.name} {value_in_words(mark)}"
+    return f"{mark.name} {describe_mark_value(mark)}"
 
 
 def _changed(text: str) -> str:

@@ -16,7 +16,7 @@ from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence
 from emulators.grading.verdict import Verdict
-from emulators.visualization.packing import reworded
+from emulators.visualization.packing import replace_texts
 
 _PROGRAM = f"python3 {RUNNER_SCRIPT}"
 _SEPARATOR = r"[\\/]+"
@@ -91,7 +91,9 @@ class OwnProject:
             case, own = verdict.case, evidence.algorithm
             stand_in = "" if own in published else f"{case.algorithm}={own}"
             replay, window = ("", "") if case.hidden else self._commands(evidence, stand_in)
-            played = evidence.played and {"story": reworded(evidence.played["story"], self.text)}
+            played = evidence.played and {
+                "story": replace_texts(evidence.played["story"], self.text)
+            }
             lines = tuple(map(self.text, evidence.lines))
             exempt = self.text(evidence.exempt)
             evidence = Evidence(

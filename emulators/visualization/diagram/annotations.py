@@ -27,7 +27,7 @@ from emulators.visualization.diagram.labels import (
     within,
 )
 from emulators.visualization.diagram.visible import MIN_LABELLED_COLUMN, VisibleEvents, ink_of
-from emulators.visualization.drawing import text_width
+from emulators.visualization.drawing import measure_text
 from emulators.visualization.history import RECEIVED, Arrow
 from emulators.visualization.sentences import deed_of, names_of, words_of
 from emulators.visualization.shapes import Box, Point
@@ -254,7 +254,7 @@ class Annotations:
         """Write an operation into its bar, and return whether it has had room there."""
         box = bar.box
         text = self._bar_text(bar)
-        if text_width(text, True) > WIDEST:
+        if measure_text(text, True) > WIDEST:
             return False
         style = Style("on_color" if bar.is_filled else bar.ink, "", bold=True, is_one_line=True)
         right = box.x + box.width - (0.6 if bar.answer is None else 0.1)
@@ -322,7 +322,9 @@ class Annotations:
                 within(left + 0.5, right - 0.3, start.y, _SHARES),
                 self._near(start, 0.3, 0.5),
             )
-            label = Label(span.partition.name(device_labels), _PARTITION, places, anchor=start)
+            label = Label(
+                span.partition.format_name(device_labels), _PARTITION, places, anchor=start
+            )
             if is_healed and not grid.is_fitted:
                 label = label._replace(max_cost=_IF_TOLERABLE, anchor=None)
             self._labels.add(label)
@@ -371,7 +373,7 @@ class Annotations:
         for point, rows in reversed(rows_by_point(self._spots).items()):
             shown = [choices.row] if choices.row in rows else reversed(rows)
             text = next(filter(None, map(choices.clock, shown)), "").replace(" ", "·")
-            if text and text_width(text) <= WIDEST:
+            if text and measure_text(text) <= WIDEST:
                 self._labels.add(Label(text, Style("text"), self._near(point, 0.35)))
 
     def _legend(self) -> None:

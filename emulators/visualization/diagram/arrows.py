@@ -167,7 +167,7 @@ def _stop_at_partition(
     """Return where a lost message meets the first line of a partition that has stopped it."""
     grid = visible.grid
     for span in visible.partitions:
-        sides = span.partition.sides
+        sides = span.partition.group_indices
         if not span.start <= (arrow.end or 0) < grid.axis.end_of(span):
             continue
         if sides.get(arrow.source) in (None, sides.get(arrow.destination)):
@@ -263,8 +263,8 @@ def _draw_arrow(
         labels.taken.append(Box.around(tip, 2 * _CROSS, 2 * _CROSS))
     elif line.has_tip:
         gap = 0.0 if line.fate == FLYING else visible.radius
-        point = tip.towards(control, gap + 0.3 if line.weight == DECISIVE else gap)
-        end = point.towards(control, 1.4 * visible.radius + 1.8 * width)
+        point = tip.move_towards(control, gap + 0.3 if line.weight == DECISIVE else gap)
+        end = point.move_towards(control, 1.4 * visible.radius + 1.8 * width)
         corners = _head(point, end)
         if line.fate == FLYING:
             outline = min(width, _WIDTHS[ORDINARY])
@@ -273,7 +273,7 @@ def _draw_arrow(
             heads = [Shape("polygon", corners, fill=ink, opacity=opacity)]
         labels.taken.append(_box_of(corners))
     if line.fate == FLYING and line.has_tip and line.arrow.message == visible.choices.message:
-        center = tip.part_way(end, 0.6)
+        center = tip.interpolate(end, 0.6)
         heads.append(Shape("disc", (*center, 0.75), "text", width=0.13))
         labels.taken.append(Box.around(center, 1.6, 1.6))
 
@@ -286,7 +286,7 @@ def _draw_arrow(
         return [Shape("curve", (*tail, *control, *end), ink, width=width, opacity=opacity), *heads]
     labels.obstacles.append(Obstacle(tail, tip, cost))
     if line.has_tail and not is_hairline and line.relation != CONCURRENT:
-        root = tail.towards(tip, min(_ROOT, math.dist(tail, tip)))
+        root = tail.move_towards(tip, min(_ROOT, math.dist(tail, tip)))
         labels.obstacles.append(Obstacle(tail, root, 1.0))
     if end.x <= tail.x:
         return heads

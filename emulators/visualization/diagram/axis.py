@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from itertools import accumulate, pairwise
 
 from emulators.visualization.diagram.columns import column_of
-from emulators.visualization.drawing import text_width
+from emulators.visualization.drawing import measure_text
 from emulators.visualization.history import EventIndex, Span
 
 _WIDEST_COLUMN = 8.5
@@ -157,7 +157,7 @@ class FittedAxis:
             if self.end_of(span) < self.count:
                 end = bisect_left(self._positions, positions[self.end_of(span)])
             if start < end:
-                wanted = text_width(operation_text(self._history, span, self.count), True) + 2.4
+                wanted = measure_text(operation_text(self._history, span, self.count), True) + 2.4
                 gaps[end] += max(0.0, wanted - sum(gaps[start + 1 : end + 1]))
         return gaps
 

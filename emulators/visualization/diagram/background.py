@@ -16,7 +16,7 @@ from emulators.visualization.diagram.axis import ScrollingAxis
 from emulators.visualization.diagram.grid import OTHERS, TOP, Grid
 from emulators.visualization.diagram.labels import LINE
 from emulators.visualization.diagram.visible import VisibleEvents, ink_of
-from emulators.visualization.drawing import Shape, text_width
+from emulators.visualization.drawing import Shape, measure_text
 from emulators.visualization.history import Span
 from emulators.visualization.shapes import Box
 
@@ -73,7 +73,7 @@ def headings(visible: VisibleEvents) -> Iterator[Shape]:
         is_current = column == current
         if grid.is_fitted:
             x = min(grid.x(row) for row in history.columns.rows[column] if grid.axis.has(row))
-        half = text_width(text, is_current) / 2
+        half = measure_text(text, is_current) / 2
         if text in written or (x < grid.left and not is_current) or 2 * half > grid.width:
             continue
         x = max(half + 0.1, min(x, grid.width - half - 0.1))

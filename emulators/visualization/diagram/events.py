@@ -81,7 +81,7 @@ def _other_spot(visible: VisibleEvents, row: int, line: Line | None) -> Point | 
     if event.kind in _ON_ARROW:
         if line is None:
             return visible.spot(row, event.source, event.destination)
-        return line.tail.towards(line.tip, 1.0)
+        return line.tail.move_towards(line.tip, 1.0)
     if event.kind in ("partition", "heal"):
         spans = (span for span in visible.partitions if row in (span.start, span.end))
         span = next(spans, None)

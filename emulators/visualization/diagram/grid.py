@@ -12,7 +12,7 @@ from typing import NamedTuple
 from emulators.visualization.description import NOBODY, DeviceView, Focus, Step
 from emulators.visualization.diagram.axis import FittedAxis, ScrollingAxis
 from emulators.visualization.diagram.labels import LINE, wrapped
-from emulators.visualization.drawing import text_width
+from emulators.visualization.drawing import measure_text
 from emulators.visualization.history import EventIndex, Span, lanes_at
 from emulators.visualization.partitions import Partition
 from emulators.visualization.shapes import Box
@@ -85,7 +85,7 @@ class Grid:
 
         gaps = (lower - upper for upper, lower in pairwise(self._ys.values()))
         self.spacing = max(0.1, min(gaps, default=_MAX_SPACING))
-        widest = max((text_width(name, True) for name in self.names), default=0)
+        widest = max((measure_text(name, True) for name in self.names), default=0)
         self.name_size = 1.3 if self.spacing > 2 and widest < 2 else 1.0
         self.left = 1.3 + self.name_size * widest if self.names else 0.0
 
@@ -124,7 +124,7 @@ class Grid:
 
     def borders(self, partition: Partition) -> list[float]:
         """Return the heights between lanes that a partition keeps apart."""
-        sides = partition.sides
+        sides = partition.group_indices
         borders = []
         for upper, lower in pairwise(lane for lane in self.lanes if lane in sides):
             if sides[upper] != sides[lower]:
@@ -198,7 +198,7 @@ def _lane_names(
 ) -> list[str]:
     """Return what stands before lanes: names, or labels if a name would take too much room."""
     views = [devices[lane] for lane in lanes if lane != OTHERS]
-    has_room = all(text_width(view.name, True) <= 0.3 * width for view in views)
+    has_room = all(measure_text(view.name, True) <= 0.3 * width for view in views)
     names = []
     for view in views:
         name = view.name if has_room and view.name else view.label

@@ -13,7 +13,7 @@ from functools import lru_cache
 from itertools import product
 from typing import NamedTuple
 
-from emulators.visualization.drawing import Shape, text_width
+from emulators.visualization.drawing import Shape, measure_text
 from emulators.visualization.shapes import Box, Point
 
 LINE = 1.2
@@ -139,7 +139,7 @@ class Labels:
         x = max(box.x, min(anchor.x, box.x + box.width))
         y = max(box.y, min(anchor.y, box.y + box.height))
         if math.dist(anchor, (x, y)) > _FAR:
-            end = anchor.towards(Point(x, y), 0.4)
+            end = anchor.move_towards(Point(x, y), 0.4)
             self.leaders.append(Shape("line", (x, y, *end), ink, width=0.08, dash="dotted"))
 
     def _cheapest(self, label: Label, places: Places, max_cost: float) -> _Choice | None:
@@ -274,7 +274,7 @@ def _crossing(
 def _forms(text: str, max_width: float, bold: bool) -> list[_Form]:
     """Return the ways to break a text into lines, each with its cost."""
     text = " ".join(text.split())
-    total = text_width(text, bold)
+    total = measure_text(text, bold)
     sizes = (WIDEST, 1), (total / 2 + 2, 2), (total / 3 + 2.5, 3), (_NARROWEST, 1)
     ways = [wrapped(text, min(width, WIDEST, max_width), count, bold) for width, count in sizes]
     if phrases := _two_phrases(text, min(WIDEST, max_width, _MAX_PHRASE_SHARE * total), bold):
@@ -284,7 +284,7 @@ def _forms(text: str, max_width: float, bold: bool) -> list[_Form]:
     for index, lines in enumerate(ways):
         if not lines or lines in ways[:index]:
             continue
-        width = max(text_width(line, bold) for line in lines)
+        width = max(measure_text(line, bold) for line in lines)
         cost = _PER_EXTRA_LINE * (len(lines) - 1) + _PER_EXTRA_EM * max(0.0, width - _COMFORTABLE)
         written = " ".join(lines)
         if written != text:
@@ -300,7 +300,7 @@ def _two_phrases(text: str, max_width: float, bold: bool) -> list[str]:
     ways = [[text[: gap.start()], text[gap.end() :]] for gap in _PHRASE_GAP.finditer(text)]
 
     def width(lines: list[str]) -> float:
-        return max(text_width(line, bold) for line in lines)
+        return max(measure_text(line, bold) for line in lines)
 
     return min((lines for lines in ways if width(lines) <= max_width), key=width, default=[])
 
@@ -363,10 +363,10 @@ def wrapped(text: str, width: float, most: int, bold: bool = False) -> list[str]
     """Return a text in at most so many lines of a width; … stands for what is left out."""
     lines: list[str] = []
     for word in text.split():
-        if lines and text_width(f"{lines[-1]} {word}", bold) <= width:
+        if lines and measure_text(f"{lines[-1]} {word}", bold) <= width:
             lines[-1] += f" {word}"
         elif len(lines) < most and not (lines and lines[-1].endswith("…")):
-            lines.append(word if text_width(word, bold) <= width else _cut(word, width, bold))
+            lines.append(word if measure_text(word, bold) <= width else _cut(word, width, bold))
         else:
             return [*lines[:-1], _cut(f"{lines[-1].removesuffix('…')} ", width, bold)]
     return lines
@@ -374,6 +374,6 @@ def wrapped(text: str, width: float, most: int, bold: bool = False) -> list[str]
 
 def _cut(text: str, width: float, bold: bool) -> str:
     """Return the beginning of a text with …, of whole words if it has several."""
-    while text and text_width(f"{text}…", bold) > width:
+    while text and measure_text(f"{text}…", bold) > width:
         text = text[: text.rstrip().rfind(" ") + 1] or text[:-1]
     return f"{text}…"

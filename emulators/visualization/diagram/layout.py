@@ -133,7 +133,7 @@ class Diagram:
         if self._spot_at(point):
             return []
         flying = (line for line in self.lines if line.fate == FLYING)
-        heads = ((line, line.tip.towards(line.tail, 0.3)) for line in flying)
+        heads = ((line, line.tip.move_towards(line.tail, 0.3)) for line in flying)
         return [line.arrow.message for line, head in heads if math.dist(point, head) <= _REACH]
 
     def _spot_at(self, point: Point) -> Point | None:

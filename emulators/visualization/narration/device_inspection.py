@@ -14,7 +14,13 @@ from emulators.base.errors import Unresponsive, safe_str
 from emulators.course.layout import LectureLayout
 from emulators.simulation.read_only import only_reading
 from emulators.visualization.description import DeviceView, Mark, Place
-from emulators.visualization.marks import LOOKS, compared, marks_of, merged, short
+from emulators.visualization.marks import (
+    STYLE_KEYS,
+    flag_changes,
+    format_mark_value,
+    merge_marks,
+    parse_marks,
+)
 from emulators.visualization.narration import state
 from emulators.visualization.narration.guarded_calls import StudentCalls
 from emulators.visualization.narration.state_changes import changed_lines, in_short
@@ -107,15 +113,17 @@ class Looks:
     def marks_of_message(self, message: Any) -> tuple[Mark, ...]:
         """Return the marks of a message: the declared ones and those of its ``appearance()``."""
         _, declared = self._declared("message_marks", message)
-        return merged(declared, self._own(message)[1] if hasattr(message, "appearance") else ())
+        return merge_marks(
+            declared, self._own(message)[1] if hasattr(message, "appearance") else ()
+        )
 
     def _appearance(self, device: Any) -> _Appearance:
         own, marks = self._own(device)
         declared_looks, declared_marks = self._declared("marks", device)
-        final = short(self._layout.picture.final)
+        final = format_mark_value(self._layout.picture.final)
         return {**declared_looks, **own}, tuple(
             replace(mark, final=final) if mark.kind == "cells" else mark
-            for mark in merged(declared_marks, marks)
+            for mark in merge_marks(declared_marks, marks)
         )
 
     def _declared(self, name: str, holder: Any) -> _Appearance:
@@ -160,8 +168,8 @@ class Looks:
 
 def _split(said: Any, number_of_devices: int | None = None) -> _Appearance:
     """Return the looks and the marks in what an ``appearance()`` returns."""
-    marks = marks_of(said, number_of_devices)
-    return {key: short(said[key]) for key in LOOKS if said.get(key)}, marks
+    marks = parse_marks(said, number_of_devices)
+    return {key: format_mark_value(said[key]) for key in STYLE_KEYS if said.get(key)}, marks
 
 
 def view_of(index: int, look: Look, before: Look, flags: Collection[str], role: str) -> DeviceView:
@@ -170,7 +178,7 @@ def view_of(index: int, look: Look, before: Look, flags: Collection[str], role: 
     text = " ".join(own.get("text", "").split())
     name = choose_name(index, own.get("name", ""), role)
     number = name.rpartition(" ")[2]
-    marks = look.marks if before.marks == look.marks else compared(before.marks, look.marks)
+    marks = look.marks if before.marks == look.marks else flag_changes(before.marks, look.marks)
     is_same = before.tree is look.tree or before.tree.form == state.VALUE
     return DeviceView(
         index,

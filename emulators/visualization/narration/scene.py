@@ -16,13 +16,13 @@ from emulators.scenarios.topology import circle
 from emulators.simulation.port import Port
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
-from emulators.visualization.block_tree import Block, blocks
+from emulators.visualization.block_tree import Block, build_block_tree
 from emulators.visualization.description import NOBODY, DeviceView, Network
 from emulators.visualization.narration.device_inspection import FLAGS, UNSEEN, Look, Looks, view_of
 from emulators.visualization.narration.guarded_calls import StudentCalls, of_program
 from emulators.visualization.narration.state import Stacks
-from emulators.visualization.network.cards import SOME
-from emulators.visualization.partitions import partition_of
+from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
+from emulators.visualization.partitions import combine_splits
 from emulators.visualization.sentences import describe_partition, names_of
 
 MOST_INSPECTED = 64
@@ -194,7 +194,7 @@ class Scene:
     def _begins_with_logs(self) -> bool:
         """Return whether a few devices have cells of their own, and no lecture says more."""
         picture, devices = self._layout.picture, self._run.devices
-        if picture.places or picture.marks or picture.address or len(devices) > SOME:
+        if picture.places or picture.marks or picture.address or len(devices) > MAX_MEDIUM_NETWORK:
             return False
         looks = (self._looks.at(device, (), None) for device in devices)
         return sum(any(mark.kind == "cells" for mark in look.marks) for look in looks) > 1
@@ -208,7 +208,7 @@ class Scene:
 
     def network_in_words(self) -> str:
         """Return how the network is cut by all partitions together, or that it is whole."""
-        partition = partition_of(self.network.splits, len(self.devices))
+        partition = combine_splits(self.network.splits, len(self.devices))
         return describe_partition(partition, self.names)
 
     def _network(self) -> Network:
@@ -236,7 +236,9 @@ class Scene:
             with contextlib.suppress(Exception, Unresponsive):  # of student code
                 chains = map(self._layout.chain, devices)
                 return self._student_calls.call(
-                    type(devices[0]), "hash", lambda: blocks(list(chains), miners, sent_blocks)
+                    type(devices[0]),
+                    "hash",
+                    lambda: build_block_tree(list(chains), miners, sent_blocks),
                 )
         return ()
 

@@ -19,14 +19,21 @@ from emulators.visualization.block_tree import trees_of
 from emulators.visualization.description import DeviceView, EventRow, Mark, Network, Step
 from emulators.visualization.drawing import Shape
 from emulators.visualization.network import links
-from emulators.visualization.network.cards import FEW, SOME, Card, Face, card_of, disc_of
+from emulators.visualization.network.cards import (
+    FEW,
+    MAX_MEDIUM_NETWORK,
+    Card,
+    Face,
+    card_of,
+    disc_of,
+)
 from emulators.visualization.network.column_table import ColumnTables
-from emulators.visualization.network.lane_board import LaneBoard, LaneBoards
+from emulators.visualization.network.lane_board import LaneBoard, LaneBoardBuilder
 from emulators.visualization.network.links import Link
 from emulators.visualization.network.mark_table import Table, row_tables
 from emulators.visualization.network.mark_tiles import Company, center_of, hexagon, legend_of_cells
 from emulators.visualization.network.score_tile import tile_of_score
-from emulators.visualization.partitions import Groups, Partition, partition_of
+from emulators.visualization.partitions import Groups, Partition, combine_splits
 from emulators.visualization.tiles import Tile, beside, room_for, words
 
 _GAP = 0.4
@@ -81,7 +88,7 @@ class Board(Struct, frozen=True):
     lane_board: LaneBoard | None = None
 
 
-class Boards:
+class BoardBuilder:
     """Makes the boards of the steps of a run. What has not changed is not drawn again.
 
     A page cannot make the table of the lecture view itself. If all `steps` of the run are given,
@@ -89,14 +96,14 @@ class Boards:
     """
 
     def __init__(self, steps: Sequence[Step] = ()) -> None:
-        self._lane_boards = LaneBoards(steps, for_page=True) if steps else None
+        self._lane_boards = LaneBoardBuilder(steps, for_page=True) if steps else None
         self._column_tables = ColumnTables()
         self._shown: object = None
         self._board = Board(Stage((), 0, ()), ())
         self._setting: object = None
         self._drawn: dict[int, tuple[DeviceView, bool, Face, Card]] = {}
 
-    def of(
+    def build(
         self, step: Step, rows: Sequence[EventRow], flying: int, lanes: Sequence[int] = ()
     ) -> Board:
         """Return the board of a step, at which so many messages are `flying`.
@@ -122,7 +129,7 @@ class Boards:
             together=links.messages_of(step, rows, together=True) if step.broadcast else (),
             notes=board.notes + _on_their_way(flying),
             score=step.score and tile_of_score(step.score),
-            lane_board=self._lane_boards.of(step, lanes) if self._lane_boards else None,
+            lane_board=self._lane_boards.build(step, lanes) if self._lane_boards else None,
         )
 
     def _at_rest(self, step: Step, guilty: Sequence[int], lanes: tuple[int, ...]) -> Board:
@@ -147,12 +154,14 @@ class Boards:
         logs = _logs(few)
         company = Company(labels, tuple((name, center_of(marks)) for name, marks in logs.items()))
         faces, cards = self._draw(views, company, stage, guilty, has_arrows=not line)
-        legend, partition = tuple[Tile, ...](), partition_of(network.splits, len(views))
+        legend, partition = tuple[Tile, ...](), combine_splits(network.splits, len(views))
         if not stage.room and any(face.marks for face in faces):
             folded = f"{len(faces) - 1} others folded"
         elif finals := [mark.final for marks in logs.values() for mark in marks if mark.numbers]:
             legend = (legend_of_cells(finals[0]),)
-        has_more = FEW < len(faces) <= SOME and any(len(face.marks) > 1 for face in faces)
+        has_more = FEW < len(faces) <= MAX_MEDIUM_NETWORK and any(
+            len(face.marks) > 1 for face in faces
+        )
         tables = row_tables(faces, company) if line == "row" else ()
         if line:
             tables += self._column_tables.of(step)
@@ -166,7 +175,7 @@ class Boards:
             tables=tables,
             trees=trees_of(step.blocks),
             hints=(words("click to show everything", "muted"),) if has_more else (),
-            partition=words(partition.name(labels), "bad", True) if partition else None,
+            partition=words(partition.format_name(labels), "bad", True) if partition else None,
         )
 
     def _draw(
@@ -230,30 +239,34 @@ def _stage(network: Network, labels: tuple[str, ...], lanes: tuple[int, ...]) ->
     places = network.places if len(network.places) == count else tuple(circle(count))
     across, down = ({place[axis] for place in places} for axis in (0, 1))
     line = "" if count < 2 else "row" if len(down) == 1 else "column" if len(across) == 1 else ""
-    partition, order = partition_of(network.splits, count), tuple(range(count))
+    partition, order = combine_splits(network.splits, count), tuple(range(count))
     line = "" if network.ring else line
     is_free = network.edges is None and not network.ring  # no place says who deals with whom
     order = lanes if line and is_free and len(lanes) == count else order
     if partition.groups and is_free and (line or _is_circle(places)):
-        order = partition.ordered(order)
+        order = partition.sort_by_group(order)
         places = _in_groups(partition, order)
     elif line:  # for a frame that has no room for the table
         places = tuple((round(x, 4), round(y, 4)) for x, y in circle(count))
     usual = (
-        (1.25 if line == "column" else 1.55) if count <= FEW else 1.05 if count <= SOME else 0.92
+        (1.25 if line == "column" else 1.55)
+        if count <= FEW
+        else 1.05
+        if count <= MAX_MEDIUM_NETWORK
+        else 0.92
     )
     widest = max((room_for(label, True) for label in labels), default=0.0)
     stage = Stage(
         places if network.ring else _centered(places),
         round(min(2.2, max(usual, widest / 2 + 0.15)), 2),
         links.channels_of(replace(network, places=places)),
-        (7.3, 4.6) if count <= FEW else (6.4, 3.0) if count <= SOME else (),
+        (7.3, 4.6) if count <= FEW else (6.4, 3.0) if count <= MAX_MEDIUM_NETWORK else (),
         network.ring,
         groups=partition.groups,
         cuts=links.cuts_of(partition),
         order=order if line else (),
     )
-    return stage, line if count <= SOME else ""
+    return stage, line if count <= MAX_MEDIUM_NETWORK else ""
 
 
 def _is_circle(places: Positions) -> bool:
@@ -262,7 +275,7 @@ def _is_circle(places: Positions) -> bool:
 
 def _in_groups(partition: Partition, order: Sequence[int]) -> Positions:
     """Return places on a circle with a gap after each group, and the first group at the top."""
-    sides, last = partition.sides, len(partition.groups)
+    sides, last = partition.group_indices, len(partition.groups)
     slots = {device: at + _GAP * sides.get(device, last) for at, device in enumerate(order)}
     whole, top = slots[order[-1]] + 1 + _GAP, (len(partition.groups[0]) - 1) / 2
     turns = (math.tau * (slots[device] - top) / whole for device in range(len(order)))

@@ -22,15 +22,15 @@ from emulators.visualization.shapes import (
 from emulators.visualization.tiles import (
     Rows,
     badge,
+    draw_wrapped_text,
     fitted,
     flowed,
     lit,
     room_for,
     words,
-    wrapped,
 )
 
-FEW, SOME = 6, 12
+FEW, MAX_MEDIUM_NETWORK = 6, 12
 """Up to so many devices show all their marks, and their first ones."""
 WIDE, NARROW, FLAT = 11.8, 7.3, 18.0
 """The widths of cards. In a flat one the marks stand side by side."""
@@ -81,7 +81,7 @@ def entries_of(face: Face, width: float, company: Company) -> list[Entry]:
         word = face.condition if face.condition.startswith(flag) else flag
         entries.append(Entry(_ALARM, badge(word, width, ALARMS[flag], bold=True)))
     if face.kind:
-        entries.append(Entry(_STATUS, wrapped(face.kind, width, "muted", most=2)))
+        entries.append(Entry(_STATUS, draw_wrapped_text(face.kind, width, "muted", most=2)))
     marks = sorted(face.marks, key=lambda mark: (mark.kind != "role", mark.kind != _HOLDS))
     is_early = [mark.kind in ("role", _HOLDS) for mark in marks]
     entries += [Entry(mark.kind, rows_of(mark, width, company)) for mark in marks]
@@ -89,13 +89,13 @@ def entries_of(face: Face, width: float, company: Company) -> list[Entry]:
     if face.condition and not is_said and not face.condition.startswith(tuple(alarms)):
         is_inside = "inside" in face.flags
         said = face.condition if room_for(face.condition) <= width else face.condition.split()[0]
-        rows = wrapped(said, width, "inside" if is_inside else "muted", is_inside)
+        rows = draw_wrapped_text(said, width, "inside" if is_inside else "muted", is_inside)
         kind = _WAITS if "waiting" in face.flags and not is_inside else _STATUS
         entries.insert(len(entries) - is_early.count(False), Entry(kind, rows))
     if face.text:
-        entries.append(Entry("text", wrapped(face.text, width, most=4)))
+        entries.append(Entry("text", draw_wrapped_text(face.text, width, most=4)))
     for change in face.changes:
-        entries.append(Entry("text", tuple(map(lit, wrapped(change, width, most=2)))))
+        entries.append(Entry("text", tuple(map(lit, draw_wrapped_text(change, width, most=2)))))
     return entries
 
 
@@ -136,13 +136,13 @@ def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows
         whole = (way(chosen, width, counts) for width in widths)
         return (*whole, *dict.fromkeys(folded)) if kinds else ()
 
-    widths = (NARROW, WIDE, FLAT) if FEW < count <= SOME else (WIDE, NARROW, FLAT)
+    widths = (NARROW, WIDE, FLAT) if FEW < count <= MAX_MEDIUM_NETWORK else (WIDE, NARROW, FLAT)
     front = ways(range(len(kinds)), widths)
     if count <= FEW:
         late = [at for at, kind in enumerate(kinds) if kind == "values"][_MOST_VALUES:]
         usual = [at for at in range(len(kinds)) if at not in late]
         return front, ways(usual, widths) if late else front
-    if count <= SOME:
+    if count <= MAX_MEDIUM_NETWORK:
         early = sum(kind in (_ALARM, _STATUS, _WAITS, "role", _HOLDS) for kind in kinds)
         first = range(min(len(kinds), early + 1))
         return front, ways([at for at in first if kinds[at] != _WAITS] or first, widths, False)
@@ -208,7 +208,7 @@ def _cross(x: float, y: float, reach: float, ink: str, width: float) -> list[Sha
     return [Shape("line", tuple(round(part, 2) for part in at), ink, width=width) for at in ends]
 
 
-def in_words(view: DeviceView) -> str:
+def describe_card(view: DeviceView) -> str:
     """Return all that the card of a device says, as a text."""
     said = [view.name, view.condition, "liar" * ("liar" in view.flags), view.text]
     for mark in view.marks:

@@ -46,7 +46,7 @@ class ChangedAttributes:
         ]
 
 
-def line_of_attribute(view: DeviceView, name: str) -> int | None:
+def find_attribute_line(view: DeviceView, name: str) -> int | None:
     """Return the line of a device's state that a table shows under a name, unless that's a mark."""
     attribute = None if view.marks else _attributes(view.state, view.changed).get(name)
     return None if attribute is None else attribute.line

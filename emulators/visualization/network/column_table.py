@@ -39,7 +39,7 @@ from emulators.visualization.network.table_rows import (
     value_tile,
 )
 from emulators.visualization.network.table_survey import STATUS, ColumnKey, TableSurvey, columns_in
-from emulators.visualization.tiles import LINE, Rows, Tile, fitted, room_for, shifted, words
+from emulators.visualization.tiles import LINE, Rows, Tile, fitted, room_for, shift_shapes, words
 
 _SMALLEST_RADIUS = 0.68
 _ROW_GAP = 0.15
@@ -126,7 +126,7 @@ def _table(
             continue
         conflict = first_conflict(logs) if is_focused and logs and logs[0].numbers else None
         heading = _heading(column, logs, layout, conflict)
-        headings += shifted(heading.shapes, column.left, 0)
+        headings += shift_shapes(heading.shapes, column.left, 0)
         # Cells fill their column from the left, and the rest of it is room to grow.
         right = column.left + (heading.width if column.key.kind == "cells" else column.width)
         if layout and conflict is not None and conflict in layout.indices:
@@ -174,7 +174,7 @@ def _heading(
     if kind == "cells":
         return words(fitted(name, column.width), "muted")
     title = words(fitted(name, column.width), "muted", anchor="middle")
-    return Tile(column.width, LINE, shifted(title.shapes, (column.width - title.width) / 2, 0))
+    return Tile(column.width, LINE, shift_shapes(title.shapes, (column.width - title.width) / 2, 0))
 
 
 @lru_cache(maxsize=2048)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from emulators.visualization.network.layout import NetworkPicture, em_of
+from emulators.visualization.network.layout import NetworkPicture, choose_font_size
 
 _STEP = 2
 """Pixels between two sizes that are tried."""
 
 
-class TypeSize:
+class FontSizeChooser:
     """Chooses the largest letters that fold no more than the `least` do.
 
     Within one frame the letters never grow again, so that the picture keeps still.
@@ -21,12 +21,12 @@ class TypeSize:
         self._frame: object = None
         self._em = 0.0
 
-    def fitted(
+    def choose(
         self, width: float, height: float, wanted: float, lay_out: Callable[[float], NetworkPicture]
     ) -> tuple[float, NetworkPicture]:
         """Return the size of the letters in a frame of so many pixels, and the picture in them."""
         if self._frame != (width, height, wanted):
-            self._frame, self._em = (width, height, wanted), em_of(width, height, wanted)
+            self._frame, self._em = (width, height, wanted), choose_font_size(width, height, wanted)
         em, best = self._em, lay_out(self._em)
         while best.folded and em > self._least:
             em = max(self._least, em - _STEP)

@@ -20,7 +20,7 @@ from emulators.visualization.network.column_table import ColumnTables
 from emulators.visualization.network.mark_table import Table
 from emulators.visualization.network.mark_tiles import legend_of_cells, length_of
 from emulators.visualization.network.score_tile import tile_of_score
-from emulators.visualization.partitions import Groups, partition_of
+from emulators.visualization.partitions import Groups, combine_splits
 from emulators.visualization.tiles import Tile
 
 _RADIUS = 1.3
@@ -70,7 +70,7 @@ def _shape_of(edges: tuple[tuple[int, int], ...]) -> tuple[bool, bool]:
     return all(reaches_all), any(reaches_all)
 
 
-class LaneBoards:
+class LaneBoardBuilder:
     """Makes the boards of the steps of one run, whose `steps` may be known beforehand.
 
     Once a step `needs_network`, the run has no table any more, so that the picture keeps its form.
@@ -85,7 +85,7 @@ class LaneBoards:
         for step in known:
             self._remember_footer(step)
 
-    def of(self, step: Step, lanes: Sequence[int] = ()) -> LaneBoard | None:
+    def build(self, step: Step, lanes: Sequence[int] = ()) -> LaneBoard | None:
         """Return the board of a step with its devices in the order of the diagram's `lanes`.
 
         Return None if the run needs the network.
@@ -98,7 +98,7 @@ class LaneBoards:
         tables = self._tables.of(step)
         radius = max([_RADIUS, *(table.radius for table in tables)])
         guilty = step.failure.devices if step.failure and step.is_focused else ()
-        partition = partition_of(step.network.splits, count)
+        partition = combine_splits(step.network.splits, count)
         return LaneBoard(
             discs=tuple(
                 disc_of(view, radius, view.index == step.actor, view.index in guilty)

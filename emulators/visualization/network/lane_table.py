@@ -54,7 +54,7 @@ def table_height(board: LaneBoard, table: Table) -> float:
     return _ROWS_TOP + len(board.order) * (table.pitch + _ROW_AIR) + score + _EDGE
 
 
-def comfortable_height(board: LaneBoard) -> float:
+def measure_comfortable_height(board: LaneBoard) -> float:
     """Return the height at which the lowest table has some air between its rows."""
     lowest = min(table_height(board, table) for table in board.tables)
     return lowest + len(board.order) * _COMFORTABLE_AIR
@@ -174,7 +174,7 @@ class LaneTable(DevicePicture):
 
     def _put_partition(self, can_heal: bool) -> None:
         """Draw a line between groups. Heal stands on the first, or else above the discs."""
-        sides = Partition(self._board.groups).sides
+        sides = Partition(self._board.groups).group_indices
         grouped = [device for device in self._board.order if device in sides]
         borders = [
             self.centers[upper].y + self._pitch / 2

@@ -57,12 +57,12 @@ _DIVIDER = 1.9
 _ZERO = Tile(2.2, 1.2, (Shape("text", (1.1, 0.6), "muted", "", "id 0", anchor="middle"),))
 
 
-def positions(count: int, layout: str = "circle") -> tuple[tuple[float, float], ...]:
+def compute_positions(count: int, layout: str = "circle") -> tuple[tuple[float, float], ...]:
     """Return positions of `count` devices in a unit square: a circle, line, star or grid."""
     return TopologyGraph(count, layout, ()).layout[:count] or tuple(circle(count))
 
 
-def em_of(width: float, height: float, least: float) -> float:
+def choose_font_size(width: float, height: float, least: float) -> float:
     """Return the size of letters in a frame of so many pixels. They grow more slowly than it."""
     return max(round(least), math.floor(math.sqrt(16 * min(width / 34, height / 30))))
 
@@ -91,7 +91,7 @@ class NetworkPicture(DevicePicture):
         time: float = 0,
         can_heal: bool = False,
     ) -> None:
-        sheet = Sheet(Box(0, 0, *size).grown(-_EDGE))
+        sheet = Sheet(Box(0, 0, *size).inflate(-_EDGE))
         super().__init__(sheet, board.stage.radius, timers)
         self._can_heal = can_heal
         self._board, self._stage = board, board.stage
@@ -170,7 +170,7 @@ class NetworkPicture(DevicePicture):
         if not self._can_heal:
             return name.width
         place = Box(x + name.width + 0.6, middle - HEAL.height / 2, HEAL.width, HEAL.height)
-        self.heal = place.moved_into(self._sheet.whole.grown(0.2))
+        self.heal = place.clamp_to(self._sheet.whole.inflate(0.2))
         self._sheet.put(HEAL, self.heal.x, self.heal.y)
         return name.width + 0.6 + HEAL.width
 
@@ -295,7 +295,7 @@ class NetworkPicture(DevicePicture):
             shapes = scaled_disc(self._disc(index), radius / usual) if is_whole else dot
             sheet.front.append(Piece(shapes, center, box, index))
             if len(cards) <= MOST_DISCS:
-                sheet.taken.append(box.grown(RIM))
+                sheet.taken.append(box.inflate(RIM))
             if index == selected or (not is_whole and index in self._front):
                 sheet.front.append(Piece([Shape("disc", (0, 0, radius + 0.45), "text")], center))
 

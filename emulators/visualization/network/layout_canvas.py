@@ -48,9 +48,9 @@ class Sheet:
 
     def is_free(self, box: Box, lines: Sequence[Line] = ()) -> bool:
         """Return whether a box is inside the frame, and covers nothing, nor one of some lines."""
-        if not box.is_inside(self.frame.grown(0.01)) or any(map(box.overlaps, self.taken)):
+        if not box.is_inside(self.frame.inflate(0.01)) or any(map(box.overlaps, self.taken)):
             return False
-        around = box.grown(0.15)
+        around = box.inflate(0.15)
         return not any(crosses(line, around) for line in lines)
 
     def put(self, tile: Tile, x: float, y: float, owner: int = -1) -> None:

@@ -17,7 +17,7 @@ from emulators.visualization.network.mark_table import Table
 from emulators.visualization.network.placement import MOST_DISCS
 from emulators.visualization.partitions import Groups, Partition
 from emulators.visualization.shapes import Box, Point, arrow_head, distance_to_line
-from emulators.visualization.tiles import shifted
+from emulators.visualization.tiles import shift_shapes
 
 _MOST_PILLS, _MOST_PLAIN, _MOST_FLIGHTS = 4, 12, 200
 _PARTS = 40
@@ -44,7 +44,7 @@ class Flight(NamedTuple):
     row: int
 
 
-class Way(NamedTuple):
+class Curve(NamedTuple):
     """A curve between two devices."""
 
     start: Point
@@ -54,7 +54,7 @@ class Way(NamedTuple):
     @property
     def is_bent(self) -> bool:
         """Whether the way is no straight line."""
-        return math.dist(self.control, self.start.part_way(self.end, 0.5)) > 0.1
+        return math.dist(self.control, self.start.interpolate(self.end, 0.5)) > 0.1
 
     def at(self, share: float, aside: float = 0.0) -> Point:
         """Return the point after a share of the way, and so far to the right of it."""
@@ -77,7 +77,7 @@ def _size(saying: Saying) -> Point:
 
 
 def _tie_between(point: Point, box: Box) -> Line:
-    return point, Box(*point, 0, 0).moved_into(box.grown(-0.4)).center
+    return point, Box(*point, 0, 0).clamp_to(box.inflate(-0.4)).center
 
 
 class LinkLayout:
@@ -93,10 +93,10 @@ class LinkLayout:
         token: Sequence[Shape],
         groups: Groups = (),
     ) -> None:
-        self._sides = Partition(groups).sides
+        self._sides = Partition(groups).group_indices
         self._sheet, self._centers, self._radius, self._table = sheet, centers, radius, table
         self._pills, self._token = pills, token
-        self._obstacles = [box.grown(-0.3) for box in sheet.taken]  # the discs and the texts
+        self._obstacles = [box.inflate(-0.3) for box in sheet.taken]  # the discs and the texts
         self._said: set[str] = set()
         self._lines: list[Line] = []
         self._crosses: list[Point] = []
@@ -134,7 +134,7 @@ class LinkLayout:
                     self._pill(row, saying, box, ink, None)
                     break
 
-    def course(self, source: int, destination: int) -> tuple[Way, float]:
+    def course(self, source: int, destination: int) -> tuple[Curve, float]:
         """Return the way between two devices, and the share of it at which a message is lost."""
         lost = Link(source, destination, Shape("curve", ()), "cross", 0.6)
         return self._way(source, destination, _BENDS), self._up_to_border(lost).reach
@@ -145,7 +145,7 @@ class LinkLayout:
         destination: int,
         bends: Sequence[float],
         used: Sequence[Point] | None = None,
-    ) -> Way:
+    ) -> Curve:
         """Return the way between two devices: an arc where others stand in between.
 
         An arrow also avoids cards, and the control points that others between them have `used`.
@@ -156,24 +156,24 @@ class LinkLayout:
             inward = Point(left + width / 2 + 0.01, top + height / 2 + 0.02)
             if table:
                 inward = Point(start.x, top) if table.is_row else Point(left, start.y)
-            out = Way(start, start.towards(inward, 0.5), start.towards(inward, 1))
+            out = Curve(start, start.move_towards(inward, 0.5), start.move_towards(inward, 1))
             if destination != source:
-                return Way(out.at(rim), out.at(rim + 1.4), out.at(rim + 2.8))
-            return Way(
+                return Curve(out.at(rim), out.at(rim + 1.4), out.at(rim + 2.8))
+            return Curve(
                 out.at(0.8 * rim, 0.6 * rim), out.at(rim + 3.6), out.at(0.8 * rim, -0.6 * rim)
             )
         end = self._centers[destination]
-        length, control = math.dist(start, end), start.part_way(end, 0.5)
+        length, control = math.dist(start, end), start.interpolate(end, 0.5)
         if not table and any(bends):
-            control = self._around(Way(start, control, end), bends, used)
+            control = self._around(Curve(start, control, end), bends, used)
         elif table and not table.is_row:
             depth = min(2 * (start.x - left) - 2, 3.5 + 0.5 * length)
             control = Point(start.x - depth / (1 + 0.4 * len(used or ())), control.y)
         elif table and (used or length > 1.5 * table.size[0]):
             control = Point(control.x, start.y - min(2 * (start.y - top) - 3, 2.5 + 0.33 * length))
-        return Way(start.towards(control, rim), control, end.towards(control, rim))
+        return Curve(start.move_towards(control, rim), control, end.move_towards(control, rim))
 
-    def _around(self, line: Way, bends: Sequence[float], used: Sequence[Point] | None) -> Point:
+    def _around(self, line: Curve, bends: Sequence[float], used: Sequence[Point] | None) -> Point:
         """Return the control point of a way that passes no other disc.
 
         If it can, the way crosses no card, and after that it keeps off the ways that are `used`.
@@ -186,7 +186,7 @@ class LinkLayout:
         best = controls[0]
         least_cost = math.inf
         for control in controls:
-            way = Way(start, control, end)
+            way = Curve(start, control, end)
             lines = way.lines
             gaps = (distance_to_line(center, *part) for center in near for part in lines)
             is_inside = Box.around(way.at(0.5), 0.4, 0.4).is_inside(self._sheet.frame)
@@ -204,7 +204,7 @@ class LinkLayout:
                 least_cost = cost
         return best
 
-    def _line(self, link: Link) -> Way:
+    def _line(self, link: Link) -> Curve:
         """Draw a link with its head, and return its way."""
         used = self._controls.setdefault(frozenset((link.source, link.destination)), [])
         way, pen = (
@@ -213,14 +213,14 @@ class LinkLayout:
         )
         used += [way.control] if link.head else []
         reach = 1.0 if link.source == link.destination else link.reach
-        tip, control = way.at(reach), way.start.part_way(way.control, reach)
+        tip, control = way.at(reach), way.start.interpolate(way.control, reach)
         size = min(1.1 if link.head == "solid" else 0.75, 0.5 + 0.5 * math.dist(control, tip))
-        end = tip.towards(control, 0.6 * size) if link.head == "solid" else tip
+        end = tip.move_towards(control, 0.6 * size) if link.head == "solid" else tip
         shapes = [replace(pen, at=(*way.start, *control, *end))]
         if link.head == "open":  # so that no channel shows between its dots
             shapes.insert(0, replace(shapes[0], ink="surface", dash=""))
         if reach < 1:
-            rest = (*tip, *way.control.part_way(way.end, reach), *way.end)
+            rest = (*tip, *way.control.interpolate(way.end, reach), *way.end)
             shapes.append(replace(pen, at=rest, width=0.1, opacity=0.35))
         (x, y), left, right = arrow_head(tip, control, size)
         if link.head == "cross":
@@ -234,19 +234,19 @@ class LinkLayout:
             shapes.append(Shape("line", (*left, x, y, *right), pen.ink, width=0.17))
         self._sheet.back.append(Piece(shapes))
         if link.head:
-            self._sheet.taken.append(Box.around(tip.towards(control, 0.2), 1.2, 1.2))
+            self._sheet.taken.append(Box.around(tip.move_towards(control, 0.2), 1.2, 1.2))
         return way
 
     def _near(
         self,
-        way: Way,
+        way: Curve,
         shares: Sequence[float],
         gaps: Sequence[float],
         size: Point,
         lines: Sequence[Line],
     ) -> Box | None:
         """Return a free box beside a way, with a gap to it. A gap below 0 is on the way."""
-        (width, height), middle, own = size, way.start.part_way(way.end, 0.5), way.lines
+        (width, height), middle, own = size, way.start.interpolate(way.end, 0.5), way.lines
         others = [line for line in lines if line not in own]
         outer = (
             -1
@@ -262,7 +262,7 @@ class LinkLayout:
             ):
                 continue
             center = on if gap < 0 else way.at(share, side * (reach + gap))
-            box = Box.around(center, width, height).moved_into(self._sheet.frame)
+            box = Box.around(center, width, height).clamp_to(self._sheet.frame)
             if self._sheet.is_free(box, others if gap < 0 else lines):
                 return box
         return None
@@ -281,7 +281,7 @@ class LinkLayout:
         asides = (0, reach, -reach) if not table else (0,) if table.is_row else (-reach, 0)
         for point, shift, aside in itertools.product(points, shifts, asides):
             center = Point(point.x + aside, point.y + shift)
-            box = Box.around(center, *size).moved_into(sheet.frame)
+            box = Box.around(center, *size).clamp_to(sheet.frame)
             if sheet.is_free(box, lines) and self._is_clear(_tie_between(point, box)):
                 self._tie(point, box, ink)
                 return box
@@ -296,7 +296,7 @@ class LinkLayout:
     def _is_clear(self, line: Line) -> bool:
         return not any(crosses(line, box) for box in self._obstacles)
 
-    def _label(self, link: Link, way: Way, lines: Sequence[Line]) -> None:
+    def _label(self, link: Link, way: Curve, lines: Sequence[Line]) -> None:
         label = link.label
         if label is None or (text := "".join(shape.text for shape in label.shapes)) in self._said:
             return
@@ -338,7 +338,7 @@ class LinkLayout:
                 said.append(pill)
                 self._say(link, way, share)
 
-    def _say(self, link: Link, way: Way, share: float) -> None:
+    def _say(self, link: Link, way: Curve, share: float) -> None:
         """Put as much as has room of what a message says: close to it, far off, or in a corner."""
         sayings = self._pills(link.row).sayings
         is_column = self._table and not self._table.is_row
@@ -359,7 +359,7 @@ class LinkLayout:
                     self._pill(link.row, saying, box, link.pen.ink, way.start)
                     return
         for saying in sayings:
-            box = Box(math.inf, math.inf, *_size(saying)).moved_into(self._sheet.whole)
+            box = Box(math.inf, math.inf, *_size(saying)).clamp_to(self._sheet.whole)
             if box.width <= self._sheet.whole.width and not any(
                 map(box.overlaps, self._sheet.taken)
             ):
@@ -378,21 +378,23 @@ class LinkLayout:
             line,
             *[replace(line, at=(width / 2, 0.8 + _SECOND), text=saying.second)]
             * bool(saying.second),
-            *shifted(marks.shapes, (width - marks.width) / 2, height - marks.height - 0.25),
+            *shift_shapes(marks.shapes, (width - marks.width) / 2, height - marks.height - 0.25),
         ]
         at = Point(x, y)
-        start = source and at.part_way(Point(source.x - width / 2, source.y - height / 2), 0.7)
+        start = source and at.interpolate(Point(source.x - width / 2, source.y - height / 2), 0.7)
         self._sheet.front.append(Piece(shapes, at, box, -1, row, start))
-        self._sheet.taken.append(box.grown(0.2))
+        self._sheet.taken.append(box.inflate(0.2))
 
-    def _flights(self, flights: Sequence[Flight], chosen: int) -> list[tuple[int, Way, float, str]]:
+    def _flights(
+        self, flights: Sequence[Flight], chosen: int
+    ) -> list[tuple[int, Curve, float, str]]:
         """Draw the messages on their way, and return where they are, each with its color.
 
         A message moves up as those before it arrive.
         """
         sheet, aside = self._sheet, self._aside
         is_plain = len(flights) <= _MOST_PLAIN
-        ways: dict[tuple[int, int], Way] = {}
+        ways: dict[tuple[int, int], Curve] = {}
         before, spots = Counter[tuple[int, int]](), []
         for source, destination, row in flights:
             ends, ink = (source, destination), f"device {source}"
@@ -402,7 +404,7 @@ class LinkLayout:
             share = 0.08 + 0.34 / (1 + before[ends] / 3)
             before[ends] += 1
             spot = way.at(share, aside)
-            head = arrow_head(spot.towards(way.at(share + 0.02, aside), 0.5), spot, 1.0)
+            head = arrow_head(spot.move_towards(way.at(share + 0.02, aside), 0.5), spot, 1.0)
             opacity = 1.0 if is_plain or chosen in ends else 0.3
             piece = Piece([Shape("polygon", sum(head, ()), fill=ink, opacity=opacity)])
             piece = Piece(self._token, spot) if self._pills(row).holds else piece

@@ -10,10 +10,10 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.visualization.description import NOBODY, EventRow, Mark, Network, Step
-from emulators.visualization.drawing import Shape, text_width
-from emulators.visualization.network.cards import SOME
+from emulators.visualization.drawing import Shape, measure_text
+from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
 from emulators.visualization.network.mark_tiles import MOST_DOTS, Company, rows_of
-from emulators.visualization.partitions import Partition, partition_of
+from emulators.visualization.partitions import Partition, combine_splits
 from emulators.visualization.shapes import short_texts
 from emulators.visualization.tiles import Tile, below, dot, fitted, flowed, lit, room_for, words
 
@@ -74,9 +74,11 @@ def channels_of(network: Network) -> tuple[Link, ...]:
     is_dense = edges is None or len(edges) > 2 * count
     usual = _pen("lane", 0.07) if is_dense else _pen("muted", 0.1, opacity=0.5)
     if edges is None:
-        edges = tuple(itertools.combinations(range(count), 2) if count <= SOME else ())
-    partition = partition_of(network.splits, count)
-    sides, cuts, links = partition.sides, {*partition.cuts}, []
+        edges = tuple(
+            itertools.combinations(range(count), 2) if count <= MAX_MEDIUM_NETWORK else ()
+        )
+    partition = combine_splits(network.splits, count)
+    sides, cuts, links = partition.group_indices, {*partition.cuts}, []
     for a, b in () if network.ring else edges:
         if a in sides and b in sides and sides[a] != sides[b]:
             links += [] if is_dense else [Link(a, b, replace(usual, dash="dotted"))]
@@ -165,18 +167,18 @@ def messages_of(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[L
 def _one_for_each_channel(at_hand: Sequence[int], rows: Sequence[EventRow]) -> list[int]:
     """Return the last of some messages on each channel, and those that carry a thing."""
     known = [at for at in at_hand if 0 <= at < len(rows)]
-    last = {*{ends_of(rows[at]): at for at in known}.values()}
+    last = {*{get_endpoints(rows[at]): at for at in known}.values()}
     return [at for at in known if at in last or any(one.kind == "holds" for one in rows[at].marks)]
 
 
-def ends_of(row: EventRow) -> tuple[int, int]:
+def get_endpoints(row: EventRow) -> tuple[int, int]:
     """Return the sender and the receiver of a message."""
     source, to = (NOBODY if end is None else end for end in (row.source, row.destination))
     return source, to
 
 
 def _message(row: EventRow, back: int, is_decisive: bool) -> Link:
-    source, to = ends_of(row)
+    source, to = get_endpoints(row)
     if row.kind in ("lose", "undeliverable"):
         label = words("lost" if row.kind == "lose" else "nobody there", "bad", True, "middle")
         return Link(source, to, _pen("bad", 0.22, "dashed"), "cross", 0.6, label, back)
@@ -196,9 +198,9 @@ def _halves(text: str) -> Iterator[Saying]:
 
 
 @lru_cache(maxsize=4096)
-def pill_of(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
+def build_pill(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
     """Return what a message says. Its dots and other marks stand below the text."""
-    measure = partial(text_width, bold=True)
+    measure = partial(measure_text, bold=True)
     long, usual, narrow = (
         short_texts(text, most, measure) for most in (_LONG_PILL, WIDEST_PILL, 11)
     )

@@ -26,9 +26,9 @@ from emulators.visualization.tiles import (
     Tile,
     badge,
     below,
+    draw_wrapped_text,
     flowed,
-    shifted,
-    wrapped,
+    shift_shapes,
 )
 
 _FRAMES = (40.0, 34.5, 31.0, 25.0)
@@ -164,14 +164,14 @@ def _row(
     legend: list[Shape] = []
     keys: list[_Key] = []
     for key in shared:
-        name = below(wrapped(key[1], names - 0.1, "muted", most=2))
+        name = below(draw_wrapped_text(key[1], names - 0.1, "muted", most=2))
         parts = [_part(mark, width - 0.4, company) for mark in _marks(faces, key)]
         height = max(part.height for part in (name, *parts)) + air
         if y + height > highest - LINE:
             continue
         keys.append(key)
         legend.append(Shape("line", (0, y, names + width * len(faces), y), "line", width=0.08))
-        legend += shifted(name.shapes, 0, y + (height - name.height) / 2)
+        legend += shift_shapes(name.shapes, 0, y + (height - name.height) / 2)
         for strip, part in zip(strips, parts, strict=True):
             strip.append(_spot(part, (width - part.width) / 2, y + (height - part.height) / 2))
         y = round(y + height, 2)

@@ -21,13 +21,13 @@ from emulators.visualization.tiles import (
     badge,
     beside,
     dot,
+    draw_wrapped_text,
     fitted,
     flowed,
     lit,
     more,
     room_for,
     words,
-    wrapped,
 )
 
 MOST_DOTS = 8
@@ -64,7 +64,7 @@ def with_area(tile: Tile, mark: Mark) -> Tile:
 def _rows(mark: Mark, width: float, company: Company) -> Rows:
     if mark.kind == "role":
         return parts_of(mark, width, company)
-    name = wrapped("holds" if mark.kind == "holds" else mark.name, width, "muted", most=2)
+    name = draw_wrapped_text("holds" if mark.kind == "holds" else mark.name, width, "muted", most=2)
     if mark.kind != "cells":
         parts = parts_of(mark, width, company)
         if mark.kind == "pips":
@@ -91,7 +91,9 @@ def parts_of(mark: Mark, width: float, company: Company, lines: int = 3) -> Rows
         targets = ", ".join(labels.get(index, str(index)) for index in mark.numbers)
         texts = {"holds": mark.name, "points": f"→ {targets}" if targets else NO_VALUE}
         text = texts.get(mark.kind, mark.text) or NO_VALUE
-        parts = wrapped(text, width, "muted" if text == NO_VALUE else "", text != NO_VALUE, lines)
+        parts = draw_wrapped_text(
+            text, width, "muted" if text == NO_VALUE else "", text != NO_VALUE, lines
+        )
     return tuple(lit(part, mark.changed, 0.25 if mark.kind == "role" else 0.15) for part in parts)
 
 
@@ -122,7 +124,9 @@ def _dots(mark: Mark, width: float, devices: int) -> Rows:
 
 def _pips(count: int, wanted: int, width: float, is_changed: bool) -> Rows:
     text = f"{count} of {wanted}"
-    said = lit(wrapped(text, width, bold=room_for(text, True) <= width, most=1)[0], is_changed)
+    said = lit(
+        draw_wrapped_text(text, width, bold=room_for(text, True) <= width, most=1)[0], is_changed
+    )
     if not wanted:
         return (said,)
     if wanted > MOST_DOTS:

@@ -8,13 +8,13 @@ from itertools import pairwise
 
 from msgspec.structs import replace
 
-from emulators.visualization.drawing import Shape, text_width
+from emulators.visualization.drawing import Shape, measure_text
 from emulators.visualization.network.regions import regions_of
 from emulators.visualization.partitions import Partition
 from emulators.visualization.shapes import Box, Point, distance_to_line
 from emulators.visualization.tiles import fitted
 
-SHORTEST = 3.0
+MIN_STROKE_LENGTH = 3.0
 """Length in em of the shortest stroke that is no slip of the hand."""
 _LOOP = 0.4
 """A stroke is a loop if its ends are closer than this share of its length."""
@@ -41,9 +41,9 @@ class Stroke:
         """Return where the first of some points leads, over enough of them to ignore jitter."""
         end = points[0]
         inner = next((at for at in points if math.dist(end, at) >= _TAIL * self.length), points[-1])
-        return inner.towards(end, _FAR)
+        return inner.move_towards(end, _FAR)
 
-    def groups(
+    def split_devices(
         self, centers: Sequence[Point], radius: float, clients: Collection[int] = ()
     ) -> list[list[int]]:
         """Return the devices on either side, the smaller group first; nothing if one is empty.
@@ -51,7 +51,7 @@ class Stroke:
         A device is on the side of its center. But one of the `clients` whose disc the stroke goes
         through is on neither, and so reaches both.
         """
-        if self.length < SHORTEST:
+        if self.length < MIN_STROKE_LENGTH:
             return []
         lines = [*pairwise(self.completed)]
         sides: dict[bool, list[int]] = {False: [], True: []}
@@ -79,16 +79,16 @@ def _is_left(point: Point, start: Point, end: Point) -> bool:
     return (end.x - start.x) * (point.y - start.y) < (end.y - start.y) * (point.x - start.x)
 
 
-def preview(
+def draw_preview(
     stroke: Stroke, partition: Partition, centers: Sequence[Point], says: str, frame: Box
 ) -> list[Shape]:
     """Return a stroke with the regions of the partition that it would make, and a text by it."""
     regions = regions_of(partition.groups, tuple(centers), frame)
     grounds = [replace(shape, opacity=0.16) for shape in regions if shape.kind == "polygon"]
-    rest = stroke.completed if stroke.length >= SHORTEST else []
+    rest = stroke.completed if stroke.length >= MIN_STROKE_LENGTH else []
     says = fitted(says, frame.width - 1, bold=True)
-    (x, y), width = stroke.points[-1], text_width(says, True) + 1
-    box = Box(x - width / 2, y - 3, width, 1.7).moved_into(frame)
+    (x, y), width = stroke.points[-1], measure_text(says, True) + 1
+    box = Box(x - width / 2, y - 3, width, 1.7).clamp_to(frame)
     return [
         *grounds,
         Shape("line", sum(rest, ()), "bad", width=0.1, dash="dashed", opacity=0.6),

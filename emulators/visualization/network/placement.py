@@ -88,7 +88,7 @@ def _spread(stage: Stage, frame: Box, across: float, down: float) -> Arrangement
         ]
     else:
         centers = [Point(middle.x + x * across, middle.y + y * down) for x, y in places]
-    if len(centers) <= MOST_DISCS and (apart := _apart(centers, stage.radius, frame.grown(-rim))):
+    if len(centers) <= MOST_DISCS and (apart := _apart(centers, stage.radius, frame.inflate(-rim))):
         return Arrangement(apart, stage.radius, ring)
     return Arrangement(centers, max(0.1, min(0.5, (across + down) / (2 * len(centers) or 1))), ring)
 
@@ -102,10 +102,10 @@ def _apart(centers: Sequence[Point], radius: float, room: Box) -> list[Point] | 
             if math.dist(points[a], points[b]) < least:
                 is_calm = False
                 other = Point(points[b].x + 0.01, points[b].y + 0.003 * (b % 5))
-                middle = points[a].part_way(other, 0.5)
+                middle = points[a].interpolate(other, 0.5)
                 for index, point in ((a, points[a]), (b, other)):
-                    box = Box(*middle.towards(point, 0.53 * least), 0, 0)
-                    points[index] = box.moved_into(room).center
+                    box = Box(*middle.move_towards(point, 0.53 * least), 0, 0)
+                    points[index] = box.clamp_to(room).center
         if is_calm:
             return points
     return None
@@ -124,7 +124,7 @@ def beside(center: Point, radius: float, side: Side, size: Sequence[float], fram
         return math.copysign(reach[abs(steps)], steps)
 
     x, y = map(offset, side, size)
-    return Box.around(Point(center.x + x, center.y + y), size[0], size[1]).moved_into(frame)
+    return Box.around(Point(center.x + x, center.y + y), size[0], size[1]).clamp_to(frame)
 
 
 def _card_size(stage: Stage, frame: Box) -> tuple[float, float]:
@@ -161,14 +161,14 @@ def sides_of(
 
     Its own comes first: there a usual card covers nothing, and is far from all others.
     """
-    taken = [Box(*center, 0, 0).grown(stage.radius + RIM) for center in centers]
+    taken = [Box(*center, 0, 0).inflate(stage.radius + RIM) for center in centers]
     size, lines = _card_size(stage, frame), lines_of(stage, centers, ring)
     found, worth = [], 1.0
     for center in centers:
         boxes = {side: beside(center, stage.radius, side, size, frame) for side in _SIDES}
         costs = {}
         for side, box in boxes.items():
-            probe = center.towards(Point(center.x + side[0], center.y + side[1]), 2)
+            probe = center.move_towards(Point(center.x + side[0], center.y + side[1]), 2)
             crowd = sum(1 / (1 + math.dist(probe, other)) for other in centers)
             is_on_line = any(crosses(line, box) for line in lines)
             share = _ON_LINE if is_on_line else _ASKEW if abs(side[0]) == 3 else 1

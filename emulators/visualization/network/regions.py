@@ -24,7 +24,7 @@ _Corner = tuple[Point, int]
 @lru_cache(maxsize=8)
 def regions_of(groups: Groups, centers: tuple[Point, ...], frame: Box) -> tuple[Shape, ...]:
     """Return the grounds of groups, each in another tint, and their borders."""
-    sides = Partition(groups).sides
+    sides = Partition(groups).group_indices
     grounds, borders = [], []
     for device in sorted(sides) if len(centers) <= MOST_SITES else ():
         cell = _cell(device, centers, frame)
@@ -43,7 +43,7 @@ def _cell(device: int, centers: Sequence[Point], frame: Box) -> list[_Corner]:
     corners = (left, top), (right, top), (right, bottom), (left, bottom)
     cell = [(Point(*corner), _EDGE) for corner in corners]
     for other, center in enumerate(centers):
-        middle, across, down = own.part_way(center, 0.5), center.x - own.x, center.y - own.y
+        middle, across, down = own.interpolate(center, 0.5), center.x - own.x, center.y - own.y
         beyond = [(x - middle.x) * across + (y - middle.y) * down - 1e-6 for (x, y), _ in cell]
         clipped: list[_Corner] = []
         for at, (start, neighbor) in enumerate(cell):
@@ -52,7 +52,7 @@ def _cell(device: int, centers: Sequence[Point], frame: Box) -> list[_Corner]:
             if here <= 0:
                 clipped.append((start, neighbor))
             if (here <= 0) != (there <= 0):
-                crossing = start.part_way(cell[following][0], here / (here - there))
+                crossing = start.interpolate(cell[following][0], here / (here - there))
                 clipped.append((crossing, other if here <= 0 else neighbor))
         cell = clipped
     return cell

@@ -20,7 +20,7 @@ from emulators.visualization.network.mark_tiles import (
     width_in_line,
     with_area,
 )
-from emulators.visualization.tiles import LINE, Tile, fitted, lit, room_for, shifted, words
+from emulators.visualization.tiles import LINE, Tile, fitted, lit, room_for, shift_shapes, words
 
 _MARGIN = 0.2
 _ROOM_FOR_REPLACED = 6.0
@@ -117,7 +117,9 @@ def cells_tile(mark: Mark, layout: CellLayout, room: float, is_focused: bool) ->
 
     height = _CAPTIONED_CELL_HEIGHT if layout.captioned else _CELL_HEIGHT
     shapes = [
-        shape for x, tile in placed for shape in shifted(tile.shapes, x, (height - tile.height) / 2)
+        shape
+        for x, tile in placed
+        for shape in shift_shapes(tile.shapes, x, (height - tile.height) / 2)
     ]
     width = round(max(x + tile.width for x, tile in placed), 2)
     return with_area(Tile(width, height, tuple(shapes)), mark)
@@ -130,7 +132,7 @@ def cells_heading(name: str, layout: CellLayout, room: float, conflict: int | No
     If the name covers the first index, the others would puzzle, so only a conflict has one.
     """
     title = words(fitted(name, room - _MARGIN), "muted")
-    shapes = list(shifted(title.shapes, _MARGIN, 0))
+    shapes = list(shift_shapes(title.shapes, _MARGIN, 0))
     free = _MARGIN + title.width + 0.3
     has_all_so_far = True
     for index, left, width in zip(layout.indices, layout.lefts, layout.widths, strict=False):
@@ -142,7 +144,7 @@ def cells_heading(name: str, layout: CellLayout, room: float, conflict: int | No
         if x + number.width > left + width + CELL_GAP / 2:
             has_all_so_far = False
         elif has_all_so_far or is_conflict:
-            shapes += shifted(number.shapes, x, 0)
+            shapes += shift_shapes(number.shapes, x, 0)
     return Tile(_MARGIN + title.width, LINE, tuple(shapes))
 
 

@@ -9,22 +9,22 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.visualization.description import DeviceView, Mark, Step
-from emulators.visualization.marks import NO_VALUE, value_in_words
+from emulators.visualization.marks import NO_VALUE, describe_mark_value
 from emulators.visualization.network.cards import ALARMS
 from emulators.visualization.network.mark_tiles import Company, parts_of, rows_of, with_area
-from emulators.visualization.partitions import partition_of
+from emulators.visualization.partitions import combine_splits
 from emulators.visualization.tiles import (
     Rows,
     Tile,
     badge,
     below,
+    draw_wrapped_text,
     fitted,
     flowed,
     lit,
     more,
     room_for,
     words,
-    wrapped,
 )
 
 ROW_HEIGHTS = {1: 1.6, 2: 2.95, 3: 4.45}
@@ -74,7 +74,7 @@ def device_rows(step: Step) -> tuple[DeviceRow, ...]:
 
 def _troubles(step: Step) -> dict[int, str]:
     """Put into words what the network draws as red lines: who waits for whom, and cut links."""
-    cuts = partition_of(step.network.splits, len(step.devices)).cuts
+    cuts = combine_splits(step.network.splits, len(step.devices)).cuts
     both_ways = [*cuts, *((second, first) for first, second in cuts)]
     waits = step.failure.waits if step.failure else ()
     troubles = {}
@@ -170,7 +170,7 @@ def is_blank(mark: Mark) -> bool:
 def note_rows(mark: Mark, width: float, company: Company) -> Rows:
     """Return a mark with its name, as it stands where it has no column."""
     if mark.kind == "pips":
-        mark = Mark("values", mark.name, value_in_words(mark), changed=mark.changed)
+        mark = Mark("values", mark.name, describe_mark_value(mark), changed=mark.changed)
     return rows_of(mark, width, company)
 
 
@@ -190,7 +190,7 @@ def notes_tile(
         _Note(note_rows(mark, width, company), mark.changed) for mark in marks if not is_blank(mark)
     ]
     if row.text:
-        notes.append(_Note(wrapped(row.text, width, most=lines), is_new=False))
+        notes.append(_Note(draw_wrapped_text(row.text, width, most=lines), is_new=False))
 
     by_importance = sorted(range(len(notes)), key=lambda index: not notes[index].is_new)
     for count in range(len(notes), -1, -1):

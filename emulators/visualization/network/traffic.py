@@ -7,11 +7,11 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.visualization.description import EventRow
-from emulators.visualization.drawing import Shape, text_width
+from emulators.visualization.drawing import Shape, measure_text
 from emulators.visualization.network.layout import NetworkPicture
 from emulators.visualization.network.layout_canvas import Piece
-from emulators.visualization.network.link_layout import Way
-from emulators.visualization.network.links import ends_of
+from emulators.visualization.network.link_layout import Curve
+from emulators.visualization.network.links import get_endpoints
 from emulators.visualization.network.mark_tiles import hexagon
 from emulators.visualization.shapes import Box, Point, arrow_head, short_texts
 
@@ -41,16 +41,16 @@ class Traffic:
 
     def __init__(self, journeys: Sequence[Journey], picture: NetworkPicture) -> None:
         self._journeys, self._picture = journeys[:_MOST], picture
-        channels = {ends_of(journey.row) for journey in self._journeys}
+        channels = {get_endpoints(journey.row) for journey in self._journeys}
         self._courses = {ends: picture.links.course(*ends) for ends in channels}
 
     def at_time(self, time: float) -> tuple[list[Piece], list[Piece]]:
         """Return the ways, which lie behind the devices, and the messages, which lie in front."""
-        ways: dict[Way, Piece] = {}
+        ways: dict[Curve, Piece] = {}
         messages, spots = [], dict[str, tuple[Point, str]]()
         for journey in self._journeys:
             row, share = journey.row, journey.share(time)
-            (way, reach), ink = self._courses[ends_of(row)], f"device {row.source}"
+            (way, reach), ink = self._courses[get_endpoints(row)], f"device {row.source}"
             if journey.is_lost and share > 1:
                 continue
             line = Shape("curve", sum(way, ()), ink, width=0.09, opacity=0.3)
@@ -76,7 +76,7 @@ class Traffic:
         taken: list[Box] = []
         is_legend = self._picture.is_table
         for text, ((x, y), ink) in [*spots.items()][:_MOST_LABELS]:
-            width = text_width(text) + 0.5 + _KEY * is_legend
+            width = measure_text(text) + 0.5 + _KEY * is_legend
             left = sum(box.width + 0.4 for box in taken) + 0.4
             corners = [(x + 0.8, y - 0.7), (x - width - 0.8, y - 0.7)]
             corners += [(x - width / 2, y - 2.2), (x - width / 2, y + 0.8)]
@@ -90,7 +90,7 @@ class Traffic:
 
 def _sign(spot: Point, ahead: Point, ink: str) -> Shape:
     """Return the sign of a message at a spot, which points to one `ahead`."""
-    head = arrow_head(spot.towards(ahead, 0.7), spot, 1.3)
+    head = arrow_head(spot.move_towards(ahead, 0.7), spot, 1.3)
     return Shape("polygon", sum(head, ()), "surface", ink, width=0.06)
 
 
@@ -107,7 +107,7 @@ def _legend(text: str, box: Box, ink: str) -> Piece:
 
 @lru_cache(maxsize=256)
 def _short(text: str, is_legend: bool) -> str:
-    return short_texts(text, _WIDEST_LEGEND if is_legend else _WIDEST_LABEL, text_width)[0]
+    return short_texts(text, _WIDEST_LEGEND if is_legend else _WIDEST_LABEL, measure_text)[0]
 
 
 _CROSS = tuple(Shape("line", (-0.5, -y, 0.5, y), "bad", width=0.28) for y in (0.5, -0.5))

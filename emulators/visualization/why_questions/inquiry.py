@@ -27,7 +27,7 @@ from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import Step
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.marks import marks_of, merged, value_in_words
+from emulators.visualization.marks import describe_mark_value, merge_marks, parse_marks
 from emulators.visualization.why_questions.question_parser import (
     APPEARANCE,
     choose_message_subject,
@@ -125,11 +125,11 @@ def _read_mark(picture: Picture, name: object, device: Any) -> str | None:
     isolation = beside_run(scheduler) if scheduler else nullcontext()
     with isolation, only_reading(device):
         lecture_appearance = picture.marks(device) if picture.marks else None
-        lecture_marks = marks_of(lecture_appearance or {})
-        marks = merged(lecture_marks, marks_of(device.appearance()))
+        lecture_marks = parse_marks(lecture_appearance or {})
+        marks = merge_marks(lecture_marks, parse_marks(device.appearance()))
     for mark in marks:
         if mark.name == name:
-            return value_in_words(mark)
+            return describe_mark_value(mark)
     return None
 
 

@@ -16,7 +16,7 @@ from emulators.inspection.source import parse_expression
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.visualization.description import NOBODY, DeviceView, EventRow, StateLine, Step
-from emulators.visualization.marks import short
+from emulators.visualization.marks import format_mark_value
 
 ValuePath = tuple[Hashable, ...]
 """The names and keys that lead to a value, such as ``("table", 5)``. The path of a local variable
@@ -80,7 +80,7 @@ def parse_device_index(text: str) -> int | None:
 
 
 def _make_syntax_error(text: str) -> UsageError:
-    return UsageError(f"cannot ask about {short(text)!r}; try: {_EXAMPLES}")
+    return UsageError(f"cannot ask about {format_mark_value(text)!r}; try: {_EXAMPLES}")
 
 
 def _parse_serial(digits: str, rows: Sequence[EventRow]) -> int:
@@ -131,7 +131,7 @@ def _parse_value(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subje
     if has_crashed and not suggestion:  # the attribute may have existed before the crash
         return Subject(subjects.VALUE, view.index, path)
     hint = f"did you mean {suggestion}?" if suggestion else f"it has {_format_names(view)}"
-    raise UsageError(f"device {view.index} has no {short(name)} at this step; {hint}")
+    raise UsageError(f"device {view.index} has no {format_mark_value(name)} at this step; {hint}")
 
 
 def _format_names(view: DeviceView) -> str:
@@ -309,4 +309,4 @@ def _format_path(path: ValuePath) -> str:
     for key in keys:
         is_attribute = isinstance(key, str) and key.isidentifier()
         text += f".{key}" if is_attribute else f"[{key!r}]"
-    return short(text)
+    return format_mark_value(text)

@@ -6,7 +6,7 @@ import time
 
 from emulators.base.time_units import seconds
 from emulators.runs.stepping.breakpoints import parse_mark_name
-from emulators.visualization.mark_search import coming_steps, new_marks
+from emulators.visualization.mark_search import find_changed_marks, iter_coming_steps
 from emulators.window.model.run_controller import Walk
 
 _MOST_STEPS, _MOST_SECONDS = 200, 0.6
@@ -20,8 +20,8 @@ def offer_conditions(walk: Walk) -> None:
     marks: dict[str, str] = {}
     types = {row.type for row in walk.maker.lookahead.rows}
     with walk.output.capture():
-        for step, rows in coming_steps(walk.config, stepper):
-            marks |= new_marks(step)
+        for step, rows in iter_coming_steps(walk.config, stepper):
+            marks |= find_changed_marks(step)
             types |= {rows[step.event].type} if step.event >= 0 else set()
             if step.number >= stepper.position + _MOST_STEPS or time.perf_counter() > until:
                 break

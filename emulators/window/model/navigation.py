@@ -18,7 +18,7 @@ from emulators.runs.stepping.undo_history import UndoHistory
 from emulators.runs.verdict import verdict_of
 from emulators.visualization.description import Step
 from emulators.visualization.lookahead import NoChange, result_so_far
-from emulators.visualization.mark_search import new_marks, seek_mark
+from emulators.visualization.mark_search import find_changed_marks, seek_mark
 from emulators.visualization.sentences import names_of
 from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.captured_output import CapturedOutput
@@ -356,7 +356,7 @@ class Navigation:
         position = self.stepper.position
         for number in range(position + 1, position + steps + 1):
             step = self.step_at(number)
-            if step.number == number and (found := new_marks(step).keys() & self._marks):
+            if step.number == number and (found := find_changed_marks(step).keys() & self._marks):
                 return number, min(found)
         return position + steps, ""
 

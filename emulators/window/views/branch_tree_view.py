@@ -20,7 +20,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.visualization.description import EventRow
-from emulators.visualization.network.board import Boards
+from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.layout import NetworkPicture
 from emulators.visualization.network.link_layout import Flight
 from emulators.visualization.network.links import Pill
@@ -215,7 +215,7 @@ def miniature(snapshot: Snapshot, theme: Theme, font: QFont, size: QSize = _MINI
     pixmap = QPixmap(size)
     pixmap.fill(QColor(theme.surface))
     em = size.width() / _ACROSS
-    board = Boards().of(snapshot.step, (), len(snapshot.waiting))
+    board = BoardBuilder().build(snapshot.step, (), len(snapshot.waiting))
     flights = [Flight(message.source, message.destination, 0) for message in snapshot.waiting]
     picture = NetworkPicture(board, (_ACROSS, size.height() / em), flights, lambda row: Pill())
     with QPainter(pixmap) as painter:

@@ -8,7 +8,7 @@ from PyQt6.QtWidgets import QSplitter, QWidget
 
 from emulators.visualization.description import NOBODY
 from emulators.visualization.failure.wording import find_raising_device
-from emulators.visualization.network.lane_table import comfortable_height
+from emulators.visualization.network.lane_table import measure_comfortable_height
 from emulators.window.actions import Actions
 from emulators.window.model.session import Session
 from emulators.window.model.why_navigation import Questions
@@ -272,4 +272,4 @@ class MainArea(QSplitter):
 
     def _least_picture_lines(self) -> float:
         board = self._network.lane_board
-        return _CARD_EDGES + (comfortable_height(board) if board else _LEAST_NETWORK)
+        return _CARD_EDGES + (measure_comfortable_height(board) if board else _LEAST_NETWORK)

@@ -17,15 +17,15 @@ from emulators.base.time_units import ROUND
 from emulators.visualization.description import Step
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import lanes_at
-from emulators.visualization.network.board import Boards
+from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.device_picture import DevicePicture
-from emulators.visualization.network.font_size import TypeSize
-from emulators.visualization.network.lane_board import LaneBoard, LaneBoards
+from emulators.visualization.network.font_size import FontSizeChooser
+from emulators.visualization.network.lane_board import LaneBoard, LaneBoardBuilder
 from emulators.visualization.network.lane_table import LaneTable, fit_table
-from emulators.visualization.network.layout import LAYOUTS, NetworkPicture, positions
+from emulators.visualization.network.layout import LAYOUTS, NetworkPicture, compute_positions
 from emulators.visualization.network.layout_canvas import Piece
 from emulators.visualization.network.link_layout import Flight
-from emulators.visualization.network.links import ends_of, pill_of
+from emulators.visualization.network.links import build_pill, get_endpoints
 from emulators.visualization.network.traffic import Journey, Traffic
 from emulators.visualization.shapes import Box, Point
 from emulators.window.model.session import Session
@@ -56,8 +56,8 @@ class NetworkCanvas(QWidget):
         self._moved: dict[int, Point] = {}
         self._zoom = 1.0
         self._corner = QPointF()
-        self._boards, self._type = Boards(), TypeSize(LEAST_TYPE)
-        self._lane_boards = LaneBoards(session.story.steps if session.story else ())
+        self._boards, self._type = BoardBuilder(), FontSizeChooser(LEAST_TYPE)
+        self._lane_boards = LaneBoardBuilder(session.story.steps if session.story else ())
         self._card_width: int | None = None
         self.lane_board: LaneBoard | None = None
         self.picture: DevicePicture | None = None
@@ -91,8 +91,8 @@ class NetworkCanvas(QWidget):
             self.refresh()
 
     def _forget_run(self) -> None:
-        self._boards = Boards()
-        self._lane_boards = LaneBoards()
+        self._boards = BoardBuilder()
+        self._lane_boards = LaneBoardBuilder()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         self.motion.stop()
@@ -111,7 +111,7 @@ class NetworkCanvas(QWidget):
             return
         lanes = lanes_at(self._session.history.partitions, snapshot.step.rows - 1)
         allows_table = self._card_width is not None and self.layout_name == LAYOUTS[0]
-        self.lane_board = self._lane_boards.of(snapshot.step, lanes) if allows_table else None
+        self.lane_board = self._lane_boards.build(snapshot.step, lanes) if allows_table else None
         self._traffic = None
         self.is_crowded = False
         if not self._lay_out_table(snapshot.step):
@@ -154,9 +154,9 @@ class NetworkCanvas(QWidget):
         flying = session.history.in_transit()
         count = len(step.devices)
         if self.layout_name != LAYOUTS[0]:
-            places = positions(count, self.layout_name)
+            places = compute_positions(count, self.layout_name)
             step = replace(step, network=replace(step.network, places=places, ring=()))
-        board = self._boards.of(step, rows, len(flying), lanes)
+        board = self._boards.build(step, rows, len(flying), lanes)
         if is_in_time := session.playback.time is not None:  # the traffic has all messages
             board, flying = replace(board, messages=(), together=(), acting=(), front=()), []
 
@@ -164,8 +164,8 @@ class NetworkCanvas(QWidget):
             return NetworkPicture(
                 board,
                 (self.width() / em, self.height() / em),
-                [Flight(*ends_of(row), row.row) for row in flying],
-                lambda row: pill_of(rows[row].text, rows[row].marks, count),
+                [Flight(*get_endpoints(row), row.row) for row in flying],
+                lambda row: build_pill(rows[row].text, rows[row].marks, count),
                 rows=step.rows,
                 selected=session.selected_device,
                 together=session.step_filter.broadcasts,
@@ -176,7 +176,7 @@ class NetworkCanvas(QWidget):
             )
 
         wanted = LEAST_TYPE * session.theme.font_scale
-        self.em, picture = self._type.fitted(self.width(), self.height(), wanted, lay_out)
+        self.em, picture = self._type.choose(self.width(), self.height(), wanted, lay_out)
         self.picture = picture
         self.is_crowded = picture.is_cramped or bool(picture.folded) or self.em < wanted - 1
         if self.is_crowded:

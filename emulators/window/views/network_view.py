@@ -19,11 +19,15 @@ from emulators.events.event_text import format_groups
 from emulators.properties.subjects import Subject
 from emulators.scenarios.actions import LINK_BASE
 from emulators.visualization.drawing import Shape
-from emulators.visualization.network.cards import in_words
-from emulators.visualization.network.changed_attributes import line_of_attribute
+from emulators.visualization.network.cards import describe_card
+from emulators.visualization.network.changed_attributes import find_attribute_line
 from emulators.visualization.network.layout_canvas import Piece
-from emulators.visualization.network.partition_gesture import SHORTEST, Stroke, preview
-from emulators.visualization.partitions import Partition, partition_of
+from emulators.visualization.network.partition_gesture import (
+    MIN_STROKE_LENGTH,
+    Stroke,
+    draw_preview,
+)
+from emulators.visualization.partitions import Partition, combine_splits
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.why_questions.question_parser import (
     format_question,
@@ -174,7 +178,7 @@ class NetworkView(NetworkCanvas):
         view = None if mark is None else self._session.device(mark[0])
         if mark is None or view is None:
             return None
-        line = line_of_attribute(view, mark[1])
+        line = find_attribute_line(view, mark[1])
         return make_mark_subject(*mark) if line is None else make_line_subject(view, line)
 
     def _chosen(self) -> tuple[int, list[MessageInTransit]]:
@@ -189,7 +193,7 @@ class NetworkView(NetworkCanvas):
             abouts = (message.about for message in messages[:12])
             return "\n".join([*abouts, "Click to deliver it.", *asks])
         view = self._session.device(index)
-        return "" if view is None else in_words(view)
+        return "" if view is None else describe_card(view)
 
     def tip_at(self, place: QPointF) -> str:
         """Return the text of the tooltip at a position."""
@@ -242,10 +246,10 @@ class NetworkView(NetworkCanvas):
         snapshot, picture = self._session.snapshot, self.picture
         assert snapshot is not None
         assert picture is not None
-        groups = stroke.groups(picture.centers, picture.radius, snapshot.step.clients)
+        groups = stroke.split_devices(picture.centers, picture.radius, snapshot.step.clients)
         splits, count = snapshot.step.network.splits, len(picture.centers)
-        after = partition_of((*splits, tuple(map(tuple, groups))), count)
-        is_new = bool(groups) and after != partition_of(splits, count)
+        after = combine_splits((*splits, tuple(map(tuple, groups))), count)
+        is_new = bool(groups) and after != combine_splits(splits, count)
         return (groups, after) if is_new else ([], Partition())
 
     def _preview(self, stroke: Stroke) -> list[Shape]:
@@ -254,13 +258,13 @@ class NetworkView(NetworkCanvas):
         assert picture is not None
         _, partition = self._partition(stroke)
         labels = [view.label for view in snapshot.devices]
-        says = partition.name(labels) if partition else "no partition"
-        return preview(stroke, partition, picture.centers, says, self.frame)
+        says = partition.format_name(labels) if partition else "no partition"
+        return draw_preview(stroke, partition, picture.centers, says, self.frame)
 
     def _cut(self, stroke: Stroke) -> None:
         if groups := self._partition(stroke)[0]:
             self._session.request("act_as_typed", f"partition {format_groups(groups)}")
-        elif stroke.length >= SHORTEST:
+        elif stroke.length >= MIN_STROKE_LENGTH:
             self._session.noted.emit(f"That line does not separate any more devices. {_HOW}")
 
     # -- the mouse

@@ -21,7 +21,7 @@ from emulators.visualization.diagram.axis import MAX_ZOOM, ScrollingAxis
 from emulators.visualization.diagram.grid import Grid, Viewport, focus_of, grid_of
 from emulators.visualization.diagram.layout import Choices, Diagram
 from emulators.visualization.history import EventIndex
-from emulators.visualization.network.layout import em_of
+from emulators.visualization.network.layout import choose_font_size
 from emulators.visualization.sentences import names_of, words_of
 from emulators.window.views.branch_comparison import BranchComparison
 from emulators.window.widgets.basic import describe_widget
@@ -94,7 +94,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         """The size of the letters in pixels. A narrow diagram keeps the usual ones in a hall."""
         wanted = LEAST_TYPE * self._session.theme.font_scale
         least = max(LEAST_TYPE, min(wanted, self.surface.width() / _LEAST_WIDTH))
-        return em_of(self.surface.width(), self.surface.height(), least)
+        return choose_font_size(self.surface.width(), self.surface.height(), least)
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         if (snapshot.branch, snapshot.position) != self._compared_at:

@@ -135,7 +135,7 @@ class SpaceTimeView(SpaceTimeCanvas):
             return
         grid = self.grid()
         (x, y) = self._point(event.position())
-        if grid.strip and Box(x, y, 0, 0).is_inside(grid.strip_box.grown(0.3)):
+        if grid.strip and Box(x, y, 0, 0).is_inside(grid.strip_box.inflate(0.3)):
             self._toggle_fold()
         elif x >= grid.left:
             self._pressed = event.position()

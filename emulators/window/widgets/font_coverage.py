@@ -15,7 +15,7 @@ from PyQt6.QtGui import QPainter, QTextLayout
 from PyQt6.QtSvg import QSvgGenerator
 from PyQt6.QtWidgets import QApplication, QWidget
 
-from emulators.visualization.missing_glyphs import glyph_warning
+from emulators.visualization.missing_glyphs import format_glyph_warning
 
 _TEXT_ELEMENT = re.compile(r"<text\b[^>]*>(.*?)</text>", re.DOTALL)
 _MARKUP = re.compile(r"<title>.*?</title>|<[^>]*>", re.DOTALL)
@@ -42,7 +42,9 @@ def text_painted_by(widget: QWidget) -> str:
 def font_warning(file_name: str, text: str) -> str:
     """Return a warning if Qt cannot paint all of a text, and otherwise an empty string."""
     missing = [character for character in dict.fromkeys(text) if _lacks_glyph(character)]
-    return glyph_warning(file_name, missing, "install a font that has them, or export to .html")
+    return format_glyph_warning(
+        file_name, missing, "install a font that has them, or export to .html"
+    )
 
 
 def _lacks_glyph(character: str) -> bool:

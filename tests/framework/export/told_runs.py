@@ -24,7 +24,7 @@ from emulators.visualization.failure.wording import (
     promote_failure_to_headline,
 )
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.packing import unpacked
+from emulators.visualization.packing import unpack_description
 from emulators.visualization.step_filter import StepFilter
 from tests.framework.command_line import ROOT
 
@@ -42,7 +42,7 @@ RUNS["violation"] = replace(RUNS["violation"], checks=("mutual_exclusion",))
 
 
 def story_in(html):
-    return unpacked(json.loads(RUN.search(html)[1])["story"], KINDS)
+    return unpack_description(json.loads(RUN.search(html)[1])["story"], KINDS)
 
 
 def page_of(config):

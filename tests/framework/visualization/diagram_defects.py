@@ -5,7 +5,7 @@ It knows nothing of how labels are placed: it measures texts, and recognizes mar
 
 import itertools
 
-from emulators.visualization.drawing import text_width
+from emulators.visualization.drawing import measure_text
 from emulators.visualization.shapes import Box
 
 TEXT_HEIGHT = 1.16
@@ -14,7 +14,7 @@ LARGEST_MARK = 1.7
 
 
 def text_box(shape):
-    width = shape.size * text_width(shape.text, shape.bold)
+    width = shape.size * measure_text(shape.text, shape.bold)
     height = shape.size * TEXT_HEIGHT
     x, y = shape.at
     share = {"start": 0, "middle": 0.5, "end": 1}[shape.anchor]

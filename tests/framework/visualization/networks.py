@@ -14,20 +14,20 @@ from msgspec.structs import replace
 from emulators.course.declaration import Picture, Score
 from emulators.course.layout import LectureLayout, column, row
 from emulators.scenarios.topology import circle
-from emulators.visualization.block_tree import blocks
+from emulators.visualization.block_tree import build_block_tree
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Network, Step
-from emulators.visualization.drawing import text_width
-from emulators.visualization.marks import compared, marks_of
-from emulators.visualization.network.board import Boards
-from emulators.visualization.network.lane_board import LaneBoards
+from emulators.visualization.drawing import measure_text
+from emulators.visualization.marks import flag_changes, parse_marks
+from emulators.visualization.network.board import BoardBuilder
+from emulators.visualization.network.lane_board import LaneBoardBuilder
 from emulators.visualization.network.lane_table import LaneTable, fit_table
-from emulators.visualization.network.layout import NetworkPicture, positions
+from emulators.visualization.network.layout import NetworkPicture, compute_positions
 from emulators.visualization.network.layout_canvas import crosses
-from emulators.visualization.network.link_layout import Flight, Way
-from emulators.visualization.network.links import pill_of
-from emulators.visualization.packing import packed
+from emulators.visualization.network.link_layout import Curve, Flight
+from emulators.visualization.network.links import build_pill
+from emulators.visualization.packing import pack_description
 from emulators.visualization.shapes import Box, Point
-from emulators.visualization.tiles import shifted
+from emulators.visualization.tiles import shift_shapes
 
 HALLS = [(32.2, 27.0), (35.4, 33.0), (42.0, 41.0)]
 """Sizes of the frame in em: in the page and the window at 1280 x 720, and at 1920 x 1080."""
@@ -49,14 +49,16 @@ def network(arrangement, count, dice=random):
         "circle": lambda: circle(count),
         "row": lambda: row(range(count)),
         "column": lambda: column(range(count)),
-        "grid": lambda: positions(count, "grid"),
+        "grid": lambda: compute_positions(count, "grid"),
         "map": lambda: [(dice.random(), dice.random()) for _ in range(count)],
     }
     return Network(tuple(places[arrangement]()))
 
 
 def step_of(appearances, arrangement="circle", **fields):
-    views = (DeviceView(at, str(at), marks=marks_of(said)) for at, said in enumerate(appearances))
+    views = (
+        DeviceView(at, str(at), marks=parse_marks(said)) for at, said in enumerate(appearances)
+    )
     return Step(
         1, 0, devices=tuple(views), network=network(arrangement, len(appearances)), **fields
     )
@@ -64,7 +66,7 @@ def step_of(appearances, arrangement="circle", **fields):
 
 def _all_marks(dice, count):
     log = [(dice.choice(WORDS[:3]), f"term {at // 9}") for at in range(dice.choice((0, 3, 50)))]
-    return marks_of(
+    return parse_marks(
         {
             "role": dice.choice(WORDS),
             "bold": dice.random() < 0.5,
@@ -85,14 +87,14 @@ def busy(seed, count, arrangement):
     for index in range(count):
         flags = dice.choice([(), (), (), ("crashed",), ("liar",), ("inside",)])
         marks = _all_marks(dice, count)
-        marks = compared(_all_marks(dice, count), marks) if index == 1 else marks
+        marks = flag_changes(_all_marks(dice, count), marks) if index == 1 else marks
         condition = "" if flags == ("liar",) else "".join(flags)
         views.append(DeviceView(index, str(index), f"node {index}", flags, condition, marks))
     rows = [
         EventRow(
             *(at, kind, 0, 1, 1, dice.choice(WORDS), 0, at + 1),
             *(dice.randrange(count), dice.randrange(count), "Message"),
-            marks_of(dice.choice([{}, {"holds": "token"}, {"dots": {"knows": [0, 2]}}])),
+            parse_marks(dice.choice([{}, {"holds": "token"}, {"dots": {"knows": [0, 2]}}])),
         )
         for at, kind in enumerate(["send", "send", "send", "receive", "lose"])
     ]
@@ -102,7 +104,7 @@ def busy(seed, count, arrangement):
         *(1, len(rows), 3, 1),
         devices=tuple(views),
         network=network(arrangement, count, dice),
-        blocks=blocks(chains, {}),
+        blocks=build_block_tree(chains, {}),
         failure=failure,
         is_focused=seed % 2 == 0,
     )
@@ -115,8 +117,8 @@ def parted(step, *splits):
 
 
 def picture_of(step, rows=(), flights=(), size=HALLS[1], **options):
-    pills = [pill_of(event.text, event.marks, len(step.devices)) for event in rows]
-    board = Boards().of(step, rows, len(flights))
+    pills = [build_pill(event.text, event.marks, len(step.devices)) for event in rows]
+    board = BoardBuilder().build(step, rows, len(flights))
     return NetworkPicture(board, size, flights, pills.__getitem__, rows=step.rows, **options)
 
 
@@ -126,7 +128,7 @@ def lane_table_of(board, card, **options):
 
 
 def shapes(picture, **wanted):
-    found = (shape for piece in picture.pieces for shape in shifted(piece.shapes, *piece.at))
+    found = (shape for piece in picture.pieces for shape in shift_shapes(piece.shapes, *piece.at))
     return [shape for shape in found if all(getattr(shape, key) == wanted[key] for key in wanted)]
 
 
@@ -135,9 +137,9 @@ def texts(picture):
 
 
 def box_of(text):
-    width = text_width(text.text, text.bold) * text.size
+    width = measure_text(text.text, text.bold) * text.size
     left = text.at[0] - width * {"start": 0, "middle": 0.5, "end": 1}[text.anchor]
-    return Box(left, text.at[1] - text.size / 2, width, text.size).grown(-0.02)
+    return Box(left, text.at[1] - text.size / 2, width, text.size).inflate(-0.02)
 
 
 def defects_of(picture, size):
@@ -151,7 +153,7 @@ def defects_of(picture, size):
         if box.overlaps(other_box):
             defects.append(f"overlap: {shape.text} and {other.text}")
     for disc, (box, shape) in itertools.product(discs, boxes):
-        if box.overlaps(disc.grown(-0.3)) and math.dist(box.center, disc.center) > 0.1:
+        if box.overlaps(disc.inflate(-0.3)) and math.dist(box.center, disc.center) > 0.1:
             defects.append(f"on a disc: {shape.text}")
     return defects
 
@@ -160,20 +162,20 @@ def crossed_marks(picture):
     """Return the names of the marks through which the arrow of a message goes."""
     curves = shapes(picture, kind="curve", opacity=1, dash="")
     arrows = [curve for curve in curves if curve.width > 0.25]
-    ways = [Way(*map(Point, arrow.at[::2], arrow.at[1::2])) for arrow in arrows]
+    ways = [Curve(*map(Point, arrow.at[::2], arrow.at[1::2])) for arrow in arrows]
     lines = [(way.at(part / 12), way.at((part + 1) / 12)) for way in ways for part in range(12)]
     areas = picture.mark_areas()
-    return [name for box, _, name in areas if any(crosses(ln, box.grown(-0.2)) for ln in lines)]
+    return [name for box, _, name in areas if any(crosses(ln, box.inflate(-0.2)) for ln in lines)]
 
 
 def _case(seed, count, arrangement, size):
     step, rows, flights = busy(seed, count, arrangement)
     splits = [((1,), (0, *range(2, count)))] * (seed % 2) + [((0,), (2,))] * (seed % 3 == 0)
     step = parted(step, *splits)
-    pills = [pill_of(event.text, event.marks, count) for event in rows]
+    pills = [build_pill(event.text, event.marks, count) for event in rows]
     pieces = picture_of(step, rows, flights, size, selected=2).pieces
     return {
-        "given": packed((Boards().of(step, rows, len(flights)), pills)),
+        "given": pack_description((BoardBuilder().build(step, rows, len(flights)), pills)),
         "size": size,
         "flights": flights,
         "pieces": to_builtins([piece._asdict() for piece in pieces]),
@@ -182,10 +184,12 @@ def _case(seed, count, arrangement, size):
 
 def _lane_case(seed, count, card):
     step = parted(busy(seed, count, "circle")[0], *[((1,), (0, *range(2, count)))] * (seed % 2))
-    board = LaneBoards().of(replace(step, score=Score(3, 5, "so far") if seed == 4 else None))
+    board = LaneBoardBuilder().build(
+        replace(step, score=Score(3, 5, "so far") if seed == 4 else None)
+    )
     pieces = lane_table_of(board, card, selected=2).pieces
     return {
-        "given": packed(board),
+        "given": pack_description(board),
         "card": card,
         "pieces": to_builtins([piece._asdict() for piece in pieces]),
     }

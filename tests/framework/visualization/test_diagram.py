@@ -9,7 +9,7 @@ from emulators.visualization.description import Focus
 from emulators.visualization.diagram.grid import grid_of
 from emulators.visualization.diagram.labels import Label, Labels, Style, around
 from emulators.visualization.diagram.layout import Choices, Diagram
-from emulators.visualization.drawing import text_width
+from emulators.visualization.drawing import measure_text
 from emulators.visualization.shapes import Box
 from tests.framework.visualization.diagrams import (
     CONFLICT,
@@ -74,7 +74,7 @@ def test_a_message_that_was_changed_says_what_has_arrived():
 
 def test_an_operation_that_was_given_up_has_room_for_its_text():
     diagram = drawn(GIVEN_UP, viewport=PHONE)
-    assert diagram.bars[0].width > text_width("write 101", bold=True)
+    assert diagram.bars[0].width > measure_text("write 101", bold=True)
     assert "not finished" in texts(diagram)
 
 
@@ -130,7 +130,10 @@ def test_a_broadcast_is_one_point_at_which_each_send_can_be_chosen():
 def test_the_ends_of_an_arrow_mean_its_send_and_its_receipt():
     diagram = drawn(story(2, ("send", 1, 0, 1, "Hi"), ("receive", 1)))
     (line,) = diagram.lines
-    assert [diagram.row_at(line.tail.part_way(line.tip, share)) for share in (0.3, 0.7)] == [0, 1]
+    assert [diagram.row_at(line.tail.interpolate(line.tip, share)) for share in (0.3, 0.7)] == [
+        0,
+        1,
+    ]
 
 
 def test_the_current_message_stands_out_and_older_ones_fade():
@@ -188,7 +191,7 @@ def test_an_operation_is_filled_only_while_it_is_at_hand():
 )
 def test_a_label_breaks_after_a_comma_or_before_a_bracket(lines):
     text = " ".join(lines)
-    labels = Labels(Box(0, 0, text_width(text) - 1, 10))
+    labels = Labels(Box(0, 0, measure_text(text) - 1, 10))
     labels.add(Label(text, Style("text"), around(Box(5, 5, 0, 0), 0)))
     assert [shape.text for shape in labels.shapes] == lines
 

@@ -4,8 +4,8 @@ import pytest
 from msgspec.structs import replace
 
 from emulators.visualization.description import Failure, Network
-from emulators.visualization.marks import compared, marks_of
-from emulators.visualization.network.lane_board import LaneBoards, needs_network
+from emulators.visualization.marks import flag_changes, parse_marks
+from emulators.visualization.network.lane_board import LaneBoardBuilder, needs_network
 from tests.framework.visualization.networks import (
     CARDS,
     busy,
@@ -40,16 +40,16 @@ def test_only_a_topology_or_a_crowd_needs_the_network(network, looks, expected):
 
 
 def test_a_run_that_has_needed_the_network_keeps_it():
-    boards, step = LaneBoards(), step_of([{}] * 4)
+    boards, step = LaneBoardBuilder(), step_of([{}] * 4)
     steps = (step, replace(step, network=Network(edges=RING)), step)
-    assert [boards.of(shown) is None for shown in steps] == [False, True, True]
+    assert [boards.build(shown) is None for shown in steps] == [False, True, True]
 
 
 def test_the_columns_of_a_live_run_stay_while_values_come_grow_and_go():
     later = {"role": "leader", "values": {"term": 12}, "cells": {"log": ([("A", "term 1")] * 3, 1)}}
-    boards = LaneBoards()
+    boards = LaneBoardBuilder()
     steps = [step_of([looks] * 5) for looks in (SERVER, later, {"role": "client"}, SERVER)]
-    tables = [lane_table_of(boards.of(step), CARDS[0]) for step in steps]
+    tables = [lane_table_of(boards.build(step), CARDS[0]) for step in steps]
     assert len({shapes(table, kind="text", text="term")[0].at for table in tables}) == 1
     assert len({tuple(table.centers) for table in tables}) == 1
     assert max(table.width for table in tables) - tables[0].width <= 1
@@ -58,16 +58,16 @@ def test_the_columns_of_a_live_run_stay_while_values_come_grow_and_go():
 def test_a_recorded_run_has_room_for_a_later_column_but_does_not_name_it():
     before = step_of([{"values": {"vote": "yes"}}] * 3)
     after = replace(step_of([{"values": {"vote": "yes", "decision": "abort"}}] * 3), number=2)
-    boards = LaneBoards([before, after])
-    first, second = (lane_table_of(boards.of(step), CARDS[0]) for step in (before, after))
+    boards = LaneBoardBuilder([before, after])
+    first, second = (lane_table_of(boards.build(step), CARDS[0]) for step in (before, after))
     assert first.width == second.width
     assert ["decision" in texts(table) for table in (first, second)] == [False, True]
 
 
 def test_marks_with_ever_new_names_do_not_pile_up_as_columns():
-    boards = LaneBoards()
+    boards = LaneBoardBuilder()
     for number in range(50):
-        board = boards.of(step_of([{"values": {f"snapshot {number}": 7}}] * 3))
+        board = boards.build(step_of([{"values": {f"snapshot {number}": 7}}] * 3))
     said = texts(lane_table_of(board, CARDS[0]))
     assert "snapshot 49" in said
     assert "snapshot 0" not in said
@@ -76,15 +76,17 @@ def test_marks_with_ever_new_names_do_not_pile_up_as_columns():
 def test_a_value_that_has_just_changed_is_never_the_one_that_is_folded():
     values = {f"value number {number}": number for number in range(12)}
     step = step_of([{"values": values}] * 6)
-    marks = compared(step.devices[0].marks, marks_of({"values": {**values, "value number 11": 99}}))
+    marks = flag_changes(
+        step.devices[0].marks, parse_marks({"values": {**values, "value number 11": 99}})
+    )
     step = replace(step, devices=(replace(step.devices[0], marks=marks), *step.devices[1:]))
-    assert "99" in texts(lane_table_of(LaneBoards().of(step), CARDS[1]))
+    assert "99" in texts(lane_table_of(LaneBoardBuilder().build(step), CARDS[1]))
 
 
 def test_what_the_network_draws_as_red_lines_is_said_in_words():
     step = parted(step_of([{}] * 5), ((3,), (4,)))
     step = replace(step, failure=Failure("deadlock", (), 1, waits=((0, 1), (0, 2))))
-    said = texts(lane_table_of(LaneBoards().of(step), CARDS[0], can_heal=True))
+    said = texts(lane_table_of(LaneBoardBuilder().build(step), CARDS[0], can_heal=True))
     assert {"waits for 1, 2", "cut from 4", "cut from 3", "Heal"} <= set(said)
 
 
@@ -94,5 +96,5 @@ def test_what_the_network_draws_as_red_lines_is_said_in_words():
 def test_whatever_the_marks_say_no_text_overlaps_or_leaves_the_table(count, card):
     for seed in (0, 1, 2, 4, 5):
         step = parted(busy(seed, count, "circle")[0], ((1,), (0, *range(2, count))))
-        table = lane_table_of(LaneBoards().of(step), card, can_heal=True, selected=0)
+        table = lane_table_of(LaneBoardBuilder().build(step), card, can_heal=True, selected=0)
         assert defects_of(table, table.size) == []

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 from emulators.course.declaration import Picture
 from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, prepared
-from emulators.visualization.network.board import Boards
-from emulators.visualization.network.font_size import TypeSize
+from emulators.visualization.network.board import BoardBuilder
+from emulators.visualization.network.font_size import FontSizeChooser
 from emulators.visualization.network.layout_canvas import crosses
 from emulators.visualization.network.link_layout import Flight
 from tests.framework.visualization.networks import box_of, picture_of, shapes, step_of, texts
@@ -38,7 +38,7 @@ def test_the_type_gets_smaller_before_the_legend_is_left_out():
         return picture_of(STEP, size=(740 / em, 400 / em))
 
     assert "not yet" not in texts(lay_out(22))
-    assert {"not yet", "term 3"} <= {*texts(TypeSize(16).fitted(740, 400, 22, lay_out)[1])}
+    assert {"not yet", "term 3"} <= {*texts(FontSizeChooser(16).choose(740, 400, 22, lay_out)[1])}
 
 
 def test_a_row_of_one_line_says_the_terms_in_short():
@@ -57,7 +57,7 @@ def test_a_crashed_server_keeps_its_term_and_looks_like_no_leader(height):
 
 def test_the_cross_of_a_crash_lies_behind_the_disc_and_its_digit():
     crashed = replace(STEP.devices[0], flags=("crashed",), condition="crashed")
-    (card,) = Boards().of(replace(STEP, devices=(crashed,)), (), 0).cards
+    (card,) = BoardBuilder().build(replace(STEP, devices=(crashed,)), (), 0).cards
     assert [shape.kind for shape in card.disc] == ["line", "line", "disc", "text"]
 
 

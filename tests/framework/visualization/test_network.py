@@ -16,12 +16,12 @@ from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, prepared
 from emulators.visualization.description import EventRow, Failure, Focus
 from emulators.visualization.drawing import Shape
-from emulators.visualization.marks import compared, marks_of
+from emulators.visualization.marks import flag_changes, parse_marks
 from emulators.visualization.network.layout_canvas import Sheet
 from emulators.visualization.network.link_layout import Flight, LinkLayout
-from emulators.visualization.network.links import Link, pill_of
+from emulators.visualization.network.links import Link, build_pill
 from emulators.visualization.shapes import Box, Point
-from emulators.visualization.tiles import wrapped
+from emulators.visualization.tiles import draw_wrapped_text
 from tests.framework.visualization.networks import (
     ARRANGEMENTS,
     HALLS,
@@ -47,7 +47,7 @@ def assert_tidy(seed, count, arrangement, size):
         math.dist(a.center, b.center) >= a.width for a, b in itertools.combinations(discs, 2)
     )
     for index, disc in enumerate(discs):
-        assert [text for box, text in boxes.items() if box.overlaps(disc.grown(-0.3))] == [
+        assert [text for box, text in boxes.items() if box.overlaps(disc.inflate(-0.3))] == [
             str(index)
         ]
 
@@ -90,7 +90,7 @@ def test_a_larger_frame_shows_more_marks():
 
 
 def test_a_text_is_broken_between_words_only():
-    lines = wrapped("a commander in chief", 5)
+    lines = draw_wrapped_text("a commander in chief", 5)
     assert [line.shapes[0].text for line in lines] == ["a", "comma…"]
 
 
@@ -110,7 +110,7 @@ def test_more_than_eight_dots_are_a_bar(count, has_bar):
 
 def test_only_the_new_dot_is_yellow_and_underlined():
     step = step_of([{}] * 4)
-    marks = compared(*(marks_of({"dots": {"knows": known}}) for known in ({2}, {1, 2})))
+    marks = flag_changes(*(parse_marks({"dots": {"knows": known}}) for known in ({2}, {1, 2})))
     views = (replace(step.devices[0], marks=marks), *step.devices[1:])
     picture = picture_of(replace(step, devices=views))
     (ground,), (line,) = shapes(picture, fill="lit"), shapes(picture, kind="line", ink="text")
@@ -161,7 +161,7 @@ def test_devices_and_cards_stay_where_they_are_from_step_to_step():
 
 
 def event(kind, **marks):
-    return EventRow(0, kind, 0, 0, 1, "Hello", 0, 1, 0, 2, "Hello", marks_of(marks))
+    return EventRow(0, kind, 0, 0, 1, "Hello", 0, 1, 0, 2, "Hello", parse_marks(marks))
 
 
 def test_a_lost_message_is_crossed_and_the_decisive_one_is_red():
@@ -239,14 +239,16 @@ def test_devices_that_begin_with_logs_stand_in_a_column():
 
 
 def test_a_log_tells_what_has_been_overwritten_and_what_has_become_final():
-    before, now = (marks_of({"cells": {"log": log}}) for log in ((["A", "B"], 0), (["A", "C"], 1)))
-    (mark,) = compared(before, now)
+    before, now = (
+        parse_marks({"cells": {"log": log}}) for log in ((["A", "B"], 0), (["A", "C"], 1))
+    )
+    (mark,) = flag_changes(before, now)
     assert (mark.replaced, mark.newly_final, mark.new) == ("B", 1, (1,))
 
 
 def test_a_log_names_all_entries_that_it_loses():
-    before, now = (marks_of({"cells": {"log": ([*log], 0)}}) for log in ("ADE", "AF"))
-    assert compared(before, now)[0].replaced == "D, E"
+    before, now = (parse_marks({"cells": {"log": ([*log], 0)}}) for log in ("ADE", "AF"))
+    assert flag_changes(before, now)[0].replaced == "D, E"
 
 
 @pytest.mark.parametrize("arrangement", ["circle", "row", "column"])
@@ -272,7 +274,7 @@ def test_the_marks_of_a_device_are_nearer_to_it_than_to_its_neighbor(size):
     step = replace(step, actor=3, network=replace(step.network, places=places))
     picture = picture_of(step, size=size)
     for area, owner, _ in picture.mark_areas():
-        gaps = [math.dist(at, Box(*at, 0, 0).moved_into(area).center) for at in picture.centers]
+        gaps = [math.dist(at, Box(*at, 0, 0).clamp_to(area).center) for at in picture.centers]
         assert sorted(gaps)[1] > gaps[owner] + 0.5
 
 
@@ -282,6 +284,6 @@ def test_a_message_under_a_card_is_labeled_in_full_past_that_card():
     sheet.taken += [Box(0, 8, 12, 3.9), Box(12.9, 8, 17, 3.9), Box(0, 14.6, 30, 5.4)]  # cards
     sheet.taken += [Box(0, 11, 11, 4), Box(17, 11, 13, 4)]  # discs, and what stands beside them
     centers = [Point(10, 12), Point(17, 12)]
-    layout = LinkLayout(sheet, centers, 1, None, lambda row: pill_of(text, (), 2), ())
+    layout = LinkLayout(sheet, centers, 1, None, lambda row: build_pill(text, (), 2), ())
     layout.draw([], [Link(0, 1, Shape("curve", (), "device 0"), "solid")], [], 0)
     assert [shape.text for piece in sheet.front for shape in piece.shapes if shape.text] == [text]

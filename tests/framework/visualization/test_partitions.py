@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from emulators.visualization.description import EventRow, RunningTimer
 from emulators.visualization.history import EventIndex, lanes_at
-from emulators.visualization.network.board import Boards
-from emulators.visualization.partitions import partition_of
+from emulators.visualization.network.board import BoardBuilder
+from emulators.visualization.partitions import combine_splits
 from emulators.visualization.shapes import Box, Point, distance_to_line
 from tests.framework.visualization.diagrams import HALL, PLAYED, drawn, history_of, story
 from tests.framework.visualization.networks import (
@@ -42,7 +42,7 @@ LOG = {"role": "follower", "values": {"term": 1}, "cells": {"log": ([("A", "term
     ],
 )
 def test_a_partition_has_one_name_however_it_was_made(splits, devices, name):
-    assert partition_of(splits, devices).name([*map(str, range(devices))]) == name
+    assert combine_splits(splits, devices).format_name([*map(str, range(devices))]) == name
 
 
 @pytest.mark.parametrize("arrangement", ARRANGEMENTS)
@@ -51,7 +51,7 @@ def test_a_line_runs_between_devices_of_different_groups_in_every_layout(arrange
     lines = [line.at for line in shapes(picture, kind="line", ink="bad")]
     for one, other in itertools.product(*SPLIT):
         ends = picture.centers[one], picture.centers[other]
-        way = [ends[0].part_way(ends[1], part / 100) for part in range(100)]
+        way = [ends[0].interpolate(ends[1], part / 100) for part in range(100)]
         aways = (distance_to_line(at, Point(*ln[:2]), Point(*ln[2:])) for at in way for ln in lines)
         assert min(aways) < 0.25
     assert texts(picture).count("partition 1 2 | 0 3 4") == 1
@@ -133,7 +133,7 @@ def test_a_partition_that_has_healed_is_named_only_while_its_line_is_seen():
 
 def test_a_table_keeps_the_order_of_the_lanes_after_healing():
     lanes = lanes_at(history_of(PLAYED).partitions, 8)
-    board = Boards().of(step_of([LOG] * 5, "column"), (), 0, lanes)
+    board = BoardBuilder().build(step_of([LOG] * 5, "column"), (), 0, lanes)
     assert [*board.stage.order] == drawn(PLAYED, 8).grid.lanes == [1, 2, 0, 3, 4]
 
 
@@ -151,7 +151,9 @@ def test_messages_that_are_lost_at_one_place_share_a_cross():
         for at, ends in enumerate([(0, 3), (4, 0)])
     ]
     step = parted(replace(step_of([LOG] * 5, "column"), rows=2), ((0, 1), (2, 3, 4)))
-    narrow = Boards().of(step, rows, 0).tables[0].size[0] + 6.11  # All arcs run close together.
+    narrow = (
+        BoardBuilder().build(step, rows, 0).tables[0].size[0] + 6.11
+    )  # All arcs run close together.
     assert len(shapes(picture_of(step, rows, size=(narrow, 27.0)), kind="line", width=0.28)) == 2
 
 

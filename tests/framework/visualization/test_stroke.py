@@ -15,7 +15,7 @@ RING = [
 
 
 def groups(points, centers=COLUMN, clients=()):
-    return Stroke([Point(*point) for point in points]).groups(centers, 1.3, clients)
+    return Stroke([Point(*point) for point in points]).split_devices(centers, 1.3, clients)
 
 
 def around(center, radius, turns):

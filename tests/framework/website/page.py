@@ -5,7 +5,7 @@ import shlex
 
 from emulators.visualization.description import EventRow, RequestView, Step
 from emulators.visualization.device_menu import Offer
-from emulators.visualization.packing import unpacked
+from emulators.visualization.packing import unpack_description
 from emulators.visualization.story import Story
 from emulators.website import answer
 from emulators.website.site_page import Playing
@@ -31,11 +31,11 @@ def data_of(outcome):
 
 
 def story(outcome):
-    return unpacked(data_of(outcome)["story"], [Story, Step, EventRow])
+    return unpack_description(data_of(outcome)["story"], [Story, Step, EventRow])
 
 
 def playing(outcome):
-    return unpacked(data_of(outcome)["playing"], [Playing, Offer, RequestView])
+    return unpack_description(data_of(outcome)["playing"], [Playing, Offer, RequestView])
 
 
 def lines_of(why):

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from emulators.visualization.description import Part, Step
-from emulators.visualization.packing import unpacked
+from emulators.visualization.packing import unpack_description
 from emulators.visualization.sentences import plain
 from emulators.visualization.story import Story
 from emulators.website import answer
@@ -182,7 +182,7 @@ def test_the_step_of_a_failure_does_not_repeat_it_with_what_its_device_logs(tmp_
     (tmp_path / "exercise19.py").write_text(hasty, "utf-8")
     options = "--lecture 19 --algorithm TwoPhaseCommit --type async --devices 4 --seed 1"
     told = data_of(do(f"--exercises '{tmp_path}' {options} --check validity"))["story"]
-    headed = unpacked(told, [Story, Step, Part]).headed
+    headed = unpack_description(told, [Story, Step, Part]).headed
     assert "commits, but" in plain(headed.sentence)
     assert "receives Commit" in plain(headed.above)
     assert "committed" not in plain(headed.above)

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.scenarios.network import Network
-from emulators.visualization.block_tree import Block, rows_of
+from emulators.visualization.block_tree import Block, assign_rows
 from tests.framework.command_line import command
 from tests.framework.window.walking import TALK, Heard, config, settled, started
 from tests.running import SOLUTIONS
@@ -245,7 +245,7 @@ def test_a_change_is_said_in_short(begin, old, new, said):
 
 def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
     tree = [Block("a", "", 0, -1), Block("b", "a", 1, 0), Block("c", "a", 1, 2, (2,))]
-    assert rows_of([*tree, Block("d", "c", 2, 0, (0,))]) == {"a": 0, "c": 0, "d": 0, "b": 1}
+    assert assign_rows([*tree, Block("d", "c", 2, 0, (0,))]) == {"a": 0, "c": 0, "d": 0, "b": 1}
 
 
 @pytest.mark.sampled(every=4)

@@ -60,7 +60,7 @@ def arrow(shown, serial):
     view = shown.spacetime
     view.grab()
     line = next(line for line in view.picture.lines if line.arrow.message == serial)
-    places = (line.tail.part_way(line.tip, share / 10) for share in range(3, 9))
+    places = (line.tail.interpolate(line.tip, share / 10) for share in range(3, 9))
     is_on_it = (serial, line.arrow.start)
     found = (
         at for at in places if (view.picture.message_at(at), view.picture.row_at(at)) == is_on_it

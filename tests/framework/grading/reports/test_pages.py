@@ -21,7 +21,7 @@ from emulators.grading.reports import class_page, html_page
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Verdict
-from emulators.visualization.packing import packed
+from emulators.visualization.packing import pack_description
 from tests.framework.command_line import ROOT, command
 
 FIRST = Case("first", "The first holds.", print, "Gossip", points=2, hint="who begins?")
@@ -34,7 +34,7 @@ RAISED = (
 
 
 def failed(case, happened, hint=""):
-    played = {"story": packed((happened, "exercise1.py"))}
+    played = {"story": pack_description((happened, "exercise1.py"))}
     run = Evidence("Gossip, async", (happened,), Path("results/ida/run.jsonl"), played=played)
     return Verdict(case, Outcome.FAILED, happened, hint=hint, evidence=run)
 
