@@ -44,11 +44,11 @@ def _record_for_notebook(run: "EmulatorStub") -> None:
 
 def _notebook_html(run: "EmulatorStub") -> str:
     """Return the HTML that shows a run in a notebook. The imports are lazy, for a fast start."""
-    from emulators.export.notebook_cell import notebook_html
+    from emulators.export.notebook_cell import render_notebook_html
     from emulators.simulation.simulation import Simulation
 
     assert isinstance(run, Simulation)
-    return notebook_html(run)
+    return render_notebook_html(run)
 
 
 # The simulation lies below `export` and cannot import it, so it gets these functions from here.

@@ -29,7 +29,7 @@ from emulators.__main__ import main as run_command
 from emulators.base.device_names import device_name
 from emulators.visualization.description import Mark, Step
 from emulators.visualization.marks import describe_mark_value
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from emulators.window.main_window import MainWindow
 
 _TIMEOUT_MS = 30_000
@@ -186,7 +186,7 @@ class ScenePlayer:
 
     def _check_key_moment(self, sentence: str) -> None:
         key_moment = self._step.key_moment
-        shown = None if key_moment is None else plain(key_moment.sentence)
+        shown = None if key_moment is None else to_plain_text(key_moment.sentence)
         if shown != sentence:
             raise SceneError(f"the key moment is {shown!r}, not {sentence!r}")
         self._check_headline(sentence)

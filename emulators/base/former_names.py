@@ -632,7 +632,7 @@ MOVED = {
     "explore.search.local_states": "explore.search.graphs explore.search.round_based",
     "explore.search.strategies": "simulation.memory",
     "export.formats": "export.html_page export.notebook_cell export.repeated_run "
-    "export.text_formats",
+    "export.text_formats export.svg_diagram",
     "export.run_data": "visualization.sentences properties.describe_violations export.event_table "
     "runs.verdict",
     "grading.batch.isolated_process": "grading.batch.supervision",
@@ -694,8 +694,10 @@ MOVED = {
     "stress.repetition": "stress.size",
     "stress.series": "stress.series_runner",
     "todo": "course.unfinished inspection.class_source inspection.fingerprints",
+    "visualization.diagram.labels": "visualization.diagram.label_places "
+    "visualization.diagram.line_breaking",
     "visualization.narration.guarded_calls": "simulation.read_only",
-    "visualization.sentences": "base.device_names",
+    "visualization.sentences": "base.device_names events.event_text",
     "website.messages": "checklists.results",
     "window.actions": "window.widgets.basic window.views.device_menu window.views.message_menu "
     "window.views.dialogs",
@@ -1536,6 +1538,60 @@ RENAMED = {
         "State": "GlobalState",
         "Step": "ScheduleStep",
         "Transition.changes": "has_effect",
+    },
+    "export.captioned_run": {
+        "FORMAT": "FORMAT_VERSION",
+        "captioned_run": "load_captioned_run",
+        "recording_of": "record_captioned_run",
+    },
+    "export.event_table": {
+        "UNREAD": "NOT_RECEIVED_LABEL",
+        "event_table": "build_event_table",
+        "unread_messages": "find_unreceived_sends",
+    },
+    "export.formats": {
+        "left_out": "describe_omitted_events",
+        "write": "write_export",
+    },
+    "export.html_page": {
+        "PLAYER": "PLAYER_PATH",
+        "for_player": "encode_player_data",
+        "in_html": "encode_json_for_html",
+        "page": "render_page",
+        "page_of": "render_story_page",
+    },
+    "export.notebook_cell": {
+        "notebook_html": "render_notebook_html",
+    },
+    "export.repeated_run": {
+        "recorded_data": "load_recorded_data",
+        "replayed": "replay_with_recorder",
+    },
+    "export.run_data": {
+        "MOST_EVENTS": "MAX_EVENTS",
+        "MOST_OF_A_GAME": "MAX_GAME_STEPS_WITH_MARKS",
+        "MOST_SEEN": "MAX_DETAILED_STEPS",
+        "MOST_SEEN_OF_A_GAME": "MAX_DETAILED_GAME_STEPS",
+        "RunRecorder.data": "build_data",
+        "RunRecorder.data_with": "build_data_with_violation",
+        "RunRecorder.story": "build_story",
+        "RunRecorder.story_with": "build_story_with_violation",
+        "about_run": "describe_run_setup",
+        "data_of": "story_to_data",
+    },
+    "export.svg_diagram": {
+        "MOST_DRAWN": "MAX_DRAWN_EVENTS",
+        "story_in": "unpack_diagram_story",
+        "svg": "render_svg",
+        "svg_of": "render_story_svg",
+    },
+    "export.text_formats": {
+        "MERMAID_CHARACTERS": "MAX_MERMAID_LENGTH",
+        "SHIVIZ": "SHIVIZ_PATTERN",
+        "mermaid": "render_mermaid",
+        "sentence": "format_table_event",
+        "shiviz": "render_shiviz",
+        "spreadsheet": "render_csv",
     },
     "grading.parallel.judging": {
         "Crew": "ParallelJudging",
@@ -2562,8 +2618,63 @@ RENAMED = {
         "blocks": "build_block_tree",
         "rows_of": "assign_rows",
     },
+    "visualization.causes": {
+        "CausalCone.relation": "classify",
+        "causal_cone": "find_causal_cone",
+        "device_of_step": "find_acting_device",
+        "pasts": "iter_causal_pasts",
+        "relation_to": "build_relation_lookup",
+    },
+    "visualization.description": {
+        "STEPS": "MESSAGE_STEP_KINDS",
+    },
+    "visualization.diagram.arrows": {
+        "Line": "ArrowLine",
+    },
+    "visualization.diagram.axis": {
+        "answer_of": "find_answer",
+        "operation_text": "format_operation",
+    },
+    "visualization.diagram.grid": {
+        "OTHERS": "FOLDED_LANE",
+        "TOP": "HEADING_HEIGHT",
+        "focus_of": "find_failure_focus",
+    },
+    "visualization.diagram.labels": {
+        "LINE": "LABEL_LINE_HEIGHT",
+        "Labels": "LabelPlacer",
+        "Places": "PlaceFinder",
+        "Style": "LabelStyle",
+        "WIDEST": "MAX_LABEL_WIDTH",
+        "around": "place_around",
+        "wrapped": "wrap_lines",
+    },
+    "visualization.diagram.layout": {
+        "Diagram.line_at": "find_line_at",
+        "Diagram.row_at": "find_row_at",
+    },
+    "visualization.diagram.visible": {
+        "Choices": "DiagramChoices",
+        "ink_of": "get_device_color",
+    },
     "visualization.drawing": {
         "text_width": "measure_text",
+    },
+    "visualization.history": {
+        "CROWD": "MIN_CROWD_SIZE",
+        "EventIndex.clock": "compute_clock",
+        "EventIndex.in_transit": "list_sends_in_transit",
+        "EventIndex.lane": "ensure_lane",
+        "EventIndex.origin": "find_send_row",
+        "EventIndex.others": "folded_lane_names",
+        "EventIndex.position": "get_step_number",
+        "FLYING": "IN_TRANSIT",
+        "NOBODY": "UNDELIVERABLE",
+    },
+    "visualization.lookahead": {
+        "Lookahead.next_stop": "find_next_stop",
+        "Lookahead.step": "describe_step",
+        "result_so_far": "build_current_result",
     },
     "visualization.marks": {
         "LOOKS": "STYLE_KEYS",
@@ -2596,11 +2707,28 @@ RENAMED = {
         "reworded": "replace_texts",
         "unpacked": "unpack_description",
     },
+    "visualization.sentences": {
+        "broadcast": "build_broadcast_sentence",
+        "filled": "fill_template",
+        "named": "name_device",
+        "names_of": "collect_device_names",
+        "plain": "to_plain_text",
+        "rule_of": "summarize_device_class",
+        "sentence_of": "build_event_sentence",
+        "shown": "shorten",
+        "with_devices": "highlight_devices",
+        "words_of": "format_event_row",
+    },
     "visualization.shapes": {
         "Box.grown": "inflate",
         "Box.moved_into": "clamp_to",
         "Point.part_way": "interpolate",
         "Point.towards": "move_towards",
+    },
+    "visualization.story": {
+        "illustrated": "illustrate_story",
+        "story_from": "assemble_story",
+        "story_of": "build_narrated_story",
     },
     "visualization.tiles": {
         "shifted": "shift_shapes",

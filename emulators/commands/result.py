@@ -125,8 +125,8 @@ class CommandResult:
 
     def _repr_html_(self) -> str:
         """Return it for a notebook: the page that plays its run, or else its text."""
-        from emulators.export.notebook_cell import result_html
+        from emulators.export.notebook_cell import render_result_html
 
         if self.recorded is None:
-            return result_html(str(self))
-        return result_html(self.summary, *self.recorded)
+            return render_result_html(str(self))
+        return render_result_html(self.summary, *self.recorded)

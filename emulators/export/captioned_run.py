@@ -1,17 +1,19 @@
-"""Captioned run of a lecture: a right run that is stored without its program, and plays anywhere.
+"""Records and loads the captioned run of a lecture: a correct run that plays without its program.
 
-The stored file has only what has happened. Captions come from watch.toml, and all that follows from
-events and marks is worked out when it is opened.
+The stored file has only what happened. The captions come from the lecture's watch.toml, and
+everything that follows from the events and marks is worked out when the file is loaded.
 """
 
 from __future__ import annotations
 
+import contextlib
 import json
 import zlib
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.base.input_limits import MAX_TEXT_BYTES, check_limit, read_bytes
@@ -20,74 +22,106 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.export import stored_story
-from emulators.export.run_data import MOST_SEEN, RunRecorder
+from emulators.export.run_data import MAX_DETAILED_STEPS, RunRecorder
+from emulators.export.stored_story import DAMAGE_ERRORS, pack_story, unpack_story
 from emulators.export.watch_file import WatchFile, read_watch_file
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.stepping.bookmarks import normalize_caption
 from emulators.runs.verdict import untouched_parts, verdict_of
 from emulators.stand_ins.output_capture import suppress_output
-from emulators.visualization.description import DeviceView, Step
+from emulators.visualization.description import Step
 from emulators.visualization.story import Caption, Story
 
-FORMAT = 1
-_STORED = {
-    Step: (
-        *("number", "rows", "event", "actor", "sentence", "detail", "above", "devices", "network"),
-        *("lights", "changes_mark", "is_inner", "broadcast", "blocks", "tone", "is_end", "score"),
-        *("batch", "time", "timers", "key_moment"),
-    ),
-    DeviceView: (
-        *("index", "label", "name", "flags", "condition", "marks", "related", "text", "color"),
-        "shape",
-    ),
-}
-"""The fields that are stored. The others tell of the program, or follow from these."""
-_Value = TypeVar("_Value", Step, DeviceView)
+FORMAT_VERSION = 1
+
+# The fields that are not listed here would reveal the program, or follow from the listed ones.
+_STORED_STEP_FIELDS = (
+    "number",
+    "rows",
+    "event",
+    "actor",
+    "sentence",
+    "detail",
+    "above",
+    "devices",
+    "network",
+    "lights",
+    "changes_mark",
+    "is_inner",
+    "broadcast",
+    "blocks",
+    "tone",
+    "is_end",
+    "score",
+    "batch",
+    "time",
+    "timers",
+    "key_moment",
+)
+_STORED_DEVICE_FIELDS = (
+    "index",
+    "label",
+    "name",
+    "flags",
+    "condition",
+    "marks",
+    "related",
+    "text",
+    "color",
+    "shape",
+)
+
+_StructT = TypeVar("_StructT", bound=Struct)
 
 
-def captioned_run(lecture: Lecture) -> Story | None:
-    """Return the captioned run of a lecture, or None if it has none. Raises `UsageError`."""
-    files = current_course().captioned_run_paths(lecture.number)
-    if files is None or not files[0].is_file():
-        return None
-    path, stored = files
-    watched = read_watch_file(path)
-    again = command("watch", "--lecture", str(lecture.number), "--record")
-    if not stored.is_file():
-        raise UsageError(f"the run of {path} has not been recorded yet: {again}")
-    run, story = _read(stored)
-    if run != _run_of(watched):
-        raise UsageError(f"{path} describes a different run from the recorded one: {again}")
-    return replace(story, captions=_captions(watched, story.steps, path))
+def load_captioned_run(lecture: Lecture) -> Story | None:
+    """Return the captioned run of a lecture, or None if it has no watch.toml.
 
-
-def recording_of(config: RunConfig, watched: WatchFile, path: Path) -> bytes:
-    """Return the file to store for the run of the watch.toml at `path`.
-
-    Raises `UsageError` if the run is not right, or does not fit the captions.
+    Raises `UsageError` if the stored run is missing, damaged or out of date.
     """
-    story = _right_run(with_default_checks(config))
-    end = story.steps[-1].number
-    last = end if watched.last is None else watched.last
-    if last > end:
-        raise UsageError(f"{path}: last is {last}, but the run ends with step {end}")
-    if last > MOST_SEEN:
+    paths = current_course().captioned_run_paths(lecture.number)
+    if paths is None:
+        return None
+    watch_path, stored_path = paths
+    if not watch_path.is_file():
+        return None
+
+    watch_file = read_watch_file(watch_path)
+    record_command = command("watch", "--lecture", str(lecture.number), "--record")
+    if not stored_path.is_file():
+        raise UsageError(f"the run of {watch_path} has not been recorded yet: {record_command}")
+    run_key, story = _read_stored_run(stored_path)
+    if run_key != _build_run_key(watch_file):
         raise UsageError(
-            f"{path}: {last:,} steps are too many to watch; set last to end the run earlier"
+            f"{watch_path} describes a different run from the recorded one: {record_command}"
         )
-    steps = tuple(map(_without_program, story.steps[: last + 1]))
-    _captions(watched, steps, path)
-    content = {"run": _run_of(watched), "story": stored_story.stored(story, steps)}
-    recording = _encoded({"format": FORMAT, "checksum": zlib.crc32(_encoded(content)), **content})
-    check_limit(len(recording), MAX_TEXT_BYTES, f"bytes in the run of {path}")
-    return recording + b"\n"
+    _check_caption_steps(watch_file, story.steps, watch_path)
+    return replace(story, captions=_build_captions(watch_file))
 
 
-def _right_run(config: RunConfig) -> Story:
+def record_captioned_run(config: RunConfig, watched: WatchFile, path: Path) -> bytes:
+    """Perform the run that a watch.toml describes, and return the content of the file to store.
+
+    `watched` is the content of the watch.toml, and `path` its location. Raises `UsageError` if the
+    run is not correct, or does not fit the captions.
+    """
+    story = _narrate_correct_run(with_default_checks(config))
+    last_step = _choose_last_step(watched, story, path)
+    steps = [_strip_program_details(step) for step in story.steps[: last_step + 1]]
+    _check_caption_steps(watched, steps, path)
+
+    content = {"run": _build_run_key(watched), "story": pack_story(story, steps)}
+    header = {"format": FORMAT_VERSION, "checksum": _compute_checksum(content)}
+    encoded = _encode_compactly(header | content)
+    check_limit(len(encoded), MAX_TEXT_BYTES, f"bytes in the run of {path}")
+    return encoded + b"\n"
+
+
+def _narrate_correct_run(config: RunConfig) -> Story:
+    """Perform a run and return its story. Raises `UsageError` if it fails or is incomplete."""
     recorder = RunRecorder()
-    recorder.name_no_attributes()
+    recorder.hide_attribute_names()
     with suppress_output(), prepared(config, observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator, config.declared_lecture.picture)
         result = run.go()
@@ -98,46 +132,81 @@ def _right_run(config: RunConfig) -> Story:
             raise UsageError(
                 f"only a correct run can be recorded, and this one is not. {verdict.headline}"
             )
-        return recorder.story(result, verdict)
+        return recorder.build_story(result, verdict)
 
 
-def _without_program(step: Step) -> Step:
-    devices = tuple(map(_stored, step.devices))
-    return _stored(replace(step, devices=devices, above=() if step.is_rule else step.above))
+def _choose_last_step(watch_file: WatchFile, story: Story, path: Path) -> int:
+    """Return the number of the last step to store. Raises `UsageError` if it is out of range."""
+    end = story.steps[-1].number
+    last = end if watch_file.last is None else watch_file.last
+    if last > end:
+        raise UsageError(f"{path}: last is {last}, but the run ends with step {end}")
+    if last > MAX_DETAILED_STEPS:
+        raise UsageError(
+            f"{path}: {last:,} steps are too many to watch; set last to end the run earlier"
+        )
+    return last
 
 
-def _stored(value: _Value) -> _Value:
-    return type(value)(**{name: getattr(value, name) for name in _STORED[type(value)]})
+def _strip_program_details(step: Step) -> Step:
+    """Return a step without anything that would reveal the solution, such as state and code."""
+    devices = tuple(_copy_fields(view, _STORED_DEVICE_FIELDS) for view in step.devices)
+    # The rule is a quotation from the docstring of the solution.
+    above = () if step.is_rule else step.above
+    return _copy_fields(replace(step, devices=devices, above=above), _STORED_STEP_FIELDS)
 
 
-def _run_of(watched: WatchFile) -> list[Any]:
-    return [watched.arguments, watched.last, *["operation_steps"] * watched.operation_steps]
+def _copy_fields(value: _StructT, field_names: Iterable[str]) -> _StructT:
+    """Return a copy of a struct in which all but the named fields have their defaults."""
+    fields = {name: getattr(value, name) for name in field_names}
+    return type(value)(**fields)
 
 
-def _encoded(content: dict[str, Any]) -> bytes:
+def _build_run_key(watch_file: WatchFile) -> list[Any]:
+    """Return the JSON value that identifies the run of a watch.toml, whatever its captions are."""
+    run_key: list[Any] = [watch_file.arguments, watch_file.last]
+    if watch_file.operation_steps:
+        run_key.append("operation_steps")
+    return run_key
+
+
+def _encode_compactly(content: dict[str, Any]) -> bytes:
     return json.dumps(content, separators=(",", ":")).encode()
 
 
-def _read(stored: Path) -> tuple[list[Any], Story]:
-    """Return which run a stored file has, and its story."""
-    recording = read_bytes(stored, "captioned run")
-    try:
-        content = json.loads(recording)
-        if content.pop("format") > FORMAT:
-            raise UsageError(f"{stored} is from a newer release: update the framework to watch it")
-        if content.pop("checksum") == zlib.crc32(_encoded(content)):
-            return content["run"], stored_story.restored(content["story"])
-    except stored_story.DAMAGE:
-        pass
-    raise UsageError(f"{stored} is damaged: copy it again, or record it again")
+def _compute_checksum(content: dict[str, Any]) -> int:
+    return zlib.crc32(_encode_compactly(content))
 
 
-def _captions(watched: WatchFile, steps: Sequence[Step], path: Path) -> tuple[Caption, ...]:
-    captions = sorted(watched.caption, key=lambda caption: caption.step)
-    if captions and captions[-1].step > (end := steps[-1].number):
-        step = captions[-1].step
-        raise UsageError(f"{path}: a caption is at step {step}, but the run ends with step {end}")
+def _read_stored_run(path: Path) -> tuple[list[Any], Story]:
+    """Return the key of the run in a stored file, and its story. Raises `UsageError`."""
+    encoded = read_bytes(path, "captioned run")
+    with contextlib.suppress(*DAMAGE_ERRORS):
+        content = json.loads(encoded)
+        if content.pop("format") > FORMAT_VERSION:
+            raise UsageError(f"{path} is from a newer release: update the framework to watch it")
+        stored_checksum = content.pop("checksum")
+        if stored_checksum == _compute_checksum(content):
+            return content["run"], unpack_story(content["story"])
+    raise UsageError(f"{path} is damaged: copy it again, or record it again")
+
+
+def _check_caption_steps(watch_file: WatchFile, steps: Sequence[Step], path: Path) -> None:
+    """Raise `UsageError` if a caption lies beyond the last of the steps."""
+    if not watch_file.caption:
+        return
+    last_caption_step = max(caption.step for caption in watch_file.caption)
+    end = steps[-1].number
+    if last_caption_step > end:
+        raise UsageError(
+            f"{path}: a caption is at step {last_caption_step}, but the run ends with step {end}"
+        )
+
+
+def _build_captions(watch_file: WatchFile) -> tuple[Caption, ...]:
+    """Return the captions of a watch.toml, in the order of their steps."""
+    entries = sorted(watch_file.caption, key=lambda entry: entry.step)
     return tuple(
-        Caption(caption.step, normalize_caption(caption.text), normalize_caption(caption.answer))
-        for caption in captions
+        Caption(entry.step, normalize_caption(entry.text), normalize_caption(entry.answer))
+        for entry in entries
     )

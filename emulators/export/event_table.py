@@ -1,62 +1,121 @@
-"""The events of a run as a table of numbers, from which the text formats are written."""
+"""Encodes the events of a run as a compact table of JSON values, and reads them back.
+
+The table is part of the data of a run. The text formats are rendered from it.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any, NamedTuple
 
 from emulators.export.frozen_text import SENTENCES
 from emulators.visualization.description import EventRow
 
-UNREAD = "not received"
+NOT_RECEIVED_LABEL = "not received"
+ABSENT = -1
+"""Takes the place of a device, a message or a text that an event does not have."""
+OMITTED_KINDS = ("round", "pick")
+"""The kinds of events that the table does not list."""
 
 
-def event_table(rows: Iterable[EventRow], devices: int) -> dict[str, Any]:
-    """Return the events of a run as JSON values. Kinds and texts are named by their numbers.
+class TableMessage(NamedTuple):
+    """A message in the table. Messages are numbered from 0, in the order in which they appear."""
 
-    An event is its kind, time, device, message, line of code and text; a message is its sender,
-    destination and text; -1 stands for none. `rounds` has each round's first event and number.
+    number: int
+    sender: int
+    destination: int
+    text: str
+
+
+class TableEvent(NamedTuple):
+    """An event in the table, with its kind, its message and its text looked up."""
+
+    kind: str
+    time: int
+    device: int
+    """The device at which the event happens, or `ABSENT`."""
+    message: TableMessage | None
+    line: int
+    """The line of the program, or 0 if that is unknown."""
+    text: str
+    """The event's own text. This is empty if it has a message."""
+
+
+def build_event_table(rows: Iterable[EventRow], devices: int) -> dict[str, Any]:
+    """Return the events of a run with so many `devices` as JSON values.
+
+    Each of the "events" lists its kind, time, device, message, line of code and text. Each of the
+    "messages" lists its sender, destination and text. Kinds, messages and texts are given as
+    indices into their lists. "rounds" pairs the index of each round's first event with its number.
     """
-    kinds: dict[str, int] = {}
-    texts: dict[str, int] = {}
-    numbers: dict[int, int] = {}
+    kind_indices: dict[str, int] = {}
+    text_indices: dict[str, int] = {}
+    message_indices: dict[int, int] = {}
     events: list[list[int]] = []
     messages: list[list[int]] = []
     rounds: list[tuple[int, int]] = []
     for row in rows:
         if row.kind == "round":
-            rounds.append((len(events), int(row.text.rpartition(" ")[2])))
-        if row.kind in ("round", "pick"):
+            _, _, round_number = row.text.rpartition(" ")
+            rounds.append((len(events), int(round_number)))
+        if row.kind in OMITTED_KINDS:
             continue
-        text = texts.setdefault(row.text, len(texts))
-        if row.message and (row.message not in numbers or row.kind == "duplicate"):
-            numbers[row.message] = len(messages)
-            messages.append([_or_none(row.source), _or_none(row.destination), text])
+
+        text_index = text_indices.setdefault(row.text, len(text_indices))
+        is_new_message = row.message not in message_indices or row.kind == "duplicate"
+        if row.message and is_new_message:
+            message_indices[row.message] = len(messages)
+            messages.append(
+                [_encode_device(row.source), _encode_device(row.destination), text_index]
+            )
+
         kind = "failure" if row.kind == "fail" and row.device is None else row.kind
-        number, message = kinds.setdefault(kind, len(kinds)), numbers.get(row.message, -1)
-        own = -1 if row.message else text
-        events.append([number, row.time, _or_none(row.device), message, row.line, own])
+        kind_index = kind_indices.setdefault(kind, len(kind_indices))
+        device = _encode_device(row.device)
+        message_index = message_indices.get(row.message, ABSENT)
+        own_text_index = ABSENT if row.message else text_index
+        events.append([kind_index, row.time, device, message_index, row.line, own_text_index])
     return {
         "devices": devices,
-        "kinds": list(kinds),
-        "sentences": {kind: SENTENCES[kind] for kind in kinds if kind in SENTENCES},
+        "kinds": list(kind_indices),
+        "sentences": {kind: SENTENCES[kind] for kind in kind_indices if kind in SENTENCES},
         "events": events,
         "messages": messages,
         "rounds": rounds,
-        "texts": list(texts),
+        "texts": list(text_indices),
     }
 
 
-def _or_none(device: int | None) -> int:
-    return -1 if device is None else device
+def _encode_device(device: int | None) -> int:
+    return ABSENT if device is None else device
 
 
-def unread_messages(data: dict[str, Any]) -> set[int]:
-    """Return the places of the events that send a message which is neither received nor lost."""
-    sent: dict[int, int] = {}
-    for place, (kind, _, _, message, _, _) in enumerate(data["events"]):
-        if data["kinds"][kind] in ("send", "duplicate"):
-            sent[message] = place
-        elif data["kinds"][kind] in ("receive", "lose"):
-            sent.pop(message, None)
-    return set(sent.values())
+def decode_event(table: dict[str, Any], encoded_event: Sequence[int]) -> TableEvent:
+    """Look up the indices in one of the "events" of a table."""
+    kind_index, time, device, message_index, line, text_index = encoded_event
+    texts = table["texts"]
+    message = None
+    if message_index != ABSENT:
+        sender, destination, message_text_index = table["messages"][message_index]
+        message = TableMessage(message_index, sender, destination, texts[message_text_index])
+    text = "" if text_index == ABSENT else texts[text_index]
+    return TableEvent(table["kinds"][kind_index], time, device, message, line, text)
+
+
+def iter_events(table: dict[str, Any]) -> Iterator[TableEvent]:
+    """Yield the events of a table in order."""
+    for encoded_event in table["events"]:
+        yield decode_event(table, encoded_event)
+
+
+def find_unreceived_sends(data: dict[str, Any]) -> set[int]:
+    """Return the indices of the events that send a message which is never received or lost."""
+    send_index_by_message: dict[int, int] = {}
+    for index, event in enumerate(iter_events(data)):
+        if event.message is None:
+            continue
+        if event.kind in ("send", "duplicate"):
+            send_index_by_message[event.message.number] = index
+        elif event.kind in ("receive", "lose"):
+            send_index_by_message.pop(event.message.number, None)
+    return set(send_index_by_message.values())

@@ -4,61 +4,81 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.export.html_page import page
-from emulators.export.repeated_run import recorded_data
-from emulators.export.run_data import MOST_EVENTS
-from emulators.export.svg_diagram import MOST_DRAWN, svg
-from emulators.export.text_formats import MERMAID_CHARACTERS, mermaid, shiviz, spreadsheet
+from emulators.export.html_page import render_page
+from emulators.export.run_data import MAX_EVENTS
+from emulators.export.svg_diagram import MAX_DRAWN_EVENTS, render_svg
+from emulators.export.text_formats import (
+    MAX_MERMAID_LENGTH,
+    render_csv,
+    render_mermaid,
+    render_shiviz,
+)
 
-__all__ = ["FORMATS", "check_path", "left_out", "recorded_data", "svg", "write"]
 
-FORMATS: dict[str, tuple[str, Callable[[dict[str, Any]], str]]] = {
-    ".html": ("an HTML replay of the run", page),
-    ".svg": ("the space-time diagram", svg),
-    ".mmd": ("a Mermaid sequence diagram", mermaid),
-    ".log": ("a ShiViz log", shiviz),
-    ".csv": ("a table for spreadsheets", spreadsheet),
+class ExportFormat(NamedTuple):
+    """How a format is described to the user, and the function that renders a run's data in it."""
+
+    description: str
+    render: Callable[[dict[str, Any]], str]
+
+
+FORMATS = {
+    ".html": ExportFormat("an HTML replay of the run", render_page),
+    ".svg": ExportFormat("the space-time diagram", render_svg),
+    ".mmd": ExportFormat("a Mermaid sequence diagram", render_mermaid),
+    ".log": ExportFormat("a ShiViz log", render_shiviz),
+    ".csv": ExportFormat("a table for spreadsheets", render_csv),
 }
 TEXT_FORMATS = (".mmd", ".log", ".csv")
 """The formats that other programs read, which have the wording of `frozen_text`."""
-SLIDES = {".pdf": "slides of the bookmarked steps", ".gif": "the bookmarked steps as an animation"}
-"""The formats that the window's painter writes."""
+SLIDE_FORMATS = {
+    ".pdf": "slides of the bookmarked steps",
+    ".gif": "the bookmarked steps as an animation",
+}
+"""The descriptions of the formats that the window's painter writes."""
 
 
 def check_path(path: Path, *endings: str) -> None:
-    """Raise `UsageError` for a file with another ending than these, or without a folder."""
+    """Raise `UsageError` unless a path has one of the suffixes `endings`, and its folder exists."""
     if path.suffix.lower() not in endings:
-        hint = closest_match(path.suffix, endings)
-        named = f"did you mean {path.stem}{hint}?" if hint else f"try: {path.stem}.html"
-        raise UsageError(f"{path} does not end in {', '.join(endings)}; {named}")
+        similar_suffix = closest_match(path.suffix, endings)
+        if similar_suffix:
+            hint = f"did you mean {path.stem}{similar_suffix}?"
+        else:
+            hint = f"try: {path.stem}.html"
+        raise UsageError(f"{path} does not end in {', '.join(endings)}; {hint}")
     if not path.parent.is_dir():
         raise UsageError(f"cannot write {path}: there is no folder {path.parent}")
 
 
-def write(data: dict[str, Any], path: Path) -> str:
-    """Write the data of a run in the format of a file; return a warning, or an empty text.
+def write_export(data: dict[str, Any], path: Path) -> str:
+    """Write the data of a run in the format that the path's suffix selects.
 
-    Raises `OSError`.
+    Return a warning for the user, or "" if there is none. Raises `OSError`.
     """
-    text = FORMATS[path.suffix.lower()][1](data)
+    suffix = path.suffix.lower()
+    text = FORMATS[suffix].render(data)
     write_atomically(path, text.encode())
-    if path.suffix.lower() == ".mmd" and len(text) > MERMAID_CHARACTERS:
+    if suffix == ".mmd" and len(text) > MAX_MERMAID_LENGTH:
         return (
             f"{path} has {len(text):,} characters, and Mermaid draws at most "
-            f"{MERMAID_CHARACTERS:,}; record a shorter run (--max-messages), or export to .html"
+            f"{MAX_MERMAID_LENGTH:,}; record a shorter run (--max-messages), or export to .html"
         )
-    return left_out(data, path)
+    return describe_omitted_events(data, path)
 
 
-def left_out(data: dict[str, Any], path: Path) -> str:
-    """Return a warning if the file does not show all events of a run, or an empty text."""
-    events = len(data["events"])
-    if path.suffix.lower() in (".svg", ".png") and events > MOST_DRAWN:
-        return f"{path} shows {MOST_DRAWN:,} of {events:,} events (the last ones); .html shows more"
-    if events >= MOST_EVENTS:
-        return f"{path} has only the first {MOST_EVENTS:,} events of the run"
+def describe_omitted_events(data: dict[str, Any], path: Path) -> str:
+    """Return a warning if an exported file does not show all events of a run, or else ""."""
+    event_count = len(data["events"])
+    if path.suffix.lower() in (".svg", ".png") and event_count > MAX_DRAWN_EVENTS:
+        return (
+            f"{path} shows {MAX_DRAWN_EVENTS:,} of {event_count:,} events (the last ones); "
+            ".html shows more"
+        )
+    if event_count >= MAX_EVENTS:
+        return f"{path} has only the first {MAX_EVENTS:,} events of the run"
     return ""

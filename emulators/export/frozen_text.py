@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from emulators.base.errors import Failure, Unresponsive, safe_str
 from emulators.base.phrases import replace_unprintable
-from emulators.events.envelopes import CLASS, RawEnvelope, open_envelope
+from emulators.events.envelopes import CLASS, SERIAL, RawEnvelope, open_envelope
 from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.visualization.description import EventRow
 from emulators.visualization.narration.guarded_calls import StudentCalls
@@ -51,7 +51,8 @@ SENTENCES = {
     "live": "{text}",
     "idle": "{text}",
 }
-"""By kind of event. A `failure` belongs to no device, and a refusal counts as a `respond`."""
+"""The template for each kind of event. A "failure" is a "fail" without a device. A refusal counts
+as a "respond"."""
 
 _MAX_LENGTH = 300
 _MESSAGE_WITH_ROUTE = re.compile(
@@ -63,51 +64,72 @@ _SINGLE_FIELD = re.compile(r"^\w+=([^\s,]*)$")
 
 
 class FrozenTexts:
-    """Collects the text of each event as it happens, since its subject may change later."""
+    """Collects the text of each event as it happens, because its subject may change later."""
 
     def __init__(self) -> None:
         self._texts: list[str] = []
-        self._messages: dict[int, str] = {}
-        self._last_arguments: dict[int | None, Any] = {}
+        self._text_by_serial: dict[int, str] = {}
+        self._last_argument_by_device: dict[int | None, Any] = {}
         self._student_calls = StudentCalls()
 
     def add(self, event: RawEvent) -> None:
-        """Note the text of the next event. This may call `__str__` methods of the program."""
+        """Record the text of the next event. This may call `__str__` methods of the program."""
         kind, _, device, subject = event
         if kind == "round":
             return
         if kind == "invoke":
-            _, self._last_arguments[device], _ = subject
+            _, argument, _ = subject
+            self._last_argument_by_device[device] = argument
 
         if kind in MESSAGE_KINDS:
-            _, serial, *_ = subject
-            if kind == "corrupt" or serial not in self._messages:
-                self._messages[serial] = self._guarded_message_text(subject)
-            text = self._messages[serial]
+            text = self._get_message_text(subject, has_changed=kind == "corrupt")
         elif kind == "respond" and subject is None:
             # An operation without an argument asks for something, so None is its result.
-            text = "None" if self._last_arguments.get(device, "") is None else ""
+            text = "None" if self._is_query_pending(device) else ""
         elif kind in ("partition", "heal") and subject is not None:
-            text = " | ".join(" ".join(map(str, group)) for group in subject)
+            text = _format_groups(subject)
         else:
-            text = _shorten(_subject_text(kind, subject))
+            text = _shorten(_format_subject(kind, subject))
         self._texts.append(text)
 
     def reword(self, rows: Iterable[EventRow]) -> Iterator[EventRow]:
-        """Yield the rows of the events that were added, with the texts that were noted."""
+        """Yield the rows of the events that were added, each with the text recorded for it."""
         texts = iter(self._texts)
         for row in rows:
-            yield row if row.kind == "round" else replace(row, text=next(texts))
+            if row.kind == "round":
+                yield row
+            else:
+                yield replace(row, text=next(texts))
 
-    def _guarded_message_text(self, envelope: RawEnvelope) -> str:
+    def _is_query_pending(self, device: int | None) -> bool:
+        """Return whether the latest operation of a device was invoked without an argument."""
+        arguments = self._last_argument_by_device
+        return device in arguments and arguments[device] is None
+
+    def _get_message_text(self, envelope: RawEnvelope, has_changed: bool) -> str:
+        """Return the text of a message. It is only formatted when it is new or has changed."""
+        serial = envelope[SERIAL]
+        if has_changed or serial not in self._text_by_serial:
+            self._text_by_serial[serial] = self._format_message_safely(envelope)
+        return self._text_by_serial[serial]
+
+    def _format_message_safely(self, envelope: RawEnvelope) -> str:
+        """Return the text of a message, or a placeholder if its `__str__` fails or hangs."""
         cls = envelope[CLASS]
         try:
-            return self._student_calls.call(cls, "text", lambda: _message_text(envelope))
+            return self._student_calls.call(cls, "text", lambda: _format_message(envelope))
         except (Exception, Unresponsive) as error:
             return f"<{cls.__name__}: {error}>"
 
 
-def _subject_text(kind: str, subject: Any) -> str:
+def _format_groups(groups: Iterable[Iterable[int]]) -> str:
+    """Return the groups of a partition as in ``0 1 | 2``."""
+    group_texts = [" ".join(map(str, group)) for group in groups]
+    return " | ".join(group_texts)
+
+
+def _format_subject(kind: str, subject: Any) -> str:
+    """Return the text for the subject of an event that is not about a message or a partition."""
     if kind == "refuse":
         return "refused"
     if subject is None:
@@ -122,14 +144,16 @@ def _subject_text(kind: str, subject: Any) -> str:
     if kind == "invoke":
         name, argument, key = subject
         return " ".join(safe_str(part) for part in (name, key, argument) if part is not None)
-    if kind == "respond":
-        return safe_str(subject) or "''"
-    return safe_str(subject)
+    text = safe_str(subject)
+    if kind == "respond" and not text:
+        return "''"  # An empty result must not look like no result.
+    return text
 
 
-def _message_text(envelope: RawEnvelope) -> str:
-    """Return `str` of a message without its sender and its destination."""
-    text = _remove_route(safe_str(open_envelope(envelope))).strip()
+def _format_message(envelope: RawEnvelope) -> str:
+    """Return `str` of a message without its sender and destination, or else its class's name."""
+    full_text = safe_str(open_envelope(envelope))
+    text = _remove_route(full_text).strip()
     return _shorten(text or envelope[CLASS].__name__)
 
 
@@ -151,6 +175,7 @@ def _remove_route(text: str) -> str:
 
 
 def _shorten(text: str) -> str:
+    """Limit the length of a text, and replace the characters that are unsafe to display."""
     if len(text) > _MAX_LENGTH:
         text = text[: _MAX_LENGTH - 1] + "…"
     return replace_unprintable(text)

@@ -1,4 +1,4 @@
-"""A run as an HTML page that plays it."""
+"""Renders a run as a self-contained HTML page that plays it."""
 
 from __future__ import annotations
 
@@ -10,42 +10,50 @@ import msgspec
 
 from emulators.explanation.answer import Why
 from emulators.visualization.packing import pack_description
-from emulators.visualization.story import Story, illustrated
+from emulators.visualization.story import Story, illustrate_story
 
-PLAYER = Path(__file__).with_name("player.html")
+PLAYER_PATH = Path(__file__).with_name("player.html")
 """The page without a run, built from `player/`."""
 
+_PLAYER_KEYS = ("story", "why", "playing")
+_JSON_ESCAPES = {"<": "\\u003c", ">": "\\u003e", "&": "\\u0026"}
 
-def page_of(story: Story, why: Why | None = None, playing: object = None) -> str:
-    """Return the HTML page of a story, with `why` it fails, and what `playing` it needs."""
+
+def render_story_page(story: Story, why: Why | None = None, playing: object = None) -> str:
+    """Return the HTML page for a story.
+
+    `why` explains the story's failure. `playing` is what the site needs to let the user act in it.
+    """
     data = {
         "title": story.title,
         "about": story.about,
-        "story": pack_description(illustrated(story)),
+        "story": pack_description(illustrate_story(story)),
     }
-    data |= {} if playing is None else {"playing": pack_description(playing)}
-    return page(data | {"why": why.as_dict()} if why else data)
+    if playing is not None:
+        data["playing"] = pack_description(playing)
+    if why is not None:
+        data["why"] = why.as_dict()
+    return render_page(data)
 
 
-def page(data: dict[str, Any]) -> str:
-    """Return the HTML page of a run. Texts of the program stay texts, whatever they contain."""
+def render_page(data: dict[str, Any]) -> str:
+    """Return the HTML page for the data of a run. All texts from the program are escaped."""
+    template = PLAYER_PATH.read_text(encoding="utf-8")
+    before_data, _, after_data = template.partition(">DATA<")
     title = html.escape(f"{data['title']}: {data['about']}")
-    before, _, after = PLAYER.read_text(encoding="utf-8").partition(">DATA<")
-    return (
-        before.replace("<title>A run</title>", f"<title>{title}</title>")
-        + f">{for_player(data)}<"
-        + after
-    )
+    before_data = before_data.replace("<title>A run</title>", f"<title>{title}</title>")
+    return f"{before_data}>{encode_player_data(data)}<{after_data}"
 
 
-def for_player(data: dict[str, Any]) -> str:
-    """Return what the player reads of the data of a run. Not every run has a ``why``."""
-    return in_html({name: data[name] for name in ("story", "why", "playing") if name in data})
+def encode_player_data(data: dict[str, Any]) -> str:
+    """Return the parts of a run's data that the player reads, as JSON to embed in a page."""
+    player_data = {key: data[key] for key in _PLAYER_KEYS if key in data}
+    return encode_json_for_html(player_data)
 
 
-def in_html(value: Any) -> str:
-    """Return a value as JSON that stays text within a page, even in a script."""
-    json = msgspec.json.encode(value).decode()
-    for sign, code in (("<", "\\u003c"), (">", "\\u003e"), ("&", "\\u0026")):
-        json = json.replace(sign, code)
-    return json
+def encode_json_for_html(value: Any) -> str:
+    """Return a value as JSON that cannot be mistaken for markup, even inside a script element."""
+    text = msgspec.json.encode(value).decode()
+    for character, escape in _JSON_ESCAPES.items():
+        text = text.replace(character, escape)
+    return text

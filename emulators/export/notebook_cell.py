@@ -1,4 +1,4 @@
-"""A run as a notebook shows it: as a page if it was recorded, or else as a table."""
+"""Renders a run for a notebook cell: as a playable page if it was recorded, or else as a table."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
-from typing import Any
+from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE
-from emulators.export.html_page import page
-from emulators.export.repeated_run import recorded_data
+from emulators.export.html_page import render_page
+from emulators.export.repeated_run import load_recorded_data
 from emulators.export.run_data import RunRecorder
 from emulators.properties.factories import exempt_byzantine
 from emulators.properties.guard import PropertyGuard
@@ -31,126 +31,167 @@ from emulators.runs.default_checks import (
 from emulators.runs.run import Run
 from emulators.simulation.simulation import Simulation
 
-_MOST_IN_NOTEBOOK = 20_000
-"""A notebook keeps what it shows."""
-_recorders: WeakKeyDictionary[Simulation, RunRecorder] = WeakKeyDictionary()
-_configs: WeakKeyDictionary[Simulation, RunConfig] = WeakKeyDictionary()
-_guards: WeakKeyDictionary[Simulation, list[PropertyGuard]] = WeakKeyDictionary()
+_MAX_NOTEBOOK_EVENTS = 20_000
+"""This is lower than for an exported page, because a notebook saves everything that it shows."""
+
+
+class _NotebookRun(NamedTuple):
+    """What is kept about a recorded run until a cell shows it."""
+
+    recorder: RunRecorder
+    config: RunConfig
+    default_guards: list[PropertyGuard]
+    """The guards for the properties that the lecture promises, if those are checked."""
+
+
+_runs: WeakKeyDictionary[Simulation, _NotebookRun] = WeakKeyDictionary()
 
 
 def record_for_notebook(emulator: Simulation) -> None:
-    """Record the run of an emulator, which is about to begin, and judge it by its promises."""
-    recorder = _recorders[emulator] = RunRecorder(most=_MOST_IN_NOTEBOOK)
-    config = _configs[emulator] = _config(emulator)
-    if config.uses_default_checks:
-        _guards[emulator] = _attached(emulator, config)
+    """Record a run that is about to begin, and check the properties that its lecture promises."""
+    recorder = RunRecorder(most=_MAX_NOTEBOOK_EVENTS)
+    config = _infer_config(emulator)
+    guards = _attach_promised_properties(emulator, config) if config.uses_default_checks else []
+    _runs[emulator] = _NotebookRun(recorder, config, guards)
     emulator.observe(recorder)
-    recorder.watch(
-        emulator, None if config.lecture == NO_LECTURE else config.declared_lecture.picture
-    )
+    picture = None if config.lecture == NO_LECTURE else config.declared_lecture.picture
+    recorder.watch(emulator, picture)
 
 
-def notebook_html(emulator: Simulation) -> str:
-    """Return the run of an emulator as HTML for a cell. Nothing in it can reach the notebook."""
-    recorder = _recorders.get(emulator)
-    if recorder is None:
-        return _statistics(emulator)
-    config, own = _configs[emulator], emulator.properties
-    devices, guards = config.devices, _guards.get(emulator, [])
+def render_notebook_html(emulator: Simulation) -> str:
+    """Return the HTML that shows an emulator's run in a cell. It cannot affect the notebook."""
+    if emulator not in _runs:
+        return _render_statistics(emulator)
+    recorder, config, default_guards = _runs[emulator]
+    script_properties = emulator.properties
     result = Run(config, emulator, ModuleType(config.algorithm)).result()
-    for guard in guards:
+    for guard in default_guards:
         if not guard.is_over and result.ended != "interrupted":
             guard.end(emulator)
-    emulator.properties = guards or [_guarded(judge) for judge in own]
-    about = f"{devices} devices, {emulator.name} network, seed {emulator.seed}"
+
+    # The verdict is read from the emulator's properties. They are only replaced for that, since a
+    # script must see exactly the properties that it has asked for.
+    if default_guards:
+        emulator.properties = default_guards
+    else:
+        emulator.properties = [_wrap_in_guard(checker) for checker in script_properties]
+    about = f"{config.devices} devices, {emulator.name} network, seed {emulator.seed}"
     try:
-        data = recorder.data(result, about=about)
-    finally:  # a script sees the properties that it has asked for, and no others
-        emulator.properties = own
-    return _frame(data)
+        data = recorder.build_data(result, about=about)
+    finally:
+        emulator.properties = script_properties
+    return _render_iframe(data)
 
 
-def result_html(
+def render_result_html(
     text: str,
     recording: Path | None = None,
     exercises: Path | None = None,
     checks: Sequence[str] = (),
 ) -> str:
-    """Return the result of a command as HTML for a cell: its text, and the run that shows it."""
-    frame = ""
-    with contextlib.suppress(UsageError):  # the recording or its program is gone
-        if recording is not None:
-            data, _ = recorded_data(
-                recording, exercises, tuple(checks), most=_MOST_IN_NOTEBOOK, for_text=False
+    """Return the HTML that shows a command's result in a cell: its text, and its recorded run."""
+    iframe = ""
+    if recording is not None:
+        with contextlib.suppress(UsageError):  # The recording or its program may be gone.
+            data, _ = load_recorded_data(
+                recording, exercises, tuple(checks), most=_MAX_NOTEBOOK_EVENTS, for_text=False
             )
-            frame = _frame(data)
-    return f"<pre>{html.escape(text)}</pre>{frame}"
+            iframe = _render_iframe(data)
+    return f"<pre>{html.escape(text)}</pre>{iframe}"
 
 
-def _frame(data: dict[str, Any]) -> str:
+def _render_iframe(data: dict[str, Any]) -> str:
+    """Return a sandboxed frame that contains the page for the data of a run."""
     style = "width: 100%; height: 640px; border: 0"
+    page = html.escape(render_page(data))
     return (
-        f'<iframe sandbox="allow-scripts" title="The run, step by step" '
-        f'style="{style}" srcdoc="{html.escape(page(data))}"></iframe>'
+        '<iframe sandbox="allow-scripts" title="The run, step by step" '
+        f'style="{style}" srcdoc="{page}"></iframe>'
     )
 
 
-def _config(emulator: Simulation) -> RunConfig:
-    """Return the configuration of a run; a class of an exercise file, or one that extends such a
-    class, has the promises of its lecture.
+def _infer_config(emulator: Simulation) -> RunConfig:
+    """Return a configuration for a run that a script has set up by hand.
+
+    If the devices' class comes from an exercise file or extends such a class, the run gets the
+    default checks of that lecture, unless the script has given it properties of its own.
     """
-    config = RunConfig(NO_LECTURE, _name(emulator), emulator.name, len(emulator.ids), emulator.seed)
-    if emulator.properties or len({type(device) for device in emulator.devices}) != 1:
+    config = RunConfig(
+        lecture=NO_LECTURE,
+        algorithm=_get_algorithm_name(emulator),
+        type=emulator.name,
+        devices=len(emulator.ids),
+        seed=emulator.seed,
+    )
+    device_classes = {type(device) for device in emulator.devices}
+    if emulator.properties or len(device_classes) != 1:
         return config
-    files = {f"{lecture.file}.py": lecture.number for lecture in current_course().valid_lectures()}
-    for kind in type(emulator.devices[0]).__mro__:
-        file = Path(getattr(sys.modules.get(kind.__module__), "__file__", None) or "")
-        if file.name in files:
-            found = replace(config, lecture=files[file.name], exercises=file)
-            return with_default_checks(replace(found, stands_for=kind.__name__))
+
+    lectures = current_course().valid_lectures()
+    lecture_by_file_name = {f"{lecture.file}.py": lecture.number for lecture in lectures}
+    for cls in device_classes.pop().__mro__:
+        file = _find_source_file(cls)
+        if file is not None and file.name in lecture_by_file_name:
+            lecture = lecture_by_file_name[file.name]
+            config = replace(config, lecture=lecture, exercises=file, stands_for=cls.__name__)
+            return with_default_checks(config)
     return config
 
 
-def _attached(emulator: Simulation, config: RunConfig) -> list[PropertyGuard]:
-    """Let the promises of a run hear of its events.
+def _find_source_file(cls: type) -> Path | None:
+    """Return the file that defines a class, or None for one from a notebook cell or a built-in."""
+    module = sys.modules.get(cls.__module__)
+    file = getattr(module, "__file__", None)
+    return Path(file) if file else None
 
-    The methods of an imported class are left as they are, so nobody hears of their calls.
+
+def _attach_promised_properties(emulator: Simulation, config: RunConfig) -> list[PropertyGuard]:
+    """Let the properties that a lecture promises observe a run, and return their guards.
+
+    A property cannot be checked if messages have been sent already, or if it needs to see method
+    calls: the methods of an imported class are not instrumented.
     """
-    guards, kinds = [], type(emulator.devices[0]).__mro__
-    modules = [sys.modules[kind.__module__] for kind in kinds if kind.__module__ in sys.modules]
-    for judge in promised_properties(config, modules):
-        exempt_byzantine([judge], emulator.liars)
-        if judge.calls or emulator.sent:
+    classes = type(emulator.devices[0]).__mro__
+    modules = [sys.modules[cls.__module__] for cls in classes if cls.__module__ in sys.modules]
+    guards = []
+    for checker in promised_properties(config, modules):
+        exempt_byzantine([checker], emulator.liars)
+        if checker.calls or emulator.sent:
             reason = "a notebook cannot observe everything that the devices do"
-            guards.append(
-                uncheckable_property(judge.name, reason, "run the file with exercise_runner.py")
-            )
-            continue
-        guards.append(
-            guard := PropertyGuard(judge, patience=DEFAULT_CHECK_TIMEOUT).attach_to(emulator)
-        )
-        guard.begin(config.devices)
-        emulator.observe(guard)
+            hint = "run the file with exercise_runner.py"
+            guard = uncheckable_property(checker.name, reason, hint)
+        else:
+            guard = PropertyGuard(checker, patience=DEFAULT_CHECK_TIMEOUT).attach_to(emulator)
+            guard.begin(config.devices)
+            emulator.observe(guard)
+        guards.append(guard)
     return guards
 
 
-def _guarded(judge: Property | PropertyGuard) -> PropertyGuard:
-    """Return a property that a script has given to an emulator as one whose run is over."""
-    if isinstance(judge, PropertyGuard):
-        return judge
-    return PropertyGuard.for_finished_run(judge)
+def _wrap_in_guard(checker: Property | PropertyGuard) -> PropertyGuard:
+    """Return a guard for a property whose run is over, unless it already is a guard."""
+    if isinstance(checker, PropertyGuard):
+        return checker
+    return PropertyGuard.for_finished_run(checker)
 
 
-def _name(emulator: Simulation) -> str:
-    return type(emulator.devices[0]).__name__ if emulator.devices else "Run"
+def _get_algorithm_name(emulator: Simulation) -> str:
+    """Return the name of the first device's class, or "Run" if there are no devices."""
+    if not emulator.devices:
+        return "Run"
+    return type(emulator.devices[0]).__name__
 
 
-def _statistics(emulator: Simulation) -> str:
-    sent, received = emulator.statistics.sent_by, emulator.statistics.received_by
+def _render_statistics(emulator: Simulation) -> str:
+    """Return HTML with the number of messages that each device has sent and received."""
+    statistics = emulator.statistics
+    sent_counts = statistics.sent_by
+    received_counts = statistics.received_by
+    header = "<tr><th>device</th><th>sent</th><th>received</th></tr>"
     rows = "".join(
-        f"<tr><td>{index}</td><td>{sent[index]}</td><td>{received[index]}</td></tr>"
+        f"<tr><td>{index}</td><td>{sent_counts[index]}</td><td>{received_counts[index]}</td></tr>"
         for index in emulator.ids
     )
-    lines = html.escape("\n".join(emulator.statistics.format_lines()))
-    head = "<tr><th>device</th><th>sent</th><th>received</th></tr>"
-    return f"<b>{html.escape(_name(emulator))}</b><table>{head}{rows}</table><pre>{lines}</pre>"
+    title = html.escape(_get_algorithm_name(emulator))
+    summary = html.escape("\n".join(statistics.format_lines()))
+    return f"<b>{title}</b><table>{header}{rows}</table><pre>{summary}</pre>"

@@ -1,4 +1,4 @@
-"""Repeats a run, from its configuration or its recording, to get the data of a page."""
+"""Repeats a run, from its configuration or its recording, to collect its data for an export."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.events.recording_reader import Recorded
-from emulators.export.run_data import MOST_EVENTS, RunRecorder
+from emulators.export.run_data import MAX_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.hidden_code import runs_reference_solution
@@ -29,120 +29,147 @@ def run_again(
     for_text: bool = True,
     with_code: bool = True,
 ) -> tuple[dict[str, Any], str]:
-    """Repeat a run; return its data, and where the program diverges from its recording.
+    """Repeat a run. Return its data, and a text on where it diverges from `recorded`, if it does.
 
-    Data that are not `for_page` serve all other formats. Data that are not `for_text` must not be
-    written as Mermaid, ShiViz or CSV. A page has lines of the program only `with_code`.
+    Collecting is faster without `for_page`, which only an HTML page needs, and without `for_text`,
+    which only Mermaid, ShiViz and CSV need. `with_code` lets a page show lines of the program.
     """
-    with repeated(config, recorded, for_page, for_text=for_text) as (recorder, result):
-        data = recorder.data(result, with_code=with_code)
+    recorder = create_recorder(config, for_page=for_page, for_text=for_text)
+    with run_with_recorder(config, recorder, recorded=recorded) as result:
+        data = recorder.build_data(result, with_code=with_code)
     if for_page and recorded is None:
-        data |= _why(recorder, result, replace(config, seed=result.seed), with_code=with_code)
+        seeded_config = replace(config, seed=result.seed)
+        data |= _explain_failure(recorder, result, seeded_config, with_code=with_code)
     return data, result.departure
 
 
-def _why(
-    recorder: RunRecorder,
-    result: Result,
-    config: RunConfig,
-    recording: Path | None = None,
-    with_code: bool = True,
-) -> dict[str, Any]:
-    """Return why a run fails as a part of its data, or nothing if it does not."""
-    if recorder.violation is None or result.departure or result.todos:
-        return {}
-    from emulators.explanation.queries import explain
-
-    why = explain(config, recorder.violation, recording=recording)
-    return {"why": (why if with_code else why.without_code()).as_dict()}
-
-
-@contextlib.contextmanager
-def repeated(
-    config: RunConfig,
-    recorded: Recorded | None,
-    for_page: bool,
-    most: int = MOST_EVENTS,
-    only_exercise: bool = False,
-    wanted: Collection[int] = (),
-    program: ProgramCode | None = None,
-    for_text: bool = False,
-) -> Iterator[tuple[RunRecorder, Result]]:
-    """Context manager: repeat a run silently; yield what has watched it, and its result.
-
-    The devices are looked at in the `wanted` steps, however late these come. `program` is the code
-    that has run before, whatever its files say by now.
-    """
-    recorder = RunRecorder(most=most, explains=True)
-    if runs_reference_solution(config):
-        recorder.quote_no_conditions()
-    if not for_page:
-        recorder.leave_out_devices()
-    if for_text:
-        recorder.keep_frozen_texts()
-    if only_exercise:
-        recorder.show_only(exercise_file(config))
-    with (
-        recorder.listening(),
-        suppress_output(),
-        rare_garbage_collection(),
-        prepared(config, replay=recorded, observers=[recorder], quiet=True, program=program) as run,
-    ):
-        recorder.watch(run.emulator, config.declared_lecture.picture)
-        recorder.look_at(wanted)
-        yield recorder, run.go()
-
-
-def recorded_data(
+def load_recorded_data(
     recording: Path,
     exercises: Path | None = None,
     checks: tuple[str, ...] = (),
     *,
     for_page: bool = True,
-    most: int = MOST_EVENTS,
+    most: int = MAX_EVENTS,
     for_text: bool = True,
 ) -> tuple[dict[str, Any], str]:
-    """Return the data of a recorded run, and where the program diverges from the recording.
+    """Replay a recording. Return its data, and a text on where the program diverges, if it does.
 
-    Without `checks` it is judged by its promises. The data have its first `most` events.
-    `for_page` and `for_text` are as in `run_again`. A reference solution comes without its code.
+    Without `checks`, the properties that the lecture promises are checked. `most` limits the number
+    of events. `for_page` and `for_text` are as in `run_again`. The code of a reference solution is
+    left out.
     """
-    replay = replayed(recording, exercises, checks, for_page=for_page, most=most, for_text=for_text)
-    with replay as (recorder, result):
+    with replay_with_recorder(
+        recording, exercises, checks, for_page=for_page, most=most, for_text=for_text
+    ) as (recorder, result):
         with_code = not runs_reference_solution(result.config)
-        data = recorder.data(result, with_code=with_code)
+        data = recorder.build_data(result, with_code=with_code)
     if for_page:
-        data |= _why(recorder, result, result.config, recording, with_code)
+        data |= _explain_failure(
+            recorder, result, result.config, recording=recording, with_code=with_code
+        )
     return data, result.departure
 
 
+def _explain_failure(
+    recorder: RunRecorder,
+    result: Result,
+    config: RunConfig,
+    *,
+    with_code: bool,
+    recording: Path | None = None,
+) -> dict[str, Any]:
+    """Return the "why" entry for the data of a failed run.
+
+    The dictionary is empty if the run has no failure, has diverged, or has reached a to-do.
+    """
+    if recorder.violation is None or result.departure or result.todos:
+        return {}
+    from emulators.explanation.queries import explain
+
+    why = explain(config, recorder.violation, recording=recording)
+    if not with_code:
+        why = why.without_code()
+    return {"why": why.as_dict()}
+
+
+def create_recorder(
+    config: RunConfig,
+    *,
+    for_page: bool = True,
+    for_text: bool = False,
+    max_events: int = MAX_EVENTS,
+) -> RunRecorder:
+    """Return a recorder that collects what an HTML page, the text formats, or both will need."""
+    recorder = RunRecorder(most=max_events, explains=True)
+    if runs_reference_solution(config):
+        recorder.hide_conditions()
+    if not for_page:
+        recorder.leave_out_devices()
+    if for_text:
+        recorder.keep_frozen_texts()
+    return recorder
+
+
 @contextlib.contextmanager
-def replayed(
+def run_with_recorder(
+    config: RunConfig,
+    recorder: RunRecorder,
+    *,
+    recorded: Recorded | None = None,
+    inspected_steps: Collection[int] = (),
+    program: ProgramCode | None = None,
+) -> Iterator[Result]:
+    """Perform a run silently while a recorder observes it, and yield its result before closing it.
+
+    The run replays `recorded`, if that is given. The devices are inspected at `inspected_steps`,
+    however late those come. `program` is code to run instead of what its files say by now.
+    """
+    with (
+        recorder.listen_to_output(),
+        suppress_output(),
+        rare_garbage_collection(),
+        prepared(config, replay=recorded, observers=[recorder], quiet=True, program=program) as run,
+    ):
+        recorder.watch(run.emulator, config.declared_lecture.picture)
+        recorder.inspect_steps(inspected_steps)
+        yield run.go()
+
+
+@contextlib.contextmanager
+def replay_with_recorder(
     recording: Path,
     exercises: Path | None,
     checks: tuple[str, ...],
     *,
     for_page: bool = True,
-    most: int = MOST_EVENTS,
+    most: int = MAX_EVENTS,
     only_exercise: bool = False,
-    wanted: Collection[int] = (),
+    inspected_steps: Collection[int] = (),
     for_text: bool = False,
 ) -> Iterator[tuple[RunRecorder, Result]]:
-    """Context manager: replay a recording silently; yield what has watched it, and its result.
+    """Replay a recording silently, and yield the recorder that has observed it, and its result.
 
-    The page has the first `most` events. With `only_exercise` a device stands at a line of the
-    exercise, also while given code runs.
+    `most` limits the number of events. With `only_exercise`, a device is always shown at a line of
+    the exercise, even while provided code runs. For the other options, see `create_recorder` and
+    `run_with_recorder`.
     """
     with contextlib.closing(read_recording(recording, exercises)) as recorded:
-        config = config_of(recorded.header, exercises)
-        judged = with_recorded_checks(replace(config, checks=checks), recorded.header)
-        judged = with_default_checks(with_recorded_violation(judged, recorded.header))
-        with repeated(
-            judged, recorded, for_page, most, only_exercise, wanted, for_text=for_text
-        ) as (
-            recorder,
-            result,
-        ):
+        recorded_config = config_of(recorded.header, exercises)
+        config = _add_checks(recorded_config, checks, recorded)
+        recorder = create_recorder(config, for_page=for_page, for_text=for_text, max_events=most)
+        if only_exercise:
+            recorder.show_only(exercise_file(config))
+        with run_with_recorder(
+            config, recorder, recorded=recorded, inspected_steps=inspected_steps
+        ) as result:
             yield recorder, result
         if result.departure:
-            raise_if_damaged(config, recorded)
+            raise_if_damaged(recorded_config, recorded)
+
+
+def _add_checks(config: RunConfig, checks: tuple[str, ...], recorded: Recorded) -> RunConfig:
+    """Return a replay's configuration with the requested, the recorded and the default checks."""
+    config = replace(config, checks=checks)
+    config = with_recorded_checks(config, recorded.header)
+    config = with_recorded_violation(config, recorded.header)
+    return with_default_checks(config)

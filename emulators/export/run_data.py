@@ -1,4 +1,8 @@
-"""Data of a run for its page and for the other formats: its story, and its events as a table."""
+"""Collects the data of a run, from which all exports are rendered.
+
+The data are a dictionary of JSON values, with the run's story for the player and its events as a
+table for the other formats.
+"""
 
 from __future__ import annotations
 
@@ -11,11 +15,12 @@ from typing import Any
 
 from msgspec import structs
 
+from emulators.base.device_names import capitalize_first
 from emulators.base.outcomes import BAD, GOOD, VIOLATED
 from emulators.base.source_locations import is_per_run_file
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.events.model import Observer, RawEvent
-from emulators.export.event_table import event_table
+from emulators.export.event_table import build_event_table
 from emulators.export.frozen_text import FrozenTexts
 from emulators.properties.property_verdict import PropertyVerdict
 from emulators.properties.violation import Violation
@@ -31,74 +36,66 @@ from emulators.visualization.failure.findings import findings_of
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.packing import pack_description
-from emulators.visualization.story import Story, illustrated, story_of
+from emulators.visualization.sentences import to_plain_text
+from emulators.visualization.story import Story, build_narrated_story, illustrate_story
 
-MOST_EVENTS = 200_000
+MAX_EVENTS = 200_000
 """Later events are left out."""
-MOST_SEEN = 3_000
-"""Steps of a page that show marks and states; later ones have only sentences and messages."""
-MOST_SEEN_OF_A_GAME, MOST_OF_A_GAME = 1_000, 10_000
-"""Steps of a game that show states, which take most time; and marks, which explain its score."""
+MAX_DETAILED_STEPS = 3_000
+"""How many steps of a page show marks and states. Later ones have only sentences and messages."""
+MAX_DETAILED_GAME_STEPS = 1_000
+"""How many steps of a game show states, which take the most time to collect."""
+MAX_GAME_STEPS_WITH_MARKS = 10_000
+"""How many steps of a game show marks, which explain its score."""
 
 
 class RunRecorder(Observer, ProgramRewriter):
-    """Observer that collects what the page of a run shows.
+    """An observer that collects what the page of a run shows.
 
-    It is one of the observers of a run; `watch` gets the emulator before the run begins, and `data`
-    the result afterwards. The page begins after `skipped` events of the run, and has the next
-    `most` of them. Only one that `explains` says why a device answers or does not.
+    Add it to the observers of a run, call `watch` before the run begins, and call `build_story` or
+    `build_data` with the result.
+
+    The page leaves out the first `skipped` events, and has at most `most` events after those. With
+    `explains`, its sentences also say why a device answers or does not.
     """
 
-    def __init__(self, skipped: int = 0, most: int = MOST_EVENTS, explains: bool = False) -> None:
-        narrator = self._narrator = Narrator(explains=explains, skipped=skipped, most=most)
-        narrator.shows_state = lambda number: len(narrator.steps) <= MOST_SEEN
-        self._result: Result | None = None
+    def __init__(self, skipped: int = 0, most: int = MAX_EVENTS, explains: bool = False) -> None:
+        narrator = Narrator(explains=explains, skipped=skipped, most=most)
+        narrator.shows_state = lambda number: len(narrator.steps) <= MAX_DETAILED_STEPS
+        self._narrator = narrator
         self._has_beginning = skipped == 0
         self._is_playable = True
         self._frozen_texts: FrozenTexts | None = None
         self._emulator: Simulation | None = None
+        self._result: Result | None = None
         self.violation: Violation | None = None
-        """The failure at which the last story opens."""
+        """The violation at which the most recently built story opens."""
 
     @property
     def rows(self) -> Sequence[EventRow]:
         """The events so far."""
         return self._narrator.rows
 
-    def rewrite(self, original: ProgramCode | None) -> ProgramCode | None:
-        """Return the program with the hooks of the tracer, unless the devices are left out."""
-        return self._narrator.rewrite(original) if self._is_playable else original
+    # -- choosing what to collect
 
-    def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
-        """Take note of the devices before they begin; `picture` is that of their lecture."""
-        self._emulator = emulator
-        narrator, picture = self._narrator, picture or Picture()
-        narrator.inspector.state_reader.hidden_attributes = picture.bookkeeping
-        if picture.score and self._is_playable:
-            narrator.shows_state = lambda number: len(narrator.steps) <= MOST_SEEN_OF_A_GAME
-            narrator.shows_marks = lambda number: len(narrator.steps) <= MOST_OF_A_GAME
-        narrator.watch(emulator, picture)
-        emulator.before_close.append(self._narrator.scene.keep_looks)
-
-    def begin_with(self, actions: Callable[[], object]) -> None:
-        """Carry out what a person has done before the first step, and show it at step 0."""
-        if self._has_beginning:
-            self._narrator.apply_initial_actions(actions)
-        else:
-            actions()
-
-    def look_at(self, steps: Collection[int]) -> None:
-        """Show marks and states at some steps and just before them, however long the run is."""
-        usual = self._narrator.shows_state
-        near = {step - before for step in steps for before in range(MAX_BATCH_STEPS + 2)}
-        self._narrator.shows_state = lambda number: number in near or usual(number)
+    def inspect_steps(self, steps: Collection[int]) -> None:
+        """Show marks and states at some steps, however late in the run they come."""
+        # A step is compared to the one before its batch, so all of those are needed as well.
+        extra_steps: set[int] = set()
+        for step in steps:
+            extra_steps.update(range(step - MAX_BATCH_STEPS - 1, step + 1))
+        is_usually_inspected = self._narrator.shows_state
+        self._narrator.shows_state = lambda number: (
+            number in extra_steps or is_usually_inspected(number)
+        )
 
     def leave_out_devices(self) -> None:
-        """Keep only what a diagram or a table of the events needs, which takes much less time."""
-        self._narrator.shows_state, self._is_playable = (lambda number: number == 0), False
+        """Collect only what a diagram or a table of events needs, which is much faster."""
+        self._narrator.shows_state = lambda number: number == 0
+        self._is_playable = False
 
     def keep_frozen_texts(self) -> None:
-        """Word the table in `data` for the text formats. No events may be `skipped`."""
+        """Give the table of events the wording of the text formats. No events may be skipped."""
         self._frozen_texts = FrozenTexts()
 
     def show_only(self, *paths: Path) -> None:
@@ -106,21 +103,58 @@ class RunRecorder(Observer, ProgramRewriter):
 
         A lecture's per-run modules are shown too, since every student has them.
         """
-        shown = {path.resolve() for path in paths}
+        shown_paths = {path.resolve() for path in paths}
 
+        @cache
         def is_shown(file: str) -> bool:
-            is_listed = Path(file).resolve() in shown or Path(file).parent.resolve() in shown
+            path = Path(file)
+            is_listed = path.resolve() in shown_paths or path.parent.resolve() in shown_paths
             return is_listed or is_per_run_file(file)
 
-        self._narrator.inspector.is_shown = cache(is_shown)
+        self._narrator.inspector.is_shown = is_shown
 
-    def quote_no_conditions(self) -> None:
-        """Give only the reasons for which the lecture has words."""
+    def hide_conditions(self) -> None:
+        """Never quote a condition of the program as a reason. Only the lecture's words are used."""
         self._narrator.may_quote_code = False
 
-    def name_no_attributes(self) -> None:
+    def hide_attribute_names(self) -> None:
         """Keep the names of the program's attributes out of the sentences."""
         self._narrator.names_attributes = False
+
+    # -- observing the run
+
+    def rewrite(self, original: ProgramCode | None) -> ProgramCode | None:
+        """Return the program with the hooks of the tracer, unless the devices are left out."""
+        if not self._is_playable:
+            return original
+        return self._narrator.rewrite(original)
+
+    def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
+        """Begin to observe a run before it starts. `picture` is how its lecture shows it."""
+        if picture is None:
+            picture = Picture()
+        self._emulator = emulator
+        narrator = self._narrator
+        narrator.inspector.state_reader.hidden_attributes = picture.bookkeeping
+        if picture.score and self._is_playable:
+            narrator.shows_state = lambda number: len(narrator.steps) <= MAX_DETAILED_GAME_STEPS
+            narrator.shows_marks = lambda number: len(narrator.steps) <= MAX_GAME_STEPS_WITH_MARKS
+        narrator.watch(emulator, picture)
+        emulator.before_close.append(narrator.scene.keep_looks)
+
+    def begin_with(self, actions: Callable[[], object]) -> None:
+        """Perform the user's actions from before the first step, and show them at step 0."""
+        if self._has_beginning:
+            self._narrator.apply_initial_actions(actions)
+        else:
+            actions()
+
+    def listen_to_output(self) -> AbstractContextManager[None]:
+        """Return a context in which the recorder sees what the devices print.
+
+        Enter it before the context that captures or suppresses the output.
+        """
+        return listening_to_output(self._narrator.on_output)
 
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the story."""
@@ -129,47 +163,66 @@ class RunRecorder(Observer, ProgramRewriter):
             return
         if self._emulator is None:
             self._frozen_texts.add(event)
-            return
-        with beside_run(self._emulator.scheduler):
-            self._frozen_texts.add(event)
-
-    def listening(self) -> AbstractContextManager[None]:
-        """Context manager: note what the devices print to a capture that begins within it."""
-        return listening_to_output(self._narrator.on_output)
+        else:
+            # Formatting calls code of the program, which must not affect the run.
+            with beside_run(self._emulator.scheduler):
+                self._frozen_texts.add(event)
 
     def end(self, result: Result) -> None:
-        """Take a last look at the devices of the run, which is over."""
+        """Record the result of the run. The first call also inspects the devices one last time."""
         if self._result is None:
             self._narrator.end()
         self._result = result
 
-    def story(self, result: Result, verdict: RunVerdict | None = None, about: str = "") -> Story:
-        """Return the story of the run, which is over; by default with its own verdict."""
-        narrator, verdict = self._narrator, verdict or verdict_of(result)
+    # -- results
+
+    def build_story(
+        self, result: Result, verdict: RunVerdict | None = None, about: str = ""
+    ) -> Story:
+        """Return the story of the finished run.
+
+        `verdict` replaces the run's own verdict, and `about` the usual description of its setup.
+        """
+        narrator = self._narrator
+        if verdict is None:
+            verdict = verdict_of(result)
         self.end(result)
         if narrator.omitted_event_count:
             note = f"{narrator.omitted_event_count} later events are omitted"
             verdict = replace(verdict, notes=[*verdict.notes, note])
         findings = findings_of(result, narrator, verdict)
         self.violation = findings.violation
-        about = about or about_run(result.config, result.seed)
-        return story_of(result.config.algorithm, about, narrator, findings)
+        if not about:
+            about = describe_run_setup(result.config, result.seed)
+        return build_narrated_story(result.config.algorithm, about, narrator, findings)
 
-    def story_so_far(self, result: Result, is_idle: bool, about: str) -> Story:
-        """Return the story of a live run, without the last steps unless it `is_idle`.
+    def build_partial_story(self, result: Result, is_idle: bool, about: str) -> Story:
+        """Return the story of a live run so far, and stop tracing the run.
 
-        Those would be shown otherwise when the run has gone on. This ends the tracing of the run.
+        Unless the run is idle, the latest steps are left out, because they would look different
+        once the run has gone on.
         """
         narrator = self._narrator
-        last = narrator.step_count if is_idle else narrator.settled
+        last_step = narrator.step_count if is_idle else narrator.settled
         narrator.describe_pending_steps()
         narrator.stop_tracing()
         findings = findings_of(result, narrator)
         self.violation = findings.violation
-        narrator.discard_steps_after(last)
-        return story_of(result.config.algorithm, about, narrator, findings)
+        narrator.discard_steps_after(last_step)
+        return build_narrated_story(result.config.algorithm, about, narrator, findings)
 
-    def data(
+    def build_story_with_violation(self, wrong: Violation | None) -> Story:
+        """Return the story of a run whose `end` has been recorded, with a different verdict.
+
+        `wrong` is a violation that was found after the run. If it is None, the verdict stays.
+        """
+        assert self._result is not None
+        if wrong is None:
+            return self.build_story(self._result)
+        verdict = _build_verdict_for_violation(wrong, verdict_of(self._result))
+        return self.build_story(self._result, verdict)
+
+    def build_data(
         self,
         result: Result,
         verdict: RunVerdict | None = None,
@@ -177,61 +230,77 @@ class RunRecorder(Observer, ProgramRewriter):
         *,
         with_code: bool = True,
     ) -> dict[str, Any]:
-        """Return the run as JSON values. They have lines of the program only `with_code`."""
-        story = self.story(result, verdict, about)
+        """Return the data of the finished run. `with_code` includes lines of the program."""
+        story = self.build_story(result, verdict, about)
         if not with_code:
             story = structs.replace(story, sources=())
-        data = data_of(story, self._is_playable)
+        data = story_to_data(story, self._is_playable)
         if self._frozen_texts is not None:
             rows = self._frozen_texts.reword(story.rows)
-            data |= event_table(rows, data["devices"])
+            data |= build_event_table(rows, data["devices"])
         return data
 
-    def data_with(self, wrong: Violation | None) -> dict[str, Any]:
-        """Return the `story_with` a violation as JSON values."""
-        return data_of(self.story_with(wrong), self._is_playable)
-
-    def story_with(self, wrong: Violation | None) -> Story:
-        """Return the story after the `end`, with a violation found afterwards as the verdict."""
-        assert self._result is not None
-        if wrong is None:
-            return self.story(self._result)
-        wrong = replace(wrong, property=wrong.property or "expected")
-        judgement = PropertyVerdict(
-            wrong.property, wrong.sentence, VIOLATED, wrong.reason, "", wrong
-        )
-        reason = wrong.reason.partition("\n")[0]
-        notes = [wrong.hint] if wrong.hint else []
-        own = verdict_of(self._result)
-        others = [other for other in own.judgements if other.name != wrong.property]
-        headline, ending = reason[:1].upper() + reason[1:], own.outcome_text or "The run is over"
-        return self.story(
-            self._result, RunVerdict(BAD, headline, notes, [judgement, *others], ending)
-        )
+    def build_data_with_violation(self, wrong: Violation | None) -> dict[str, Any]:
+        """Return the data of the story that `build_story_with_violation` returns for `wrong`."""
+        return story_to_data(self.build_story_with_violation(wrong), self._is_playable)
 
 
-def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:
-    """Return a story as JSON values: packed for the player, and as a table with its verdict."""
+def _build_verdict_for_violation(violation: Violation, run_verdict: RunVerdict) -> RunVerdict:
+    """Return a verdict that leads with a violation, and keeps the run's other properties."""
+    if not violation.property:
+        violation = replace(violation, property="expected")
+    violated_property = PropertyVerdict(
+        name=violation.property,
+        sentence=violation.sentence,
+        outcome=VIOLATED,
+        detail=violation.reason,
+        violation=violation,
+    )
+    other_properties = [
+        judgement for judgement in run_verdict.judgements if judgement.name != violation.property
+    ]
+    first_line, _, _ = violation.reason.partition("\n")
+    return RunVerdict(
+        tone=BAD,
+        headline=capitalize_first(first_line),
+        notes=[violation.hint] if violation.hint else [],
+        judgements=[violated_property, *other_properties],
+        outcome_text=run_verdict.outcome_text or "The run is over",
+    )
+
+
+def story_to_data(story: Story, is_playable: bool = True) -> dict[str, Any]:
+    """Return the data of a run: its packed story, its table of events, and its verdict.
+
+    The drawings that only the player needs are left out unless the story `is_playable`.
+    """
     end = story.steps[-1]
-    text = end.verdict or "".join(part.text for part in end.sentence)
+    stored_story = illustrate_story(story) if is_playable else story
+    properties = [
+        {"name": light.name, "holds": light.holds, "text": light.text} for light in end.lights
+    ]
+    verdict = {
+        "good": end.tone == GOOD,
+        "tone": end.tone,
+        "text": end.verdict or to_plain_text(end.sentence),
+        "detail": end.detail,
+    }
     return {
         "title": story.title,
         "about": story.about,
-        "story": pack_description(illustrated(story) if is_playable else story),
-        **event_table(story.rows, len(end.devices)),
-        "properties": [
-            {"name": light.name, "holds": light.holds, "text": light.text} for light in end.lights
-        ],
-        "end": {"good": end.tone == GOOD, "tone": end.tone, "text": text, "detail": end.detail},
+        "story": pack_description(stored_story),
+        **build_event_table(story.rows, len(end.devices)),
+        "properties": properties,
+        "end": verdict,
     }
 
 
-def about_run(config: RunConfig, seed: int) -> str:
-    """Return in a few words which run a page shows."""
+def describe_run_setup(config: RunConfig, seed: int) -> str:
+    """Return the subtitle of a run's page: its lecture, number of devices, network and seed."""
+    network = OWN_CLOCKS_LABEL if config.has_own_clocks else f"{config.type} network"
+    setup = f"{config.devices} devices, {network}, seed {seed}"
     is_script = config.lecture == NO_LECTURE and not config.exercises.is_file()
-    kind = OWN_CLOCKS_LABEL if config.has_own_clocks else f"{config.type} network"
-    about = f"{config.devices} devices, {kind}, seed {seed}"
-    # The name of the algorithm stands before these words, and must not be repeated.
+    # The title of the page is the name of the algorithm, which must not be repeated.
     if is_script or config.declared_lecture.title == config.algorithm:
-        return about
-    return f"{config.declared_lecture.title}, {about}"
+        return setup
+    return f"{config.declared_lecture.title}, {setup}"

@@ -1,6 +1,7 @@
-"""Saved run: one recording that a person can step through again, and that `watch` plays.
+"""Saves a stepped run as a recording that can be stepped through again, or played by `watch`.
 
-With bookmarks it also has its story, so it plays where the program is missing or has changed.
+A recording with bookmarks also contains its story, so that it still plays if the program is missing
+or has changed.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ import dataclasses
 import os
 import shutil
 import zlib
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 import msgspec
@@ -19,9 +20,9 @@ from msgspec.structs import replace
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import MAX_LINE_BYTES
 from emulators.base.usage_error import UsageError, warn
-from emulators.export.repeated_run import repeated, replayed
-from emulators.export.run_data import MOST_SEEN, about_run
-from emulators.export.stored_story import DAMAGE, restored, stored
+from emulators.export.repeated_run import create_recorder, replay_with_recorder, run_with_recorder
+from emulators.export.run_data import MAX_DETAILED_STEPS, describe_run_setup
+from emulators.export.stored_story import DAMAGE_ERRORS, pack_story, unpack_story
 from emulators.runs.config import RunConfig
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.prepared_run import Result, open_recording_for_writing, prepared
@@ -36,7 +37,7 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.stand_ins.output_capture import capture_output, suppress_output
 from emulators.visualization.description import Step
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
-from emulators.visualization.story import Caption, Story, story_from
+from emulators.visualization.story import Caption, Story, assemble_story
 
 
 def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) -> None:
@@ -45,146 +46,184 @@ def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) 
     Without bookmarks, the recording ends at the current step. With bookmarks, it ends at the
     furthest step that was reached. Raises `UsageError` if the file cannot be written.
     """
-    path, bookmarks = Path(path), stepper.bookmarks
-    if not bookmarks:
+    path = Path(path)
+    if not stepper.bookmarks:
         save_recording(config, stepper, path)
         return
-    story = story_of_branch(config, stepper)
-    steps = [*map(_without_code, story.steps)]
-    content = zlib.compress(msgspec.json.encode(stored(story, steps)))
+    compressed_story = _compress_story(build_branch_story(config, stepper))
     try:
         with temporary_folder() as folder:
-            plain = folder / "run.jsonl"
-            with (
-                capture_output(),
-                prepared(
-                    _whole(config, stepper),
-                    quiet=True,
-                    record=plain,
-                    program=stepper.branch.program,
-                ) as run,
-            ):
-                run.run_and_record()
-            with plain.open("rb") as source, open_recording_for_writing(path) as target:
-                header = add_bookmarks_to_header(
-                    source.readline(), stepper.branch, bookmarks, content
-                )
-                target.file.write(header)
-                shutil.copyfileobj(source, target.file)
-                target.commit()
+            plain_recording = folder / "run.jsonl"
+            _record_whole_branch(config, stepper, plain_recording)
+            _copy_with_bookmarks(plain_recording, path, stepper, compressed_story)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
-    bookmarks.mark_saved()
+    stepper.bookmarks.mark_saved()
 
 
-def left_out_of_watch(stepper: Stepper) -> str:
-    """Return in words that `watch` would not play some bookmarks, or an empty text."""
+def _compress_story(story: Story) -> bytes:
+    """Return a story as compressed JSON, without anything that would reveal the program."""
+    steps = [_strip_code_and_state(step) for step in story.steps]
+    return zlib.compress(msgspec.json.encode(pack_story(story, steps)))
+
+
+def _strip_code_and_state(step: Step) -> Step:
+    devices = tuple(replace(view, state=(), changed=(), place=None) for view in step.devices)
+    return replace(step, devices=devices, refusals=())
+
+
+def _record_whole_branch(config: RunConfig, stepper: Stepper, path: Path) -> None:
+    """Repeat the current branch up to its furthest step, and write its recording."""
+    with capture_output():
+        branch_config = _build_whole_branch_config(config, stepper)
+        program = stepper.branch.program
+        with prepared(branch_config, quiet=True, record=path, program=program) as run:
+            run.run_and_record()
+
+
+def _build_whole_branch_config(config: RunConfig, stepper: Stepper) -> RunConfig:
+    """Return the configuration that repeats the current branch up to its furthest step."""
+    with suppress_output(), contextlib.closing(stepper.new_emulator()) as emulator:
+        emulator.advance(stepper.furthest_position)
+        return config_of_branch(config, stepper, emulator)
+
+
+def _copy_with_bookmarks(
+    source_path: Path, target_path: Path, stepper: Stepper, compressed_story: bytes
+) -> None:
+    """Copy a recording, and add a stepper's bookmarks and a story to its header."""
+    with source_path.open("rb") as source, open_recording_for_writing(target_path) as target:
+        plain_header = source.readline()
+        header = add_bookmarks_to_header(
+            plain_header, stepper.branch, stepper.bookmarks, compressed_story
+        )
+        target.file.write(header)
+        shutil.copyfileobj(source, target.file)
+        target.commit()
+
+
+def describe_unplayed_bookmarks(stepper: Stepper) -> str:
+    """Return a note that `watch` will not play the bookmarks on other branches, or "" if none."""
     count = len(stepper.bookmarks) - len(stepper.bookmarks.on_branch(stepper.branch))
-    which = "1 bookmark is" if count == 1 else f"{count} bookmarks are"
-    return f"{which} on other branches: kept in the file, but not played by watch" * (count > 0)
+    if count == 0:
+        return ""
+    subject = "1 bookmark is" if count == 1 else f"{count} bookmarks are"
+    return f"{subject} on other branches: kept in the file, but not played by watch"
 
 
-def _whole(config: RunConfig, stepper: Stepper) -> RunConfig:
-    """Return the configuration that repeats the present branch to its furthest step."""
-    with suppress_output():
-        emulator = stepper.new_emulator()
-        try:
-            emulator.advance(stepper.furthest_position)
-            return config_of_branch(config, stepper, emulator)
-        finally:
-            emulator.close()
+def build_branch_story(config: RunConfig, stepper: Stepper) -> Story:
+    """Return the story of the current branch so far, with its bookmarks as captions.
 
-
-def _without_code(step: Step) -> Step:
-    devices = (replace(view, state=(), changed=(), place=None) for view in step.devices)
-    return replace(step, devices=tuple(devices), refusals=())
-
-
-def story_of_branch(config: RunConfig, stepper: Stepper) -> Story:
-    """Return the story of the present branch so far, with its bookmarks as captions.
-
-    That of a long run ends with its last bookmark.
+    The story of a long run ends with its last bookmark.
     """
     bookmarks = stepper.bookmarks.on_branch(stepper.branch)
-    marked = [bookmark.step for bookmark in bookmarks]
-    last = min(stepper.furthest_position, max([MOST_SEEN, *marked]))
-    ahead = last + MAX_BATCH_STEPS + 1  # a step shows what its device does next
-    further = dataclasses.replace(config_of_branch(config, stepper), steps=ahead)
-    with repeated(further, None, True, wanted=marked, program=stepper.branch.program) as (
-        recorder,
-        result,
-    ):
-        whole = recorder.story(result, about=_about(result))
-    return _captioned(_up_to(whole, last), bookmarks)
+    bookmarked_steps = [bookmark.step for bookmark in bookmarks]
+    step_limit = max([MAX_DETAILED_STEPS, *bookmarked_steps])
+    last_step = min(stepper.furthest_position, step_limit)
+
+    # A step shows what its device does next, so the run has to go on beyond the last one.
+    steps_to_run = last_step + MAX_BATCH_STEPS + 1
+    longer_config = dataclasses.replace(config_of_branch(config, stepper), steps=steps_to_run)
+    recorder = create_recorder(longer_config)
+    with run_with_recorder(
+        longer_config, recorder, inspected_steps=bookmarked_steps, program=stepper.branch.program
+    ) as result:
+        longer_story = recorder.build_story(result, about=_describe_setup(result))
+    return _add_captions(_truncate_story(longer_story, last_step), bookmarks)
 
 
-def _up_to(whole: Story, last: int) -> Story:
-    steps = tuple(step for step in whole.steps if step.number <= last)
-    story = story_from(whole.title, whole.about, steps, whole.rows[: steps[-1].rows])
-    return replace(story, sources=whole.sources)
+def _truncate_story(story: Story, last_step: int) -> Story:
+    """Return a story without the steps and events after the step with some number."""
+    steps = tuple(step for step in story.steps if step.number <= last_step)
+    row_count = steps[-1].rows
+    shorter_story = assemble_story(story.title, story.about, steps, story.rows[:row_count])
+    return replace(shorter_story, sources=story.sources)
 
 
-def story_of_file(path: Path, exercises: Path | None = None, checks: tuple[str, ...] = ()) -> Story:
+def load_story(path: Path, exercises: Path | None = None, checks: tuple[str, ...] = ()) -> Story:
     """Return the story of a recording, with its bookmarks as captions. Raises `UsageError`.
 
-    The program runs only if the file has no story, or a program or properties are named.
-    The story of a reference solution comes without its code.
+    The program only runs if the file contains no story, or if `exercises` or `checks` are given.
     """
-    saved = read_bookmarks(path)
-    bookmarks = [bookmark for bookmark in saved.bookmarks if bookmark.is_on(saved)]
-    if saved.story and exercises is None and not checks:
-        story = _story_in(saved, path)
+    recording = read_bookmarks(path)
+    bookmarks = [bookmark for bookmark in recording.bookmarks if bookmark.is_on(recording)]
+    if recording.story and exercises is None and not checks:
+        story = _decompress_story(recording, path)
     else:
-        marked = [bookmark.step for bookmark in bookmarks]
-        with replayed(path, exercises, checks, wanted=marked) as (recorder, result):
-            story = recorder.story(result, about=_about(result))
-        if result.departure:
-            raise UsageError(
-                f"the program does not reproduce the run in {path}: name the recorded one with "
-                "--exercises DIR or --file FILE"
-            )
-        if result.config.steps is not None:  # its last step shows what happens after the cut
-            config, stepper = open_recording(
-                path, result.config.exercises, checks=result.config.checks, operations=True
-            )
-            with contextlib.closing(stepper):
-                story = story_of_branch(config, stepper)
-        if runs_reference_solution(result.config):
-            story = replace(story, sources=())
+        bookmarked_steps = [bookmark.step for bookmark in bookmarks]
+        story = _replay_story(path, exercises, checks, bookmarked_steps)
+
     end = story.steps[-1].number
-    for step in (bookmark.step for bookmark in bookmarks if bookmark.step > end):
-        warn(f"{path}: the bookmark at step {step} is left out: the run ends with step {end}")
-    return _captioned(replace(story, start=story.steps[0].number), bookmarks)
+    for bookmark in bookmarks:
+        if bookmark.step > end:
+            warn(
+                f"{path}: the bookmark at step {bookmark.step} is left out: "
+                f"the run ends with step {end}"
+            )
+    story = replace(story, start=story.steps[0].number)
+    return _add_captions(story, bookmarks)
 
 
-def _about(result: Result) -> str:
-    """Return which run this is; that somebody has stepped through it is no kind of network."""
-    config = result.config
-    if config.type == "stepping":
-        config = dataclasses.replace(config, type="sync" if config.synchronous else "async")
-    return about_run(config, result.seed)
-
-
-def _story_in(saved: BookmarkedRecording, path: Path) -> Story:
-    try:
-        unpacker = zlib.decompressobj()
-        content = unpacker.decompress(saved.story, MAX_LINE_BYTES)
-        if unpacker.eof:
-            return restored(msgspec.json.decode(content))
-    except (zlib.error, msgspec.MsgspecError, *DAMAGE):
-        pass
+def _decompress_story(recording: BookmarkedRecording, path: Path) -> Story:
+    """Return the story that is stored in a recording. Raises `UsageError` if it is damaged."""
+    with contextlib.suppress(zlib.error, msgspec.MsgspecError, *DAMAGE_ERRORS):
+        decompressor = zlib.decompressobj()
+        # The limit keeps a small file from expanding until it fills the memory.
+        content = decompressor.decompress(recording.story, MAX_LINE_BYTES)
+        if decompressor.eof:
+            return unpack_story(msgspec.json.decode(content))
     raise UsageError(
         f"{path}, line 1 is damaged: copy the file again, or open it with --replay and "
         "--type stepping, and save it again"
     )
 
 
-def _captioned(story: Story, bookmarks: Iterable[Bookmark]) -> Story:
+def _replay_story(
+    path: Path, exercises: Path | None, checks: tuple[str, ...], inspected_steps: Sequence[int]
+) -> Story:
+    """Replay a recording and return its story. The code of a reference solution is left out.
+
+    Raises `UsageError` if the program does not reproduce the recorded run.
+    """
+    replay = replay_with_recorder(path, exercises, checks, inspected_steps=inspected_steps)
+    with replay as (recorder, result):
+        story = recorder.build_story(result, about=_describe_setup(result))
+    if result.departure:
+        raise UsageError(
+            f"the program does not reproduce the run in {path}: name the recorded one with "
+            "--exercises DIR or --file FILE"
+        )
+
+    is_cut_short = result.config.steps is not None
+    if is_cut_short:
+        # The last step shows what its device does next, which only a stepper can find out.
+        config, stepper = open_recording(
+            path, result.config.exercises, checks=result.config.checks, operations=True
+        )
+        with contextlib.closing(stepper):
+            story = build_branch_story(config, stepper)
+    if runs_reference_solution(result.config):
+        story = replace(story, sources=())
+    return story
+
+
+def _describe_setup(result: Result) -> str:
+    """Describe the setup of a run, with the actual type of its network in place of "stepping"."""
+    config = result.config
+    if config.type == "stepping":
+        network_type = "sync" if config.synchronous else "async"
+        config = dataclasses.replace(config, type=network_type)
+    return describe_run_setup(config, result.seed)
+
+
+def _add_captions(story: Story, bookmarks: Iterable[Bookmark]) -> Story:
+    """Return a story with a caption for each bookmark that is not beyond its end."""
     end = story.steps[-1].number
-    return replace(story, captions=captions_of(mark for mark in bookmarks if mark.step <= end))
+    reached_bookmarks = [bookmark for bookmark in bookmarks if bookmark.step <= end]
+    return replace(story, captions=bookmarks_to_captions(reached_bookmarks))
 
 
-def captions_of(bookmarks: Iterable[Bookmark]) -> tuple[Caption, ...]:
+def bookmarks_to_captions(bookmarks: Iterable[Bookmark]) -> tuple[Caption, ...]:
     """Return the bookmarks of one branch as captions, in the order of their steps."""
-    captions = (Caption(bookmark.step, bookmark.text, bookmark.answer) for bookmark in bookmarks)
+    captions = [Caption(bookmark.step, bookmark.text, bookmark.answer) for bookmark in bookmarks]
     return tuple(sorted(captions, key=lambda caption: caption.step))

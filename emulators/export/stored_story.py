@@ -1,6 +1,6 @@
-"""Stored form of a story: what has happened, without the program, as JSON values.
+"""Converts a story to and from the JSON values under which it is stored in a file.
 
-All that follows from events and marks is worked out when it is opened.
+Only the steps and the events are stored. Everything else is derived again when the story is loaded.
 """
 
 from __future__ import annotations
@@ -14,23 +14,30 @@ from msgspec.structs import replace
 from emulators.visualization import description
 from emulators.visualization.description import Step
 from emulators.visualization.packing import pack_description, unpack_description
-from emulators.visualization.story import Story, story_from
+from emulators.visualization.story import Story, assemble_story
 
-DAMAGE = (ValueError, TypeError, LookupError, AttributeError, RecursionError)
-"""What reading a damaged story raises."""
+DAMAGE_ERRORS = (ValueError, TypeError, LookupError, AttributeError, RecursionError)
+"""The exceptions that unpacking a damaged story can raise."""
 
 
-def stored(story: Story, steps: Sequence[Step]) -> dict[str, Any]:
-    """Return the beginning of a story, with these first `steps` in place of its own."""
-    rows = tuple(replace(row, line=0) for row in story.rows[: steps[-1].rows])
+def pack_story(story: Story, steps: Sequence[Step]) -> dict[str, Any]:
+    """Return the stored form of a story's beginning.
+
+    `steps` are stored in place of the story's own, so that the caller can shorten and strip them.
+    The events up to the last of them are stored without their lines of code.
+    """
+    row_count = steps[-1].rows
+    rows = tuple(replace(row, line=0) for row in story.rows[:row_count])
     return pack_description((story.title, story.about, tuple(steps), rows))
 
 
-def restored(content: dict[str, Any]) -> Story:
-    """Return a story that was `stored`. Raises one of `DAMAGE`."""
-    kinds = [
-        kind
-        for kind in vars(description).values()
-        if isinstance(kind, type) and issubclass(kind, (Struct, tuple))
-    ]
-    return story_from(*unpack_description(content, kinds))
+def unpack_story(content: dict[str, Any]) -> Story:
+    """Return a story from the result of `pack_story`. Raises one of `DAMAGE_ERRORS`."""
+    title, about, steps, rows = unpack_description(content, _list_description_classes())
+    return assemble_story(title, about, steps, rows)
+
+
+def _list_description_classes() -> list[type]:
+    """Return the classes that a step is made of: all that `description` defines or imports."""
+    classes = [value for value in vars(description).values() if isinstance(value, type)]
+    return [cls for cls in classes if issubclass(cls, (Struct, tuple))]

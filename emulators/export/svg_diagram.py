@@ -1,35 +1,64 @@
-"""The space-time diagram of a run, as SVG."""
+"""Renders the space-time diagram of a run as an SVG file.
+
+The file stacks several panels: the title, the verdict, the diagram of the failure if there is one,
+and the diagram of the run. Lengths are in em until they are written, as pixels.
+"""
 
 from __future__ import annotations
 
+import html
 import re
 from collections.abc import Sequence
-from html import escape
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.base.outcomes import BAD, GOOD, SIGNS
-from emulators.export.event_table import UNREAD
+from emulators.export.event_table import NOT_RECEIVED_LABEL, OMITTED_KINDS
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Part, Step
-from emulators.visualization.diagram.columns import column_of
-from emulators.visualization.diagram.grid import Grid, Viewport, focus_of, grid_of, in_groups
-from emulators.visualization.diagram.labels import LINE, wrapped
-from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.diagram.columns import position_to_column
+from emulators.visualization.diagram.grid import (
+    Grid,
+    Viewport,
+    build_grid,
+    find_failure_focus,
+    order_by_partition,
+)
+from emulators.visualization.diagram.layout import Diagram, DiagramChoices
+from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT, wrap_lines
 from emulators.visualization.drawing import Shape
-from emulators.visualization.history import FLYING, EventIndex
+from emulators.visualization.history import IN_TRANSIT, EventIndex
 from emulators.visualization.packing import unpack_description
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.story import Story
 
-MOST_DRAWN = 2000
-"""Of longer runs, the last events are drawn."""
-_EM = 16
-_LANE = 4.5
+MAX_DRAWN_EVENTS = 2000
+"""Of a longer run, only the last events are drawn."""
+
+_PIXELS_PER_EM = 16
+_BASELINE_OFFSET = 0.35
+"""How far the baseline of a text is below its middle."""
+
+_MIN_WIDTH = 44
+_MAX_FAILURE_WIDTH = 1.5 * _MIN_WIDTH
+_HORIZONTAL_MARGINS = 6
 _WIDE_COLUMN = 8.0
 _NARROW_COLUMN = 3.2
-_USUAL = 150
-_LEAST = 44
-"""The width from which on columns get narrower, and the least width of a picture."""
-_COLORS = {
+_COMFORTABLE_WIDTH = 150
+"""Once wide columns would take more than this, they get narrower instead."""
+_POINTS_PER_COLUMN = 4
+"""So many further points within columns need as much room as one more column."""
+
+_LANE_HEIGHT = 4.5
+# The height that each kind of diagram needs besides its lanes.
+_FAILURE_EXTRA_HEIGHT = 5
+_EXTRA_HEIGHT = 2
+_EXTRA_HEIGHT_WITH_LEGEND = 4
+
+_MAX_HEADING_LINES = 4
+_HEADING_SIDE_MARGIN = 0.6
+_HEADING_FIRST_LINE_Y = 1
+_HEADING_PADDING = 0.8
+
+_THEME_COLORS = {
     "text": "#1d232b",
     "muted": "#5f6873",
     "surface": "#ffffff",
@@ -42,125 +71,188 @@ _COLORS = {
     "lit": "#fff0b8",
     "": "none",
 }
-_DEVICES = ("#05498e", "#894d08", "#067658", "#b3417f", "#780c88", "#0072d0", "#707800", "#701238")
+_DEVICE_COLORS = (
+    "#05498e",
+    "#894d08",
+    "#067658",
+    "#b3417f",
+    "#780c88",
+    "#0072d0",
+    "#707800",
+    "#701238",
+)
 _FONT = "'DejaVu Sans', Verdana, system-ui, sans-serif"
-_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff\ud800-\udfff]")
+_ELEMENT_TEMPLATES = {
+    "box": 'rect x="{}" y="{}" width="{}" height="{}" rx="{}"',
+    "disc": 'circle cx="{}" cy="{}" r="{}"',
+    "curve": 'path d="M{} {}Q{} {} {} {}"',
+    "line": 'polyline points="{points}"',
+    "polygon": 'polygon points="{points}"',
+}
+"""The tag and the geometry for each kind of shape, to be filled in with its coordinates."""
+_DASH_PATTERNS = {"dashed": (4, 3), "dotted": (1, 2)}
+"""The lengths of a dash and of a gap, as multiples of the line's width."""
+_ILLEGAL_IN_XML = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff\ud800-\udfff]")
+
+_CLASSES_FOR_DIAGRAM = (Story, Step, DeviceView, EventRow, Failure, Focus, Part)
 
 
-def svg(data: dict[str, Any]) -> str:
-    """Return the diagram: a lane for each device, and an arrow for each message."""
-    story = story_in(data)
-    rows = [event.row for event in story.rows if event.kind not in ("round", "pick")]
-    return svg_of(story, rows[-MOST_DRAWN:], shows_success=True)
+class _Panel(NamedTuple):
+    """A heading or a diagram, with coordinates relative to its own top."""
+
+    shapes: list[Shape]
+    height: float
 
 
-def story_in(data: dict[str, Any]) -> Story:
-    """Return as much of the story in the data of a run as a diagram needs."""
-    story: Story = unpack_description(
-        data["story"], (Story, Step, DeviceView, EventRow, Failure, Focus, Part)
-    )
+def render_svg(data: dict[str, Any]) -> str:
+    """Return the space-time diagram for the data of a run, as SVG."""
+    story = unpack_diagram_story(data)
+    rows = [event.row for event in story.rows if event.kind not in OMITTED_KINDS]
+    return render_story_svg(story, rows[-MAX_DRAWN_EVENTS:], shows_success=True)
+
+
+def unpack_diagram_story(data: dict[str, Any]) -> Story:
+    """Return the story in the data of a run, with only those parts that a diagram needs."""
+    story: Story = unpack_description(data["story"], _CLASSES_FOR_DIAGRAM)
     return story
 
 
-def svg_of(story: Story, rows: Sequence[int], shows_success: bool = False) -> str:
-    """Return the diagram of some rows of a story, with all lanes; below that of its failure.
+def render_story_svg(story: Story, rows: Sequence[int], shows_success: bool = False) -> str:
+    """Return SVG with the diagram of some rows of a story, below that of its failure, if any.
 
     `shows_success` puts the verdict of a correct run below the title.
     """
     end = story.steps[-1]
-    title = f"{story.title}: {story.about}"
     history = EventIndex(len(end.devices))
     history.extend(story.rows)
-    width = _width(history, rows)
-    parts = [_heading(title, width, "text")]
+    width = _choose_width(history, rows)
+
+    title = f"{story.title}: {story.about}"
+    panels = [_draw_heading(title, width, color="text")]
     if shows_success and end.is_end and end.tone == GOOD:
-        verdict = f"{SIGNS[GOOD]} {plain(end.sentence)}: {end.detail}"
-        parts.append(_heading(verdict, width, "good"))
-    if end.failure and (focus := focus_of(end)):
-        viewport = Viewport(min(width, 1.5 * _LEAST), 5 + _LANE * len(focus.lanes))
-        parts.append(_heading(f"{SIGNS[BAD]} {plain(end.failure.sentence)}", viewport.width, "bad"))
-        grid = grid_of(history, end, viewport)
-        parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))
-    drawn = set(rows)
-    is_unread = any(arrow.fate == FLYING and arrow.start in drawn for arrow in history.arrows)
-    legend = f"dashed: sent, and {UNREAD}" if is_unread else ""
-    viewport = Viewport(width, (4 if legend else 2) + _LANE * len(end.devices))
-    lanes = in_groups(history, range(len(end.devices)), max(rows, default=0))
-    grid = Grid(history, end, viewport, lanes, legend, fitted=rows)
-    parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))
-    return _document(title, width, parts)
+        verdict = f"{SIGNS[GOOD]} {to_plain_text(end.sentence)}: {end.detail}"
+        panels.append(_draw_heading(verdict, width, color="good"))
+    panels += _draw_failure(history, end, width)
+    panels.append(_draw_run(history, end, rows, width))
+    return _render_document(title, width, panels)
 
 
-def _width(history: EventIndex, rows: Sequence[int]) -> float:
-    """Return the width for some rows. Further points in a column, and operations, add to it."""
+def _choose_width(history: EventIndex, rows: Sequence[int]) -> float:
+    """Return the width for a diagram of some rows, from its columns, points and operations."""
     positions = {history.columns.positions[row] for row in rows}
-    columns = len(set(map(column_of, positions)))
-    operations = sum(history.rows[row].kind == "invoke" for row in rows)
-    wanted = columns + (len(positions) - columns) / 4 + operations
-    return max(_LEAST, 6 + max(_NARROW_COLUMN * wanted, min(_USUAL, _WIDE_COLUMN * wanted)))
+    columns = {position_to_column(position) for position in positions}
+    further_point_count = len(positions) - len(columns)
+    invocations = [row for row in rows if history.rows[row].kind == "invoke"]
+    needed_columns = len(columns) + further_point_count / _POINTS_PER_COLUMN + len(invocations)
+
+    preferred_width = min(_COMFORTABLE_WIDTH, _WIDE_COLUMN * needed_columns)
+    lane_width = max(_NARROW_COLUMN * needed_columns, preferred_width)
+    return max(_MIN_WIDTH, _HORIZONTAL_MARGINS + lane_width)
 
 
-def _heading(text: str, width: float, ink: str) -> tuple[list[Shape], float]:
-    lines = wrapped(text, width - 1.2, 4, bold=True)
-    places = ((0.6, 1 + LINE * number) for number in range(len(lines)))
-    shapes = [
-        Shape("text", at, ink, "", line, True) for at, line in zip(places, lines, strict=True)
-    ]
-    return shapes, LINE * len(lines) + 0.8
+def _draw_heading(text: str, width: float, color: str) -> _Panel:
+    """Return a text in bold, wrapped to a width."""
+    lines = wrap_lines(text, width - 2 * _HEADING_SIDE_MARGIN, _MAX_HEADING_LINES, bold=True)
+    shapes = []
+    for index, line in enumerate(lines):
+        y = _HEADING_FIRST_LINE_Y + LABEL_LINE_HEIGHT * index
+        shapes.append(Shape("text", (_HEADING_SIDE_MARGIN, y), color, text=line, bold=True))
+    return _Panel(shapes, LABEL_LINE_HEIGHT * len(lines) + _HEADING_PADDING)
 
 
-def _document(title: str, width: float, parts: Sequence[tuple[list[Shape], float]]) -> str:
-    """Return drawings with their heights, one below the other, as a file."""
+def _draw_failure(history: EventIndex, end: Step, max_width: float) -> list[_Panel]:
+    """Return the sentence and the diagram of a run's failure, or nothing if it has no diagram."""
+    focus = find_failure_focus(end)
+    if end.failure is None or focus is None:
+        return []
+    width = min(max_width, _MAX_FAILURE_WIDTH)
+    height = _FAILURE_EXTRA_HEIGHT + _LANE_HEIGHT * len(focus.lanes)
+    sentence = f"{SIGNS[BAD]} {to_plain_text(end.failure.sentence)}"
+    grid = build_grid(history, end, Viewport(width, height))
+    diagram = Diagram(history, end, grid, DiagramChoices())
+    return [_draw_heading(sentence, width, color="bad"), _Panel(diagram.shapes, height)]
+
+
+def _draw_run(history: EventIndex, end: Step, rows: Sequence[int], width: float) -> _Panel:
+    """Return the diagram of some rows, with a lane for every device."""
+    drawn_rows = set(rows)
+    has_unreceived_message = any(
+        arrow.fate == IN_TRANSIT and arrow.start in drawn_rows for arrow in history.arrows
+    )
+    legend = f"dashed: sent, and {NOT_RECEIVED_LABEL}" if has_unreceived_message else ""
+    extra_height = _EXTRA_HEIGHT_WITH_LEGEND if legend else _EXTRA_HEIGHT
+    height = extra_height + _LANE_HEIGHT * len(end.devices)
+
+    lanes = order_by_partition(history, range(len(end.devices)), max(rows, default=0))
+    grid = Grid(history, end, Viewport(width, height), lanes, strip=legend, fitted_rows=rows)
+    diagram = Diagram(history, end, grid, DiagramChoices())
+    return _Panel(diagram.shapes, height)
+
+
+def _render_document(title: str, width: float, panels: Sequence[_Panel]) -> str:
+    """Return an SVG document with some panels, one below the other."""
     elements = []
     top = 0.0
-    for shapes, height in parts:
-        elements += [
-            f'<g transform="translate(0 {_EM * top:.0f})">',
-            *map(_element, shapes),
-            "</g>",
-        ]
-        top += height
-    wide = round(_EM * width)
-    high = round(_EM * top)
-    size = f'width="{wide}" height="{high}"'
-    head = (
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {wide} {high}" {size} '
-        f'font-family="{_FONT}" font-size="{_EM}" stroke-linecap="round" stroke-linejoin="round">\n'
-        f'<title>{_escaped(title)}</title><rect {size} fill="#ffffff"/>'
+    for panel in panels:
+        elements.append(f'<g transform="translate(0 {_PIXELS_PER_EM * top:.0f})">')
+        elements += [_render_shape(shape) for shape in panel.shapes]
+        elements.append("</g>")
+        top += panel.height
+
+    pixel_width = round(_PIXELS_PER_EM * width)
+    pixel_height = round(_PIXELS_PER_EM * top)
+    size = f'width="{pixel_width}" height="{pixel_height}"'
+    opening_tag = (
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {pixel_width} {pixel_height}" '
+        f'{size} font-family="{_FONT}" font-size="{_PIXELS_PER_EM}" '
+        'stroke-linecap="round" stroke-linejoin="round">'
     )
-    return "\n".join([head, *elements, "</svg>"]) + "\n"
+    title_and_background = f'<title>{_escape_xml(title)}</title><rect {size} fill="#ffffff"/>'
+    return "\n".join([opening_tag, title_and_background, *elements, "</svg>"]) + "\n"
 
 
-def _element(shape: Shape) -> str:
-    at = [round(_EM * number, 1) for number in shape.at]
-    thick = _EM * shape.width
+def _render_shape(shape: Shape) -> str:
+    """Return the SVG element for a shape."""
+    coordinates = [round(_PIXELS_PER_EM * length, 1) for length in shape.at]
     if shape.kind == "text":
-        weight = ' font-weight="700"' * shape.bold
-        style = f'fill="{_color(shape.ink)}" text-anchor="{shape.anchor}"{weight}'
-        return (
-            f'<text x="{at[0]}" y="{at[1] + 0.35 * _EM:.1f}" {style}>{_escaped(shape.text)}</text>'
-        )
-    outline = {
-        "box": 'rect x="{}" y="{}" width="{}" height="{}" rx="{}"',
-        "disc": 'circle cx="{}" cy="{}" r="{}"',
-        "curve": 'path d="M{} {}Q{} {} {} {}"',
-        "line": 'polyline points="{points}"',
-        "polygon": 'polygon points="{points}"',
-    }[shape.kind].format(*at, points=" ".join(map(str, at)))
-    style = f'fill="{_color(shape.fill)}"'
+        x, center_y = coordinates
+        return _render_text(shape, x, center_y)
+    points = " ".join(str(coordinate) for coordinate in coordinates)
+    tag_and_geometry = _ELEMENT_TEMPLATES[shape.kind].format(*coordinates, points=points)
+    return f"<{tag_and_geometry} {_render_paint(shape)}/>"
+
+
+def _render_text(shape: Shape, x: float, center_y: float) -> str:
+    """Return the SVG element for a text whose anchor is at some coordinates in pixels."""
+    baseline_y = center_y + _BASELINE_OFFSET * _PIXELS_PER_EM
+    style = f'fill="{_resolve_color(shape.ink)}" text-anchor="{shape.anchor}"'
+    if shape.bold:
+        style += ' font-weight="700"'
+    return f'<text x="{x}" y="{baseline_y:.1f}" {style}>{_escape_xml(shape.text)}</text>'
+
+
+def _render_paint(shape: Shape) -> str:
+    """Return the SVG attributes for the fill, the stroke and the opacity of a shape."""
+    line_width = _PIXELS_PER_EM * shape.width
+    attributes = [f'fill="{_resolve_color(shape.fill)}"']
     if shape.ink:
-        style += f' stroke="{_color(shape.ink)}" stroke-width="{thick:.1f}"'
+        attributes.append(f'stroke="{_resolve_color(shape.ink)}" stroke-width="{line_width:.1f}"')
     if shape.dash:
-        dash, gap = (4, 3) if shape.dash == "dashed" else (1, 2)
-        style += f' stroke-dasharray="{dash * thick:.1f} {gap * thick:.1f}"'
+        dash, gap = _DASH_PATTERNS[shape.dash]
+        attributes.append(f'stroke-dasharray="{dash * line_width:.1f} {gap * line_width:.1f}"')
     if shape.opacity < 1:
-        style += f' opacity="{shape.opacity}"'
-    return f"<{outline} {style}/>"
+        attributes.append(f'opacity="{shape.opacity}"')
+    return " ".join(attributes)
 
 
-def _color(name: str) -> str:
-    return _COLORS.get(name) or _DEVICES[int(name.removeprefix("device ")) % len(_DEVICES)]
+def _resolve_color(name: str) -> str:
+    """Return the SVG color for a name such as ``muted`` or ``device 3``."""
+    if name in _THEME_COLORS:
+        return _THEME_COLORS[name]
+    device = int(name.removeprefix("device "))
+    return _DEVICE_COLORS[device % len(_DEVICE_COLORS)]
 
 
-def _escaped(text: str) -> str:
-    return _CONTROL.sub(" ", escape(text))
+def _escape_xml(text: str) -> str:
+    """Escape markup in a text, and replace the characters that XML cannot contain by spaces."""
+    return _ILLEGAL_IN_XML.sub(" ", html.escape(text))

@@ -1,6 +1,7 @@
-"""A run in the text formats of other programs: Mermaid, ShiViz and CSV.
+"""Renders a run in the text formats of other programs: Mermaid, ShiViz and CSV.
 
-Texts of the program stay texts in each.
+Each function takes the data of a run, and reads its `event_table`. Texts that come from the
+student's program are escaped, so that the other program never interprets them.
 """
 
 from __future__ import annotations
@@ -8,123 +9,160 @@ from __future__ import annotations
 import csv
 import io
 import json
-from collections.abc import Iterator
 from typing import Any
 
+from emulators.base.device_names import capitalize_first
 from emulators.base.time_units import seconds
-from emulators.export.event_table import UNREAD, unread_messages
+from emulators.export.event_table import (
+    ABSENT,
+    NOT_RECEIVED_LABEL,
+    TableEvent,
+    TableMessage,
+    decode_event,
+    find_unreceived_sends,
+    iter_events,
+)
 
-_NEITHER = {"send", "duplicate", "delay"}
-"""Events that are no line of a sequence diagram: the arrow stands where the message arrives."""
-MERMAID_CHARACTERS = 50_000
-"""Of the longest diagram that Mermaid draws, unless a site raises its `maxTextSize`."""
-SHIVIZ = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})"
-"""The pattern by which ShiViz reads the lines below it."""
+MAX_MERMAID_LENGTH = 50_000
+"""The most characters that Mermaid draws, unless a site raises its `maxTextSize`."""
+SHIVIZ_PATTERN = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})"
+"""The regular expression with which ShiViz parses a log."""
 
-
-def sentence(data: dict[str, Any], event: list[int]) -> str:
-    """Return an event as a sentence."""
-    kind, _, device, number, _, text = event
-    template = data["sentences"].get(data["kinds"][kind], "{device}: {text}")
-    sender, to, label = data["messages"][number] if number >= 0 else (-1, -1, -1)
-    texts = data["texts"]
-    told = template.format_map(
-        {
-            "device": f"device {device}",
-            "from": f"device {sender}",
-            "to": f"device {to}",
-            "message": texts[label] if label >= 0 else "",
-            "text": texts[text] if text >= 0 else "",
-        }
-    )
-    return f"{told[:1].upper()}{told[1:]}"
+_KINDS_WITHOUT_STATEMENT = {"send", "duplicate", "delay"}
+"""A sequence diagram has no line for these, because an arrow is drawn where its message ends."""
+_SAFE_MERMAID_PUNCTUATION = " .,()'!?/+*="
+_CSV_COLUMNS = ("step", "seconds", "kind", "device", "message", "from", "to", "text", "line")
+_NO_MESSAGE = TableMessage(number=ABSENT, sender=ABSENT, destination=ABSENT, text="")
 
 
-def mermaid(data: dict[str, Any]) -> str:
-    """Return a sequence diagram for Mermaid, which many wikis and Markdown pages draw."""
-    return "\n".join(["sequenceDiagram", *_mermaid(data)]) + "\n"
+def format_table_event(data: dict[str, Any], event: list[int]) -> str:
+    """Return the sentence for one of the encoded "events" in the data of a run."""
+    return _format_event(decode_event(data, event), data["sentences"])
 
 
-def _mermaid(data: dict[str, Any]) -> Iterator[str]:
-    devices = data["devices"]
-    for index in range(devices):
-        yield f"    participant d{index} as Device {index}"
-    everybody = ",".join(dict.fromkeys(("d0", f"d{devices - 1}")))
-    rounds, unread = dict(data["rounds"]), unread_messages(data)
-    for place, event in enumerate(data["events"]):
-        if place in rounds:
-            yield f"    Note over {everybody}: round {rounds[place]}"
-        kind, _, device, number, _, _ = event
-        name = data["kinds"][kind]
-        if name in _NEITHER and place not in unread:
+def _format_event(event: TableEvent, template_by_kind: dict[str, str]) -> str:
+    """Return the sentence for an event, from the template for its kind."""
+    template = template_by_kind.get(event.kind, "{device}: {text}")
+    message = _NO_MESSAGE if event.message is None else event.message
+    values = {
+        "device": f"device {event.device}",
+        "from": f"device {message.sender}",
+        "to": f"device {message.destination}",
+        "message": message.text,
+        "text": event.text,
+    }
+    return capitalize_first(template.format_map(values))
+
+
+def render_mermaid(data: dict[str, Any]) -> str:
+    """Return a sequence diagram for Mermaid, which many wikis and Markdown pages can draw."""
+    device_count = data["devices"]
+    statements = [f"participant d{index} as Device {index}" for index in range(device_count)]
+    all_devices = "d0" if device_count == 1 else f"d0,d{device_count - 1}"
+    round_by_first_event = dict(data["rounds"])
+    unreceived_sends = find_unreceived_sends(data)
+
+    for index, event in enumerate(iter_events(data)):
+        if index in round_by_first_event:
+            statements.append(f"Note over {all_devices}: round {round_by_first_event[index]}")
+        is_unreceived = index in unreceived_sends
+        if event.kind in _KINDS_WITHOUT_STATEMENT and not is_unreceived:
             continue
-        if number >= 0:
-            sender, to, label = data["messages"][number]
-            text = _mermaid_text(data["texts"][label])
-            if not 0 <= to < devices:
-                yield f"    Note over d{sender}: {text} (no such device)"
-            elif place in unread:
-                yield f"    d{sender}--)d{to}: {text} ({UNREAD})"
-            else:
-                yield f"    d{sender}{'->>' if name == 'receive' else '-x'}d{to}: {text}"
-        elif device >= 0:
-            said = sentence(data, event).removeprefix(f"Device {device}").lstrip(": ")
-            yield f"    Note over d{device}: {_mermaid_text(said)}"
+        if event.message is not None:
+            arrow = _format_mermaid_arrow(event.message, event.kind, device_count, is_unreceived)
+            statements.append(arrow)
+        elif event.device != ABSENT:
+            statements.append(_format_mermaid_note(event, data["sentences"]))
+    return "sequenceDiagram\n" + "".join(f"    {statement}\n" for statement in statements)
 
 
-def _mermaid_text(text: str) -> str:
-    """Return a text in which Mermaid finds no mark of its own, on one line."""
-    plain = " ".join(text.split()) or " "
-    return "".join(
-        sign if sign.isalnum() or sign in " .,()'!?/+*=" else f"#{ord(sign)};" for sign in plain
-    )
+def _format_mermaid_arrow(
+    message: TableMessage, event_kind: str, device_count: int, is_unreceived: bool
+) -> str:
+    """Return the statement for a message: an arrow, or a note if its destination does not exist."""
+    sender = f"d{message.sender}"
+    receiver = f"d{message.destination}"
+    text = _escape_mermaid(message.text)
+    if not 0 <= message.destination < device_count:
+        return f"Note over {sender}: {text} (no such device)"
+    if is_unreceived:
+        return f"{sender}--){receiver}: {text} ({NOT_RECEIVED_LABEL})"
+    if event_kind == "receive":
+        return f"{sender}->>{receiver}: {text}"
+    return f"{sender}-x{receiver}: {text}"
 
 
-def shiviz(data: dict[str, Any]) -> str:
-    """Return a log with vector clocks; ShiViz takes the pattern from its first line."""
-    lines = [SHIVIZ, ""]
+def _format_mermaid_note(event: TableEvent, template_by_kind: dict[str, str]) -> str:
+    """Return a note over the device of an event. The note does not repeat the device's name."""
+    sentence = _format_event(event, template_by_kind)
+    text = sentence.removeprefix(f"Device {event.device}").lstrip(": ")
+    return f"Note over d{event.device}: {_escape_mermaid(text)}"
+
+
+def _escape_mermaid(text: str) -> str:
+    """Put a text on one line, and write each character that might be syntax as an entity code."""
+    single_line = " ".join(text.split())
+    if not single_line:
+        return " "
+    pieces = []
+    for character in single_line:
+        is_safe = character.isalnum() or character in _SAFE_MERMAID_PUNCTUATION
+        pieces.append(character if is_safe else f"#{ord(character)};")
+    return "".join(pieces)
+
+
+def render_shiviz(data: dict[str, Any]) -> str:
+    """Return a log with vector clocks. Its first line tells ShiViz how to parse the rest."""
+    lines = [SHIVIZ_PATTERN, ""]
     clocks: list[dict[str, int]] = [{} for _ in range(data["devices"])]
-    sent: dict[int, dict[str, int]] = {}
-    for event in data["events"]:
-        kind, _, device, number, _, _ = event
-        if device < 0:
+    clock_at_send: dict[TableMessage | None, dict[str, int]] = {}
+    for event in iter_events(data):
+        if event.device == ABSENT:
             continue
-        clock, own = clocks[device], f"device{device}"
-        if data["kinds"][kind] == "receive":
-            for other, count in sent.get(number, {}).items():
-                clock[other] = max(clock.get(other, 0), count)
-        clock[own] = clock.get(own, 0) + 1
-        if data["kinds"][kind] == "send":
-            sent[number] = dict(clock)
-        lines += [" ".join(sentence(data, event).split()), f"{own} {json.dumps(clock)}"]
+        host = f"device{event.device}"
+        clock = clocks[event.device]
+        if event.kind == "receive":
+            for other_host, count in clock_at_send.get(event.message, {}).items():
+                clock[other_host] = max(clock.get(other_host, 0), count)
+        clock[host] = clock.get(host, 0) + 1
+        if event.kind == "send":
+            clock_at_send[event.message] = dict(clock)
+
+        sentence = _format_event(event, data["sentences"])
+        lines.append(" ".join(sentence.split()))
+        lines.append(f"{host} {json.dumps(clock)}")
     return "\n".join(lines) + "\n"
 
 
-def spreadsheet(data: dict[str, Any]) -> str:
-    """Return the events as CSV. A cell that a spreadsheet would calculate begins with ``'``."""
-    written = io.StringIO()
-    written.write("\N{BYTE ORDER MARK}")  # by which a spreadsheet knows UTF-8
-    table = csv.writer(written, lineterminator="\r\n")
-    table.writerow(["step", "seconds", "kind", "device", "message", "from", "to", "text", "line"])
-    for place, event in enumerate(data["events"], start=1):
-        kind, time, device, number, line, text = event
-        sender, to, label = data["messages"][number] if number >= 0 else ("", "", text)
-        table.writerow(
-            [
-                place,
-                seconds(time),
-                data["kinds"][kind],
-                device if device >= 0 else "",
-                number if number >= 0 else "",
-                sender,
-                to,
-                _cell(data["texts"][label] if label >= 0 else ""),
-                line or "",
-            ]
-        )
-    return written.getvalue()
+def render_csv(data: dict[str, Any]) -> str:
+    """Return the events of a run as a table for spreadsheets."""
+    output = io.StringIO()
+    output.write("\N{BYTE ORDER MARK}")  # This tells a spreadsheet that the file is UTF-8.
+    writer = csv.DictWriter(output, _CSV_COLUMNS, lineterminator="\r\n")
+    writer.writeheader()
+    for number, event in enumerate(iter_events(data), start=1):
+        writer.writerow(_build_csv_row(number, event))
+    return output.getvalue()
 
 
-def _cell(text: str) -> str:
+def _build_csv_row(number: int, event: TableEvent) -> dict[str, object]:
+    """Return the cells for an event by column, leaving out those that do not apply to it."""
+    cells: dict[str, object] = {"step": number, "seconds": seconds(event.time), "kind": event.kind}
+    if event.device != ABSENT:
+        cells["device"] = event.device
+    if event.line:
+        cells["line"] = event.line
+    if event.message is None:
+        cells["text"] = _escape_formula(event.text)
+    else:
+        cells["message"] = event.message.number
+        cells["from"] = event.message.sender
+        cells["to"] = event.message.destination
+        cells["text"] = _escape_formula(event.message.text)
+    return cells
+
+
+def _escape_formula(text: str) -> str:
+    """Put an apostrophe before a text that a spreadsheet would otherwise evaluate."""
     is_formula = text.lstrip().startswith(("=", "+", "-", "@")) or text.startswith(("\t", "\r"))
     return f"'{text}" if is_formula else text

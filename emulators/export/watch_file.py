@@ -1,7 +1,8 @@
-"""The file watch.toml of a lecture: which run is shown to students, and its captions."""
+"""Reads a lecture's watch.toml, which says which run students are shown, and gives its captions."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -12,54 +13,80 @@ from emulators.base.input_limits import read_toml
 from emulators.base.usage_error import UsageError, closest_match
 
 _Positive = Annotated[int, Meta(ge=1)]
+_NonNegative = Annotated[int, Meta(ge=0)]
 
 
-class _Caption(Struct, forbid_unknown_fields=True):
-    step: Annotated[int, Meta(ge=0)]
+class _CaptionEntry(Struct, forbid_unknown_fields=True):
+    step: _NonNegative
     text: str
     answer: str = ""
 
 
 class WatchFile(Struct, forbid_unknown_fields=True):
-    """What watch.toml says. `options` are further words of a run; it is cut at the step `last`.
-
-    With `operation_steps` its numbers count the operations of clients too, as stepping does.
-    """
+    """The content of a watch.toml. The names of the fields are the keys in the file."""
 
     algorithm: str
     devices: _Positive
     type: Literal["sync", "async"]
-    seed: Annotated[int, Meta(ge=0)]
+    seed: _NonNegative
     options: tuple[str, ...] = ()
+    """Further command-line arguments for the run."""
     last: _Positive | None = None
-    caption: tuple[_Caption, ...] = ()
+    """The step at which the run is cut off, if it is not shown to its end."""
+    caption: tuple[_CaptionEntry, ...] = ()
     operation_steps: bool = False
+    """Whether the numbers of steps count the operations of clients too, as stepping does."""
 
     @property
     def arguments(self) -> list[str]:
-        """The run as somebody would type it, but for the lecture. A stored run is known by it."""
-        names = ("algorithm", "devices", "type", "seed")
-        return [*(f"--{name}={getattr(self, name)}" for name in names), *self.options]
+        """The command-line arguments of the run, except the lecture. They identify a stored run."""
+        return [
+            f"--algorithm={self.algorithm}",
+            f"--devices={self.devices}",
+            f"--type={self.type}",
+            f"--seed={self.seed}",
+            *self.options,
+        ]
 
 
 def read_watch_file(path: Path) -> WatchFile:
-    """Return what a watch.toml says. Raises `UsageError`."""
+    """Read and validate a watch.toml. Raises `UsageError`."""
     values = read_toml(path, "description of the captioned run")
-    for key in values:
-        if key not in (known := WatchFile.__struct_fields__):
-            meant = closest_match(key, known)
-            hint = f"did you mean {meant}?" if meant else f"the keys are {', '.join(known)}"
-            raise UsageError(f"{path}: there is no key {key!r}; {hint}")
+    _check_keys(values, path)
     try:
-        watched = msgspec.convert(values, WatchFile)
+        watch_file = msgspec.convert(values, WatchFile)
     except msgspec.ValidationError as error:
-        words = " ".join(str(error).replace("`$.", "`").split())
-        raise UsageError(f"{path}: {words[:1].lower()}{words[1:]}") from None
-    steps: set[int] = set()
-    for caption in watched.caption:
-        if caption.step in steps:
+        raise UsageError(f"{path}: {_format_validation_error(error)}") from None
+    _check_captions(watch_file.caption, path)
+    return watch_file
+
+
+def _check_keys(keys: Iterable[str], path: Path) -> None:
+    """Raise `UsageError` for the first unknown key, with a suggestion of what was meant."""
+    known_keys = WatchFile.__struct_fields__
+    for key in keys:
+        if key in known_keys:
+            continue
+        if similar_key := closest_match(key, known_keys):
+            hint = f"did you mean {similar_key}?"
+        else:
+            hint = f"the keys are {', '.join(known_keys)}"
+        raise UsageError(f"{path}: there is no key {key!r}; {hint}")
+
+
+def _format_validation_error(error: msgspec.ValidationError) -> str:
+    """Return the message of msgspec as a clause on one line, without the ``$.`` before a key."""
+    message = str(error).replace("`$.", "`")
+    single_line = " ".join(message.split())
+    return single_line[:1].lower() + single_line[1:]
+
+
+def _check_captions(captions: Iterable[_CaptionEntry], path: Path) -> None:
+    """Raise `UsageError` if a caption has no text, or if two are at the same step."""
+    seen_steps: set[int] = set()
+    for caption in captions:
+        if caption.step in seen_steps:
             raise UsageError(f"{path}: step {caption.step} has two captions; merge them into one")
         if not caption.text.strip():
             raise UsageError(f"{path}: the caption of step {caption.step} has no text")
-        steps.add(caption.step)
-    return watched
+        seen_steps.add(caption.step)

@@ -107,7 +107,9 @@ def _recorded(
         if file is None:
             raise
         return _recorded(run, length, None)
-    return file, recorder.data_with(next(iter(run.violations), None)) if recorder else None
+    return file, recorder.build_data_with_violation(
+        next(iter(run.violations), None)
+    ) if recorder else None
 
 
 def described(config: RunConfig) -> str:

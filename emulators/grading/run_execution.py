@@ -65,7 +65,7 @@ def graded_run(
     output, effort = BoundedText(), Effort()
     with (
         strict_watchdog(effort.look_at_memory) as growth,
-        recorder.listening() if recorder else contextlib.nullcontext(),
+        recorder.listen_to_output() if recorder else contextlib.nullcontext(),
         capture_output(output),
         suspend_variable_watch()
         if repair

@@ -18,10 +18,10 @@ from emulators.course import manual
 from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES
 from emulators.Device import Device
-from emulators.export.captioned_run import captioned_run
-from emulators.export.html_page import page
+from emulators.export.captioned_run import load_captioned_run
+from emulators.export.html_page import render_page
 from emulators.export.repeated_run import run_again
-from emulators.export.run_data import data_of
+from emulators.export.run_data import story_to_data
 from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
@@ -102,7 +102,7 @@ def collect_site_content(
         watch = ""
         if run := _run_to_watch(number):
             watch = f"lectures/{number}.html"
-            files[watch] = page(run).encode()
+            files[watch] = render_page(run).encode()
         lecture = _lecture(number, given, watch)
         files[f"lectures/{number}.json"] = msgspec.json.encode(lecture)
         entries.append(
@@ -212,8 +212,8 @@ def _pages_and_pictures(numbers: Sequence[int], files: Mapping[str, bytes]) -> d
 
 def _run_to_watch(number: int) -> dict[str, Any] | None:
     """Return the data of the captioned run, or else of a run of the template without a failure."""
-    if story := captioned_run(current_course()[number]):
-        return data_of(story)
+    if story := load_captioned_run(current_course()[number]):
+        return story_to_data(story)
     for config in _first_runs(number):
         with contextlib.suppress(UsageError):  # it needs more devices, or does not load
             with suppress_output(), prepared(config, quiet=True) as run:

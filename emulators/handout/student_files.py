@@ -28,7 +28,7 @@ from emulators.course.provided_templates import editions_for_updates
 from emulators.course.released_templates import editions_file_name
 from emulators.course.template_detection import TRAITS_FILE
 from emulators.course.update.student_folder import release_manifests
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.grading.suites import files_beside_suites, lecture_of
 from emulators.handout import links
 from emulators.handout.front_pages import INDEX, front_pages
@@ -157,7 +157,7 @@ class _Selection:
     def check_captioned_run(self, number: int) -> None:
         """Say so if `watch` would fail for students."""
         try:
-            captioned_run(self.course[number])
+            load_captioned_run(self.course[number])
         except UsageError as error:
             self.warnings.append(f"students cannot watch {self.course[number]}: {error}")
 

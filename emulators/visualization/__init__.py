@@ -1,6 +1,9 @@
 """Describes and lays out each step of a run, for the window, the HTML page and SVG to paint.
 
-Start with `description`, the data of one step, which the `Narrator` in `narration` produces while
-it observes a run. `network` and `diagram` lay out the two views as a `drawing`, `failure` works out
-what to highlight, and `story` holds all steps of a run. Nothing here depends on Qt or a browser.
+Start with `description`, which defines the data of one step. The `Narrator` in `narration` produces
+those data while it observes a run, and `failure` works out what to highlight. `network` and
+`diagram` lay out the two views as a `drawing`. `story` holds all steps of a finished run, and
+`lookahead` describes the steps of one that the user is stepping through.
+
+Nothing here depends on Qt or on a browser.
 """

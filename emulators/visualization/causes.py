@@ -1,100 +1,146 @@
-"""Causal past and future of the events of a run.
+"""Computes the causal past and future of the events of a run.
 
-The past of an event is a beginning of every device's events, and its future an end of them, so
-both are told by one row a device. Lamport, CACM 21(7), 1978; vector clocks: Fidge 1988 and Mattern
-1989 ([CDK] 14.4). What a person or the network does (a loss, a choice, a crash) stands beside the
-order.
+The past of an event contains a prefix of each device's events, and its future a suffix, so one row
+per device describes either. What the user or the network does, such as a loss or a crash, is not
+part of the causal order.
+
+See Lamport, CACM 21(7), 1978; for vector clocks, Fidge 1988 and Mattern 1989 ([CDK] 14.4).
 """
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from emulators.events import causality
+from emulators.visualization.description import NO_ROW
 from emulators.visualization.history import EventIndex
 
-SELECTED, PAST, FUTURE, CONCURRENT = "selected", "past", "future", "concurrent"
+# The relations that an event can have to the selected one.
+SELECTED = "selected"
+PAST = "past"
+FUTURE = "future"
+CONCURRENT = "concurrent"
+
+
+class _Delivery(NamedTuple):
+    sender: int
+    send_row: int
+    receiver: int
 
 
 @dataclass(frozen=True)
 class CausalCone:
-    """The events that happened before an event, and those that it happened before.
+    """The events that happened before the event in `row`, and those that it happened before.
 
-    All events of a device up to `past[device]` are in the past, all from `future[device]` on in
-    the future, those between are concurrent.
+    A device's events up to the row `past[device]` are in the past, and those from `future[device]`
+    on are in the future. The ones in between are concurrent.
     """
 
     row: int
     past: dict[int, int]
     future: dict[int, int]
 
-    def relation(self, row: int, device: int | None) -> str:
-        """Return whether an event is in the past or future of the selected one, or concurrent."""
+    def classify(self, row: int, device: int | None) -> str:
+        """Return how an event of a device relates to this cone's event, or "" for no device."""
         if row == self.row:
             return SELECTED
         if device is None:
             return ""
-        if row <= self.past.get(device, -1):
+        if device in self.past and row <= self.past[device]:
             return PAST
-        return FUTURE if row >= self.future.get(device, math.inf) else CONCURRENT
+        if device in self.future and row >= self.future[device]:
+            return FUTURE
+        return CONCURRENT
 
 
-def relation_to(history: EventIndex, row: int) -> Callable[[int], str] | None:
-    """Return a function that says what any event is to this one, if this one has a cone."""
-    cone = causal_cone(history, row)
+def build_relation_lookup(history: EventIndex, row: int) -> Callable[[int], str] | None:
+    """Return a function that maps any row to its causal relation to the event in `row`.
+
+    Return None if that event is not part of the causal order.
+    """
+    cone = find_causal_cone(history, row)
     if cone is None:
         return None
-    return lambda other: cone.relation(other, device_of_step(history, other))
+
+    def find_relation(other_row: int) -> str:
+        return cone.classify(other_row, find_acting_device(history, other_row))
+
+    return find_relation
 
 
-def causal_cone(history: EventIndex, row: int) -> CausalCone | None:
-    """Return past and future of an event, or None for one that is no step of a device."""
-    device = device_of_step(history, row)
+def find_causal_cone(history: EventIndex, row: int) -> CausalCone | None:
+    """Return the past and future of an event, or None if it is not part of the causal order."""
+    device = find_acting_device(history, row)
     if device is None:
         return None
-    rows, past, future = history.rows, {device: row}, {device: row}
-    for at in range(row, -1, -1):
-        source, start = _sender(history, at)
-        if at <= past.get(rows[at].device, -1) and start > past.get(source, -1):  # type: ignore[arg-type]
-            past[source] = start
-    for at in range(row + 1, len(rows)):
-        source, start = _sender(history, at)
-        if start >= future.get(source, len(rows)):
-            future.setdefault(rows[at].device, at)  # type: ignore[arg-type]
-    return CausalCone(row, past, future)
+    return CausalCone(row, _find_past(history, row, device), _find_future(history, row, device))
 
 
-def _sender(history: EventIndex, row: int) -> tuple[int, int]:
-    """Return by which device, and in which row, a message that is received was sent; else -1."""
-    start = history.origin(history.rows[row]) if history.rows[row].kind == "receive" else None
-    source = None if start is None else history.rows[start].device
-    return (-1, -1) if start is None or source is None else (source, start)
+def _find_past(history: EventIndex, row: int, device: int) -> dict[int, int]:
+    """Follow messages backward from an event, and return each device's last row in its past."""
+    past = {device: row}
+    for earlier_row in range(row, -1, -1):
+        delivery = _find_delivery(history, earlier_row)
+        if delivery is not None and earlier_row <= past.get(delivery.receiver, NO_ROW):
+            past[delivery.sender] = max(delivery.send_row, past.get(delivery.sender, NO_ROW))
+    return past
 
 
-def device_of_step(history: EventIndex, row: int) -> int | None:
-    """Return the device at which an event is a step, or None."""
-    event = history.rows[row] if 0 <= row < len(history) else None
-    return event.device if event is not None and event.kind in causality.CLOCKED_KINDS else None
+def _find_future(history: EventIndex, row: int, device: int) -> dict[int, int]:
+    """Follow messages forward from an event, and return each device's first row in its future."""
+    future = {device: row}
+    for later_row in range(row + 1, len(history)):
+        delivery = _find_delivery(history, later_row)
+        if delivery is None or delivery.sender not in future:
+            continue
+        if delivery.send_row >= future[delivery.sender]:
+            future.setdefault(delivery.receiver, later_row)
+    return future
 
 
-def pasts(history: EventIndex) -> Iterator[tuple[int, ...]]:
-    """Return for each event the last row of every other device in its past, or -1.
+def _find_delivery(history: EventIndex, row: int) -> _Delivery | None:
+    """Return who sent and who received the message in a row, or None if that is not a receipt."""
+    event = history.rows[row]
+    if event.kind != "receive":
+        return None
+    send_row = history.find_send_row(event)
+    if send_row is None:
+        return None
+    sender = history.rows[send_row].device
+    if sender is None or event.device is None:
+        return None
+    return _Delivery(sender, send_row, receiver=event.device)
 
-    An event that is no step of a device has no past.
+
+def find_acting_device(history: EventIndex, row: int) -> int | None:
+    """Return the device whose logical clock an event advances, or None if there is none."""
+    if not 0 <= row < len(history):
+        return None
+    event = history.rows[row]
+    return event.device if event.kind in causality.CLOCKED_KINDS else None
+
+
+def iter_causal_pasts(history: EventIndex) -> Iterator[tuple[int, ...]]:
+    """Yield for each event the last row of every other device in its past, or `NO_ROW`.
+
+    This works like a vector clock whose entries are rows. An event that is not part of the causal
+    order yields an empty tuple.
     """
-    known = [(-1,) * len(history.lanes)] * len(history.lanes)
-    at_send: dict[int, tuple[int, ...]] = {}
+    device_count = len(history.lanes)
+    empty_past = (NO_ROW,) * device_count
+    past_by_device = [empty_past] * device_count
+    past_by_row: dict[int, tuple[int, ...]] = {}
     for row in range(len(history)):
-        device = device_of_step(history, row)
+        device = find_acting_device(history, row)
         if device is None:
             yield ()
             continue
-        source, start = _sender(history, row)
-        if start in at_send and source != device:
-            past = [*map(max, known[device], at_send[start])]
-            past[source] = max(past[source], start)
-            known[device] = tuple(past)
-        at_send[row] = known[device]
-        yield known[device]
+        delivery = _find_delivery(history, row)
+        if delivery is not None and delivery.sender != device and delivery.send_row in past_by_row:
+            merged = list(map(max, past_by_device[device], past_by_row[delivery.send_row]))
+            merged[delivery.sender] = max(merged[delivery.sender], delivery.send_row)
+            past_by_device[device] = tuple(merged)
+        past_by_row[row] = past_by_device[device]
+        yield past_by_device[device]

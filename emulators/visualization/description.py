@@ -1,11 +1,14 @@
-"""Description of a step: all that a painter shows of it, as immutable values.
+"""Immutable values that describe one step of a run: everything that a painter shows of it.
 
-A step is a message that is sent or received, an operation of a client, a person's request or
-timeout, or the waiting of a live run. Step 0 is the beginning of a run, and its end is one more.
-A step shows the acting device as it is when it next stops: at its next step, when it waits,
-or when it enters the critical section. Only what changes between two sends belongs to the second.
-Of messages that are received in a row, each shows the device as it is when it has handled that one.
-player/src/description.ts has the same types.
+A step is a message being sent or received, an operation of a client, a request or timeout by the
+user, or a live run waiting. Step 0 is the beginning of a run, and its end counts as one more step.
+
+A step shows the acting device as it is when it next stops: at its next step, when it waits, or when
+it enters the critical section. As an exception, what changes between two sends belongs to the
+second. If a device receives several messages in a row, each step shows it after handling that one.
+
+The names of these classes and fields are written to stored stories and read by
+player/src/description.ts, so they must not change.
 """
 
 from __future__ import annotations
@@ -16,130 +19,129 @@ from emulators.course.declaration import Score
 from emulators.visualization.block_tree import Block
 from emulators.visualization.refusal import Refusal
 
-STEPS = ("send", "receive", "undeliverable")
-"""Kinds of the events of messages that are steps. Any other step has a row that `begins_step`."""
+MESSAGE_STEP_KINDS = ("send", "receive", "undeliverable")
+"""The kinds of events that are always a step. Any other step has a row that `begins_step`."""
 NOBODY = -1
+"""Takes the place of a device's index where there is no device."""
+NO_ROW = -1
+"""Takes the place of a row where there is no event."""
 ERROR = "error"
 """The title of a failure that is an exception."""
 
 
 class Part(Struct, frozen=True):
-    """A part of a sentence, in the color of its `device`. A message stands on that color."""
+    """A part of a sentence, written in the color of a device."""
 
     text: str
     device: int = NOBODY
     is_message: bool = False
+    """A message has the device's color as its background instead."""
 
 
 Sentence = tuple[Part, ...]
 
 
 class Cell(Struct, frozen=True):
-    """An entry of a log, a chain or a queue. Its `caption` stands with its `text`."""
+    """An entry of a log, a chain or a queue. Its `caption` is shown next to its `text`."""
 
     text: str
     caption: str = ""
 
 
 class Mark(Struct, frozen=True):
-    """One thing that a device or a message shows: a `kind` of `marks.KINDS`, and its name.
-
-    `text` is a role or a value. `numbers` are the devices of dots and points; for pips, how many of
-    how many; for cells, how many are final, if some can be. The first `skipped` cells are left out.
-    A mark that has `changed` in this step has the `new` devices, or the places of the new `cells`.
-    The cells of one that `is_set` have no order. Where cells can be final, `newly_final` of them
-    have become so in this step, and `replaced` names those that have had to give way to others.
-    `final` is the lecture's word for that.
-    """
+    """An annotation on a device or a message, such as a role, a value or a log."""
 
     kind: str
+    """One of the kinds that the module `marks` defines."""
     name: str
     text: str = ""
+    """The role or the value."""
     numbers: tuple[int, ...] = ()
+    """For dots and points, the devices. For pips, how many out of how many. For cells that can
+    become final, how many are."""
     cells: tuple[Cell, ...] = ()
     bold: bool = False
     changed: bool = False
+    """Whether the mark has changed in this step."""
     new: tuple[int, ...] = ()
+    """The devices, or the indices of the cells, that this step has added."""
     skipped: int = 0
+    """How many cells are left out at the beginning."""
     is_set: bool = False
+    """Whether the cells have no order."""
     newly_final: int = 0
+    """How many cells have become final in this step."""
     replaced: str = ""
+    """Names the cells that have been overwritten by others."""
     final: str = "final"
+    """The lecture's word for a cell that is final."""
 
 
 class StateLine(Struct, frozen=True):
-    """A line in the tree of a state; its parts follow it, one `depth` further in.
-
-    The local variables of a running function stand below a line that `is_function`.
-    """
+    """A line in the tree of a device's state. Its children follow it, one level deeper."""
 
     depth: int
     name: str
     text: str
     is_function: bool = False
+    """Whether this is a running function, whose children are its local variables."""
 
 
 class Change(Struct, frozen=True):
-    """The number of a line of a state that this step has changed, and its text before, if any."""
+    """The index of a `StateLine` that this step has changed, and its previous text, if any."""
 
     line: int
     before: str = ""
 
 
 class Place(Struct, frozen=True):
-    """A line of the program; `file` names its folder only if that is not the main file's."""
+    """A line of the program. `file` includes a folder only if that differs from the main file's."""
 
     file: str
     line: int
 
 
 class DeviceView(Struct, frozen=True):
-    """A device at a step.
-
-    `label` stands in its circle. `name`, `text`, `color` and `shape` are its own choice, if any;
-    `legend` explains the text. `flags` are some of inside, waiting, crashed, failed, paused, ended
-    and liar; `condition` says the first of them in words. `related` are the devices that it deals
-    with. In a run without `marks`, `changes` says in short what is `changed` in its `state`.
-    """
+    """A device at one step. It may choose its own `name`, `text`, `color` and `shape`."""
 
     index: int
     label: str
+    """The short text inside the device's circle."""
     name: str = ""
     flags: tuple[str, ...] = ()
+    """Any of "inside", "waiting", "crashed", "failed", "paused", "ended" and "liar"."""
     condition: str = ""
+    """The first of the flags, in words."""
     marks: tuple[Mark, ...] = ()
     state: tuple[StateLine, ...] = ()
     place: Place | None = None
     changed: tuple[Change, ...] = ()
     changes: tuple[str, ...] = ()
+    """A summary of `changed`, for a run that has no marks."""
     related: tuple[int, ...] = ()
+    """The devices that this one deals with."""
     text: str = ""
     color: str = ""
     shape: str = ""
     legend: str = ""
+    """Explains the `text`."""
 
 
 class Network(Struct, frozen=True):
-    """Where the devices stand in a unit square, and their channels: None if all reach all.
-
-    `splits` are the groups of each partition that holds. The devices of a `ring` stand on a circle,
-    at the true places of their addresses.
-    """
+    """The arrangement of the devices, and the channels between them."""
 
     places: tuple[tuple[float, float], ...] = ()
+    """The x and y of each device in a unit square."""
     edges: tuple[tuple[int, int], ...] | None = None
+    """The channels, or None if every device can reach every other."""
     splits: tuple[tuple[tuple[int, ...], ...], ...] = ()
+    """The groups of each partition that is in force."""
     ring: tuple[int, ...] = ()
+    """The devices that lie on a circle, each at the true position of its address."""
 
 
 class EventRow(Struct, frozen=True):
-    """An event of the run, with its `row` among all and the `step` to which it belongs.
-
-    `message` is the number of the message that it is about, 0 for none; `type` is its class.
-    `line` is where the program's main file stands, or 0. An answer has its `operation`.
-    What a person has done is `by_person`. An operation that `is_quiet` has no sentence; another
-    may have the `wording` of its lecture, in which only ``{device}`` is left to fill in.
-    """
+    """An event of a run. `row` is its index among all events, and `step` the step it belongs to."""
 
     row: int
     kind: str
@@ -148,27 +150,34 @@ class EventRow(Struct, frozen=True):
     step: int = 0
     text: str = ""
     line: int = 0
+    """The current line in the program's main file, or 0 if that is unknown."""
     message: int = 0
+    """The number of the message that the event is about, or 0 for none."""
     source: int | None = None
     destination: int | None = None
     type: str = ""
+    """The name of the message's class."""
     marks: tuple[Mark, ...] = ()
     operation: str = ""
+    """For an answer, the operation that it answers."""
     begins_step: bool = False
     by_person: bool = False
+    """Whether the user has caused the event."""
     is_quiet: bool = False
+    """Whether this is an operation that gets no sentence."""
     wording: str = ""
+    """The lecture's own sentence for an operation. Only ``{device}`` is left to fill in."""
 
 
 def is_step_row(row: EventRow) -> bool:
     """Return whether an event is the one that its step is about."""
-    return row.begins_step or row.kind in STEPS
+    return row.begins_step or row.kind in MESSAGE_STEP_KINDS
 
 
 class RunningTimer(Struct, frozen=True):
-    """A timer or a timeout of a device, with the ticks at which it `began` and is `due`.
+    """A timer or a timeout of a device. `began` and `due` are times in ticks.
 
-    A step has one for a device at most: the first to end.
+    A step has at most one for each device: the one that expires first.
     """
 
     device: int
@@ -177,47 +186,47 @@ class RunningTimer(Struct, frozen=True):
 
 
 class RequestView(Struct, frozen=True):
-    """A request that a device takes. Its `words` have its `fields` in braces; `values` are the
-    suggestions for them. One `of_client` can be made even after the device has ended.
-    """
+    """A request that the user can make of a device."""
 
     device: int
     name: str
     words: str
+    """A template for the request's text, with the `fields` in braces."""
     fields: tuple[str, ...] = ()
     values: tuple[str, ...] = ()
+    """The suggested value for each field."""
     of_client: bool = False
+    """A client's request can be made even after the device has ended."""
 
 
 class Light(Struct, frozen=True):
-    """The verdict of a property so far: `holds` is None while it is neither kept nor violated.
-
-    `title` says what is the case in a word or two. One that is violated has the `step` of that.
-    One that will neither hold nor be violated has its `outcome`, from its `step` on if it has one.
-    """
+    """The indicator of a property, which shows its verdict so far."""
 
     name: str
     title: str
+    """The status in a word or two."""
     holds: bool | None
+    """None while the property is neither known to hold nor violated."""
     text: str
     step: int = -1
+    """The step of the violation, or the one from which the `outcome` applies. Otherwise -1."""
     outcome: str = ""
+    """The outcome of a property that will neither hold nor be violated."""
 
 
 class Focus(Struct, frozen=True):
-    """What the diagram of a failure shows: some `rows` in some `lanes`.
-
-    `guilty` rows show the failure, and the `decisive` one completes it. `folded` counts the rest.
-    The decisive row is an event of a message, or the answer to an operation. `notes` are
-    call-outs: each a row, and what happens there in a few words, such as ``fits no order``.
-    """
+    """The `rows` and the `lanes` that the diagram of a failure shows."""
 
     rows: tuple[int, ...]
     lanes: tuple[int, ...]
     guilty: tuple[int, ...] = ()
-    decisive: int = -1
+    """The rows that make up the failure."""
+    decisive: int = NO_ROW
+    """The row that completes the failure: an event of a message, or the answer to an operation."""
     folded: str = ""
+    """A text that counts what is not shown."""
     notes: tuple[tuple[int, str], ...] = ()
+    """Pairs of a row and a few words on what happens there, such as ``fits no order``."""
 
 
 class Printed(Struct, frozen=True):
@@ -229,12 +238,7 @@ class Printed(Struct, frozen=True):
 
 
 class Failure(Struct, frozen=True):
-    """What has gone wrong first: a `title` such as a property's name, and one sentence.
-
-    `waits` says who waits for whom. A `heading` stands before the sentence in place of the title.
-    `beyond` says what a person has done before that the algorithm is not meant to survive.
-    `printed` has the last lines of output in its step, or by its devices before that.
-    """
+    """The first thing that has gone wrong in a run, with a `title` such as a property's name."""
 
     title: str
     sentence: Sentence
@@ -242,72 +246,90 @@ class Failure(Struct, frozen=True):
     devices: tuple[int, ...] = ()
     focus: Focus | None = None
     waits: tuple[tuple[int, int], ...] = ()
+    """Pairs of a device and the device that it waits for."""
     heading: str = ""
+    """If set, this is shown before the sentence instead of the title."""
     beyond: str = ""
+    """Describes earlier actions of the user that the algorithm is not meant to survive."""
     printed: tuple[Printed, ...] = ()
+    """The last lines of output in the failure's step, or else those of its devices before that."""
 
 
 class Broadcast(Struct, frozen=True):
-    """Messages of one class that a device has sent in a row, by the rows of their events."""
+    """Consecutive messages of one class from one device, with the rows of their sends."""
 
     sentence: Sentence
     rows: tuple[int, ...]
 
 
 class KeyMoment(Struct, frozen=True):
-    """What a lecture says of a `step` that the class has to see, such as a snapshot's total."""
+    """What a lecture says about a step that the class has to see, such as a snapshot's total."""
 
     sentence: Sentence
     step: int
 
 
 class Step(Struct, frozen=True):
-    """A step of a run. It has the first `rows` events; `event` is the row of its message.
-
-    `sentence` is the headline, with `detail` beside it, in the `tone` of a verdict. It stands on
-    its own. `above` is an optional aside, or else `is_rule`: what the algorithm does.
-    `changes_mark` and `is_inner`, which holds within a broadcast or batch, tell where to stop.
-    The `failure` is there from its step on; at that step and at the end the picture `is_focused`.
-    The headline of the end does not repeat it; the `verdict` is the whole sentence, for reports.
-    Where nobody has looked at the devices, a sentence says what is `left_out`.
-    A game has its `score` so far. Messages that are shown as one have their rows so far in `batch`.
-    `time` is in ticks. A run that `is_live` waits for the person, who can make `requests`.
-    `clients` are the devices that its workload names so.
-    `key_moment` is the latest one up to this step. At its own step it is the `sentence` too, and
-    counts as a change of a mark. `refusals` are the actions that are not possible at the step.
-    """
+    """Everything that is shown at one step of a run."""
 
     number: int
     rows: int
-    event: int = -1
+    """How many events have happened by the end of the step."""
+    event: int = NO_ROW
+    """The row of the event that the step is about."""
     actor: int = NOBODY
     sentence: Sentence = ()
+    """The headline, which makes sense on its own. At the end, it does not repeat the failure."""
     detail: str = ""
+    """A text beside the headline."""
     above: Sentence = ()
+    """An optional text above the headline."""
     devices: tuple[DeviceView, ...] = ()
     network: Network = Network()
     lights: tuple[Light, ...] = ()
     is_rule: bool = False
+    """Whether `above` says what the algorithm does, rather than being an aside."""
     changes_mark: bool = False
+    """Whether a mark changes in this step. A key moment counts as such a change."""
     is_inner: bool = False
+    """Whether the step is in the middle of a broadcast or a batch."""
     broadcast: Broadcast | None = None
     blocks: tuple[Block, ...] = ()
     failure: Failure | None = None
+    """The failure of the run, from its step on."""
     is_focused: bool = False
+    """Whether the picture concentrates on the failure, as it does at its step and at the end."""
     tone: str = ""
+    """The tone of the verdict, if the headline gives one."""
     is_end: bool = False
     left_out: str = ""
+    """Says what is missing from a step in which the devices were not inspected."""
     verdict: str = ""
+    """The whole verdict as one sentence, for reports."""
     score: Score | None = None
+    """The score of a game so far."""
     batch: tuple[int, ...] = ()
+    """The rows so far of the messages that are shown as one."""
     time: int = 0
+    """The time in ticks."""
     timers: tuple[RunningTimer, ...] = ()
     requests: tuple[RequestView, ...] = ()
     is_live: bool = False
+    """Whether the run waits for the user to make `requests`."""
     clients: tuple[int, ...] = ()
+    """The devices that the workload calls clients."""
     key_moment: KeyMoment | None = None
+    """The latest key moment up to this step. At its own step, it is also the headline."""
     refusals: tuple[Refusal, ...] = ()
+    """The actions that are not possible at this step."""
 
-    def rows_at_hand(self, together: bool) -> tuple[int, ...]:
-        """Return the row of its message or those of its batch; `together`, of its broadcast."""
-        return self.broadcast.rows if together and self.broadcast else self.batch or (self.event,)
+    def get_current_rows(self, together: bool) -> tuple[int, ...]:
+        """Return the row of the step's message, or the rows of its batch.
+
+        With `together`, a message that is part of a broadcast gives the rows of that broadcast.
+        """
+        if together and self.broadcast is not None:
+            return self.broadcast.rows
+        if self.batch:
+            return self.batch
+        return (self.event,)

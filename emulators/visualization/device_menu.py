@@ -1,7 +1,7 @@
-"""Menu of a device: what a user can do to it at a step, in window, site and terminal alike.
+"""The menu of a device: what the user can do to it at a step, in the window, site and terminal.
 
-A device's menu has the same items in the same places throughout a run, so that a hand that has
-learned the way to Crash never hits Restart. An item that is not possible says why.
+A device's menu has the same entries in the same order throughout a run, so that a user who has
+learned where Crash is never hits Restart. An entry that is not possible is disabled, and says why.
 """
 
 from __future__ import annotations
@@ -11,85 +11,95 @@ from collections.abc import Mapping, Sequence
 from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.base.device_names import capitalize_first, list_devices, with_names
+from emulators.base.device_names import Names, capitalize_first, list_devices, with_names
 from emulators.scenarios.actions import combine_partitions
 from emulators.visualization.description import DeviceView, RequestView, Step
 from emulators.visualization.refusal import Refusal
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import collect_device_names
 
 _STOPPED_FLAGS = ("crashed", "failed", "ended")
 _NO_PARTITION = "there is no partition"
 
 
 class Offer(Struct, frozen=True):
-    """An entry in the menu of a device: its `title`, and the action as it is typed.
-
-    For a request, the `line` has the suggested values, and `with_values` gives it others.
-    An entry with a `refusal` is disabled for that reason. A request is still possible with other
-    values unless it has a `form_refusal` too. Entries of one `group` belong together.
-    """
+    """An entry in the menu of a device. player/src/offers.ts reads these fields."""
 
     title: str
     line: str
+    """The action as the user would type it. For a request, it has the suggested values."""
     request: RequestView | None = None
     refusal: str = ""
+    """Why the entry is disabled, or "" if it is enabled."""
     form_refusal: str = ""
+    """Why a request is not possible with other values either, or "" if it may be."""
     group: str = ""
+    """The section of the menu."""
 
     @property
     def kind(self) -> str:
         """The first word of the action, such as "crash"."""
-        return self.line.partition(" ")[0]
+        first_word, _, _ = self.line.partition(" ")
+        return first_word
 
 
-def offers(step: Step, index: int) -> list[Offer]:
-    """Return the menu of a device: its requests first, then timeout, partition and faults."""
+def list_offers(step: Step, index: int) -> list[Offer]:
+    """Return the menu of the device `index`: its requests, then timeout, partitions and faults."""
     view = step.devices[index]
+    refusals = _collect_refusals(step, index)
+    requests = [request for request in step.requests if request.device == index]
+    offers_by_group = {
+        "requests": [_offer_suggested_request(request, refusals) for request in requests],
+        "timeout": [_offer_timeout(view, refusals)],
+        "network": _offer_network_changes(step, index),
+        "faults": _offer_faults(view, refusals),
+    }
+
+    names = collect_device_names(step.devices)
+    menu = []
+    for group, offers in offers_by_group.items():
+        for offer in offers:
+            refusal = _format_reason(offer.refusal, names)
+            form_refusal = _format_reason(offer.form_refusal, names)
+            menu.append(replace(offer, refusal=refusal, form_refusal=form_refusal, group=group))
+    return menu
+
+
+def _collect_refusals(step: Step, device: int) -> dict[str, Refusal]:
+    """Return a device's refusals by action. A general one wins over one that is about values."""
     refusals: dict[str, Refusal] = {}
     for refusal in step.refusals:
-        if refusal.device == index:
-            known = refusals.get(refusal.action)
-            if known is None or known.about_values:  # the more general reason comes first
-                refusals[refusal.action] = refusal
-    requests = [request for request in step.requests if request.device == index]
-    groups = {
-        "requests": [_request(request, refusals) for request in requests],
-        "timeout": [_timeout(view, refusals)],
-        "network": _network(step, index),
-        "faults": _faults(view, refusals),
-    }
-    names = names_of(step.devices)
-    return [
-        replace(
-            offer,
-            refusal=with_names(_without_advice(offer.refusal), names),
-            form_refusal=with_names(_without_advice(offer.form_refusal), names),
-            group=group,
-        )
-        for group, members in groups.items()
-        for offer in members
-    ]
+        if refusal.device != device:
+            continue
+        previous = refusals.get(refusal.action)
+        if previous is None or previous.about_values:
+            refusals[refusal.action] = refusal
+    return refusals
 
 
-def _without_advice(reason: str) -> str:
-    """Return "device 2 is down" for "device 2 is down; restart it first"."""
-    return reason.partition("; ")[0]
+def _format_reason(reason: str, names: Names) -> str:
+    """Call devices by their names, and drop advice such as "; restart it first" from a reason."""
+    without_advice, _, _ = reason.partition("; ")
+    return with_names(without_advice, names)
 
 
-def with_values(request: RequestView, values: Sequence[str]) -> Offer:
-    """Return the offer of a request with a text for each of its fields."""
-    words = request.words.format(**dict(zip(request.fields, values, strict=True)))
-    line = " ".join(["request", str(request.device), request.name, *map(_quoted, values)])
-    return Offer(capitalize_first(words), line, request)
+def build_request_offer(request: RequestView, values: Sequence[str]) -> Offer:
+    """Return the menu entry for a request, given the text of a value for each of its fields."""
+    value_by_field = dict(zip(request.fields, values, strict=True))
+    title = capitalize_first(request.words.format(**value_by_field))
+    arguments = [_quote_if_needed(value) for value in values]
+    line = " ".join(["request", str(request.device), request.name, *arguments])
+    return Offer(title, line, request)
 
 
-def _quoted(text: str) -> str:
-    """Return a text so that it is read as this text."""
-    return text if text.isalpha() or (text.isdecimal() and text[0] != "0") else repr(text)
+def _quote_if_needed(text: str) -> str:
+    """Quote an argument of a typed action, unless it is a word or a number without leading 0."""
+    is_plain_number = text.isdecimal() and not text.startswith("0")
+    return text if text.isalpha() or is_plain_number else repr(text)
 
 
-def _request(request: RequestView, refusals: Mapping[str, Refusal]) -> Offer:
-    offer = with_values(request, request.values)
+def _offer_suggested_request(request: RequestView, refusals: Mapping[str, Refusal]) -> Offer:
+    """Return the entry for a request with its suggested values, disabled if it is refused."""
+    offer = build_request_offer(request, request.values)
     refusal = refusals.get(f"request {request.name}")
     if refusal is None:
         return offer
@@ -97,55 +107,78 @@ def _request(request: RequestView, refusals: Mapping[str, Refusal]) -> Offer:
     return replace(offer, refusal=refusal.reason, form_refusal=form_refusal)
 
 
-def _has_stopped(view: DeviceView) -> str:
-    """Return that a device has crashed, failed or ended, or an empty string."""
-    flag = next((flag for flag in _STOPPED_FLAGS if flag in view.flags), "")
-    return f"it has {flag}" if flag else ""
+def _describe_stop(view: DeviceView) -> str:
+    """Return a reason such as "it has crashed" if a device has stopped, or else ""."""
+    for flag in _STOPPED_FLAGS:
+        if flag in view.flags:
+            return f"it has {flag}"
+    return ""
 
 
-def _timeout(view: DeviceView, refusals: Mapping[str, Refusal]) -> Offer:
-    reason = _has_stopped(view)
-    if not reason and "paused" in view.flags:
+def _offer_timeout(view: DeviceView, refusals: Mapping[str, Refusal]) -> Offer:
+    """Return the entry that makes a device time out at once."""
+    if stop_reason := _describe_stop(view):
+        reason = stop_reason
+    elif "paused" in view.flags:
         reason = "it is paused"
-    if not reason and "timeout" in refusals:
+    elif "timeout" in refusals:
         reason = refusals["timeout"].reason
+    else:
+        reason = ""
     return Offer("Time out now", f"timeout {view.index}", refusal=reason)
 
 
-def _faults(view: DeviceView, refusals: Mapping[str, Refusal]) -> list[Offer]:
+def _offer_faults(view: DeviceView, refusals: Mapping[str, Refusal]) -> list[Offer]:
+    """Return the entries to crash, to restart, and to either pause or resume a device."""
     index = view.index
-    has_stopped = _has_stopped(view)
+    stop_reason = _describe_stop(view)
+    crash = Offer("Crash", f"crash {index}", refusal=stop_reason)
+    restart = Offer("Restart", f"restart {index}")
     if "paused" in view.flags or "pause" in refusals:
-        reason = refusals["resume"].reason if "resume" in refusals else ""
-        pause = Offer("Resume", f"resume {index}", refusal=reason)
+        resume_reason = refusals["resume"].reason if "resume" in refusals else ""
+        pause_or_resume = Offer("Resume", f"resume {index}", refusal=resume_reason)
     else:
-        pause = Offer("Pause", f"pause {index}", refusal=has_stopped)
-    crash = Offer("Crash", f"crash {index}", refusal=has_stopped)
-    return [crash, Offer("Restart", f"restart {index}"), pause]
+        pause_or_resume = Offer("Pause", f"pause {index}", refusal=stop_reason)
+    return [crash, restart, pause_or_resume]
 
 
-def _network(step: Step, index: int) -> list[Offer]:
+def _offer_network_changes(step: Step, device: int) -> list[Offer]:
+    """Return the entries to isolate a device, to move it across a partition, and to heal that."""
     groups = combine_partitions(step.network.splits)
-    covers_all = sum(len(group) for group in groups) == len(step.devices)
-    isolate_refusal = ""
+    is_everyone_grouped = sum(len(group) for group in groups) == len(step.devices)
     if len(step.devices) == 1:
         isolate_refusal = "there is no other device"
-    elif covers_all and [index] in groups:
+    elif is_everyone_grouped and [device] in groups:
         isolate_refusal = "it is already isolated"
+    else:
+        isolate_refusal = ""
+    heal_refusal = "" if step.network.splits else _NO_PARTITION
     return [
-        Offer("Isolate", f"isolate {index}", refusal=isolate_refusal),
-        _move(step, index, groups),
-        Offer("Heal the network", "heal", refusal="" if step.network.splits else _NO_PARTITION),
+        Offer("Isolate", f"isolate {device}", refusal=isolate_refusal),
+        _offer_move(step, device, groups),
+        Offer("Heal the network", "heal", refusal=heal_refusal),
     ]
 
 
-def _move(step: Step, index: int, groups: Sequence[Sequence[int]]) -> Offer:
-    """Return the offer to move a device to the next side. Repeating it reaches every side."""
+def _offer_move(step: Step, device: int, groups: Sequence[Sequence[int]]) -> Offer:
+    """Return the entry that moves a device to the next group. Repeating it reaches every group."""
     title = "Move to the other side"
-    own = next((number for number, group in enumerate(groups) if index in group), -1)
-    if not any(index not in group for group in groups):
-        return Offer(title, f"move {index} to …", refusal=_NO_PARTITION)
-    target = groups[(own + 1) % len(groups)]
-    if own < 0 or len(groups) > 2:
-        title = f"Move to the side of {list_devices(target, names_of(step.devices))}"
-    return Offer(title, f"move {index} to {target[0]}")
+    has_other_group = any(device not in group for group in groups)
+    if not has_other_group:
+        return Offer(title, f"move {device} to …", refusal=_NO_PARTITION)
+
+    current_index = _find_group_index(device, groups)
+    target_index = 0 if current_index is None else (current_index + 1) % len(groups)
+    target_group = groups[target_index]
+    is_other_side_ambiguous = current_index is None or len(groups) > 2
+    if is_other_side_ambiguous:
+        names = collect_device_names(step.devices)
+        title = f"Move to the side of {list_devices(target_group, names)}"
+    return Offer(title, f"move {device} to {target_group[0]}")
+
+
+def _find_group_index(device: int, groups: Sequence[Sequence[int]]) -> int | None:
+    for index, group in enumerate(groups):
+        if device in group:
+            return index
+    return None

@@ -1,4 +1,10 @@
-"""History of a run: its events as rows, indexed by device, message and time for the diagrams."""
+"""An index over the events of a run, from which the diagrams are drawn.
+
+It pairs sends with receipts as arrows, and beginnings with ends as spans. It grows and shrinks one
+event at a time, so that stepping forward or back costs no more in a long run than in a short one.
+
+The fields of `Arrow` and `Span` are read by player/src/description.ts.
+"""
 
 from __future__ import annotations
 
@@ -6,31 +12,38 @@ import itertools
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.base.time_units import seconds
 from emulators.events import causality
-from emulators.visualization.description import STEPS, EventRow, is_step_row
-from emulators.visualization.diagram.columns import Columns
+from emulators.visualization.description import MESSAGE_STEP_KINDS, NO_ROW, EventRow
+from emulators.visualization.diagram.columns import ColumnLayout
 from emulators.visualization.partitions import Groups, Partition, combine_splits, parse_split
 
 NETWORK_EVENTS = frozenset(
     {"pick", "lose", "duplicate", "delay", "corrupt", "partition", "heal", "swap", "round"}
 )
-"""Events that happen to the network and not at a device."""
-FLYING, RECEIVED, LOST, NOBODY = "flying", "received", "lost", "nobody"
-CROWD = 13
-"""Devices from which on a diagram folds the lanes of those that are not involved."""
-_UNFOLDED = (0, 1, 2, 3, 4, 5)
-"""The devices of a crowd that have lanes at first."""
+"""The kinds of events that happen to the network rather than at a device."""
+
+# The fates of a message.
+IN_TRANSIT = "flying"
+RECEIVED = "received"
+LOST = "lost"
+UNDELIVERABLE = "nobody"
+
+MIN_CROWD_SIZE = 13
+"""With at least this many devices, a diagram folds those that are not involved into one lane."""
+_INITIALLY_UNFOLDED = (0, 1, 2, 3, 4, 5)
+_NO_DEVICE = -1
 _NO_PARTITION = Partition()
-_BEGINS = {
+
+_SPAN_BEGUN_BY_EVENT = {
     "enter": "inside",
     "crash": "crashed",
     "end": "ended",
     "invoke": "operation",
 }
-_ENDS = {
+_SPANS_ENDED_BY_EVENT = {
     "leave": ("inside",),
     "crash": ("inside", "operation"),
     "end": ("operation",),
@@ -38,30 +51,33 @@ _ENDS = {
     "invoke": ("operation",),
     "respond": ("operation",),
 }
-"""Which spans of a device, or of the network, an event begins and ends."""
+_CLOCK_GENERATORS = {"lamport": causality.lamport_clocks, "vector": causality.vector_clocks}
 
 
 @dataclass(slots=True)
 class Arrow:
-    """Arrow of a message from the row of its send to the row of its receive; `origin` is the send
-    of the message of which this one is a copy. Equal messages of a broadcast have one `group`.
-    """
+    """The path of one message through a run."""
 
     message: int
     source: int
     destination: int
     start: int
+    """The row in which the message was sent, or came about as a duplicate."""
     origin: int
+    """The same as `start`, except for a duplicate: then the row in which the original was sent."""
     fate: str
     end: int | None = None
-    group: int = -1
+    """The row in which the message was received or lost, if it has been."""
+    group: int = NO_ROW
+    """The `start` of the first of the equal messages that make up a broadcast."""
 
 
 @dataclass
 class Span:
-    """What lasts from one row to another: a device is inside, crashed or ended, or does an
-    operation. The cut of a snapshot begins and ends in one row. The network has a `partition`,
-    and from then on the `lanes` of a diagram stand in an order that keeps its groups together.
+    """Something that lasts from the row `start` to the row `end`, which is None until it is over.
+
+    The kinds are "inside" (the critical section), "crashed", "ended" and "operation" for a device,
+    and "partition" for the network. The "cut" of a snapshot begins and ends in the same row.
     """
 
     kind: str
@@ -71,256 +87,380 @@ class Span:
     text: str = ""
     partition: Partition = _NO_PARTITION
     lanes: tuple[int, ...] = ()
+    """For a partition, an order of the devices that keeps its groups together."""
 
 
-def lanes_at(partitions: Sequence[Span], row: int) -> tuple[int, ...]:
-    """Return the devices in the order that the last partition up to a row has given them."""
-    return next((span.lanes for span in reversed(partitions) if span.start <= row), ())
+class _ClockCache(NamedTuple):
+    """The logical clocks of the first events, and an iterator that computes the following ones."""
+
+    clocks: list[Any]
+    remaining: Iterator[Any]
+
+
+def find_lane_order(partitions: Sequence[Span], row: int) -> tuple[int, ...]:
+    """Return the order of devices from the latest partition up to a row, or () if there is none."""
+    for span in reversed(partitions):
+        if span.start <= row:
+            return span.lanes
+    return ()
 
 
 class EventIndex:
-    """Index of all events of a run.
+    """All events of a run so far, which are its `rows`, and what follows from them.
 
-    `columns` says where each event stands in the space-time diagram.
-    `times` has the round or the time of each row in words. `unfolded` has the devices of a crowd
-    that have a lane of their own: at the beginning, and after each row. Of `partitions` one holds
-    at a time; changes that are made at one moment are one change.
+    - `lanes` has the rows of each device, and `rounds` the rows in which rounds begin.
+    - `arrows` and `spans` are sorted by their starts. `cuts` are the spans of snapshots.
+    - `partitions` are spans that do not overlap: each combines everything that is in force.
+    - `times` has the text for the round or the time of each row.
+    - `columns` gives each event its position in the space-time diagram.
+    - `unfolded_devices[n]` are the devices of a crowd that have their own lanes after n events.
     """
 
     def __init__(self, devices: int = 0) -> None:
         self.rows: list[EventRow] = []
         self.lanes: list[list[int]] = [[] for _ in range(devices)]
         self.rounds: list[int] = []
-        self.steps: list[int] = []
         self.arrows: list[Arrow] = []
         self.spans: list[Span] = []
-        self.partitions: list[Span] = []
         self.cuts: list[Span] = []
+        self.partitions: list[Span] = []
         self.times: list[str] = []
-        self.columns = Columns()
-        self.unfolded: list[tuple[int, ...]] = [_UNFOLDED]
-        self._involved: list[tuple[int, ...]] = [_UNFOLDED[::-1]]
-        self._flying: dict[int, Arrow] = {}
-        self._open: list[tuple[Span, ...]] = [()]
-        """The spans that last at the beginning, and after each row."""
-        self._splits: list[Groups] = []
-        self._changes: list[int] = []
-        self._of_message: dict[int, Arrow] = {}
-        self._clocks: dict[str, tuple[list[Any], Iterator[Any]]] = {}
+        self.columns = ColumnLayout()
+
+        # These three have an item for each number of events, starting with none.
+        self.unfolded_devices: list[tuple[int, ...]] = [_INITIALLY_UNFOLDED]
+        self._folding_orders: list[tuple[int, ...]] = [_INITIALLY_UNFOLDED[::-1]]
+        """The unfolded devices again, with the one that was involved least recently first."""
+        self._open_spans: list[tuple[Span, ...]] = [()]
+
+        self._arrow_by_message: dict[int, Arrow] = {}
+        self._in_transit_by_start: dict[int, Arrow] = {}
+        self._active_splits: list[Groups] = []
+        self._network_change_rows: list[int] = []
+        self._clock_caches: dict[str, _ClockCache] = {}
 
     def __len__(self) -> int:
         return len(self.rows)
 
-    def lane(self, device: int) -> list[int]:
-        """Return the rows of the events of one device."""
+    # -- adding events
+
+    def extend(self, rows: Iterable[EventRow]) -> None:
+        """Add the next events of the run."""
+        for event in rows:
+            self._add(event)
+
+    def _add(self, event: EventRow) -> None:
+        """Append an event, and bring every part of the index up to date."""
+        row = len(self.rows)
+        self.rows.append(event)
+        kind = event.kind
+        if event.device is not None and kind not in NETWORK_EVENTS:
+            self.ensure_lane(event.device).append(row)
+
+        if kind in ("send", "duplicate", "undeliverable"):
+            self._begin_arrow(row, event)
+        elif kind in ("receive", "lose"):
+            self._end_arrow(row, event)
+        elif kind == "cut":
+            self._add_cut(row, event)
+        elif kind == "round":
+            self.rounds.append(row)
+        elif kind in ("partition", "heal"):
+            self._apply_network_change(row)
+
+        self._update_spans(row, event)
+        self.columns.add(event, self.find_send_row(event))
+        self.times.append(self._format_time(event))
+        self._update_unfolded_devices(row, event)
+
+    def ensure_lane(self, device: int) -> list[int]:
+        """Return the rows of a device's events, first adding lanes up to that device if needed."""
         while len(self.lanes) <= device:
             self.lanes.append([])
         return self.lanes[device]
 
-    def extend(self, rows: Iterable[EventRow]) -> None:
-        """Add the next events."""
-        for row in rows:
-            self._add(len(self.rows), row)
-
-    def _add(self, at: int, row: EventRow) -> None:
-        self.rows.append(row)
-        kind, device = row.kind, row.device
-        if device is not None and kind not in NETWORK_EVENTS:
-            self.lane(device).append(at)
-        if is_step_row(row):
-            self.steps.append(at)
-        if kind in ("send", "duplicate", "undeliverable"):
-            self._sent(at, row)
-        elif kind in ("receive", "lose") and row.message in self._of_message:
-            arrow = self._of_message[row.message]
-            arrow.end, arrow.fate = at, RECEIVED if kind == "receive" else LOST
-            self._flying.pop(arrow.start, None)
-        elif kind == "cut":
-            self.spans.append(Span(kind, device, at, at, f"snapshot {row.text.rpartition(' ')[2]}"))
-            self.cuts.append(self.spans[-1])
-        elif kind == "round":
-            self.rounds.append(at)
-        elif kind in ("partition", "heal"):
-            self._note_partition(at)
-        lasting = self._open[-1]
-        if kind in _ENDS or kind in _BEGINS:
-            lasting = self._note_spans(at, row)
-        self._open.append(lasting)
-        self.columns.add(row, self.origin(row))
-        self.times.append(self._time_of(row))
-        self._unfold(at, row)
-
-    def _note_spans(self, at: int, row: EventRow) -> tuple[Span, ...]:
-        """End and begin the spans of an event, and return those that last after it."""
-        lasting = self._open[-1]
-        for kind in _ENDS.get(row.kind, ()):
-            spans = [span for span in lasting if (span.kind, span.device) == (kind, row.device)]
-            if spans:
-                ended = next((span for span in spans if span.text == row.text), spans[0])
-                ended.end = at
-                lasting = tuple(span for span in lasting if span is not ended)
-        if row.kind in _BEGINS:
-            self.spans.append(Span(_BEGINS[row.kind], row.device, at, None, row.text))
-            lasting = (*lasting, self.spans[-1])
-        return lasting
-
-    def _note_partition(self, at: int) -> None:
-        row, spans, devices = self.rows[at], self.partitions, range(len(self.lanes))
-        self._changes.append(at)
-        if row.kind == "partition":
-            self._splits.append(parse_split(row.text))
-        elif parse_split(row.text) in self._splits:
-            self._splits.remove(parse_split(row.text))
-        partition, start = combine_splits(tuple(self._splits), len(devices)), at
-        if spans and spans[-1].end is None:
-            first = self.rows[spans[-1].start]
-            if partition == spans[-1].partition:
-                return
-            if (first.step, first.time) == (row.step, row.time):
-                start = spans.pop().start
-            else:
-                spans[-1].end = at
-        if partition:
-            lanes = partition.sort_by_group(spans[-1].lanes if spans else devices)
-            spans.append(Span("partition", None, start, None, "", partition, lanes))
-
-    def _time_of(self, row: EventRow) -> str:
-        if row.kind == "round":
-            return f"round {row.text.rpartition(' ')[2]}"
-        is_in_rounds = row.kind != "swap" and self.times and self.times[-1].startswith("round")
-        return self.times[-1] if is_in_rounds else f"{seconds(row.time):.3f} s"
-
-    def _unfold(self, at: int, row: EventRow) -> None:
-        """Give the ends of a message the lanes of those that were not involved for longest.
-
-        No other lane moves. The further receivers of a broadcast stay folded.
-        """
-        lanes, involved = self.unfolded[-1], self._involved[-1]
-        if len(self.lanes) >= CROWD and row.kind in STEPS:
-            is_further = row.kind == "send" and self.arrows[-1].group != at
-            ends = {row.source, None if is_further else row.destination}
-            devices = sorted(end for end in ends if end is not None and 0 <= end < len(self.lanes))
-            others = [device for device in involved if device not in devices]
-            for device in devices:
-                if device not in lanes:
-                    place = lanes.index(others.pop(0))
-                    lanes = (*lanes[:place], device, *lanes[place + 1 :])
-            involved = (*others, *devices)
-        self.unfolded.append(lanes)
-        self._involved.append(involved)
-
-    def _sent(self, at: int, row: EventRow) -> None:
-        source, to = (-1 if end is None else end for end in (row.source, row.destination))
-        fate = NOBODY if row.kind == "undeliverable" else FLYING
-        arrow = Arrow(row.message, source, to, at, at, fate, None, at)
-        if row.kind == "send" and self.arrows and _goes_on(self.rows[self.arrows[-1].start], row):
-            arrow.group = self.arrows[-1].group
-        if row.kind == "duplicate":
-            same = (
-                earlier.origin
-                for earlier in reversed(self.arrows)
-                if (earlier.source, earlier.destination) == (source, to)
-                and self.rows[earlier.start].text == row.text
-            )
-            arrow.origin = next(same, at)
+    def _begin_arrow(self, row: int, event: EventRow) -> None:
+        """Add the arrow of a message that is sent or duplicated."""
+        arrow = Arrow(
+            message=event.message,
+            source=_NO_DEVICE if event.source is None else event.source,
+            destination=_NO_DEVICE if event.destination is None else event.destination,
+            start=row,
+            origin=row,
+            fate=UNDELIVERABLE if event.kind == "undeliverable" else IN_TRANSIT,
+            group=row,
+        )
+        if event.kind == "duplicate":
+            arrow.origin = self._find_original_send(arrow)
+        elif event.kind == "send" and self.arrows:
+            previous = self.arrows[-1]
+            if _continues_broadcast(self.rows[previous.start], event):
+                arrow.group = previous.group
         self.arrows.append(arrow)
-        self._of_message[row.message] = arrow
-        if fate == FLYING:
-            self._flying[at] = arrow
+        self._arrow_by_message[event.message] = arrow
+        if arrow.fate == IN_TRANSIT:
+            self._in_transit_by_start[row] = arrow
+
+    def _find_original_send(self, duplicate: Arrow) -> int:
+        """Return the row that sent the latest equal message on the same channel as a duplicate."""
+        text = self.rows[duplicate.start].text
+        channel = (duplicate.source, duplicate.destination)
+        for arrow in reversed(self.arrows):
+            if (arrow.source, arrow.destination) == channel and self.rows[arrow.start].text == text:
+                return arrow.origin
+        return duplicate.start
+
+    def _end_arrow(self, row: int, event: EventRow) -> None:
+        """Record that a message is received or lost, unless its send is not in the index."""
+        arrow = self._arrow_by_message.get(event.message)
+        if arrow is not None:
+            arrow.end = row
+            arrow.fate = RECEIVED if event.kind == "receive" else LOST
+            self._in_transit_by_start.pop(arrow.start, None)
+
+    def _add_cut(self, row: int, event: EventRow) -> None:
+        """Record that a device has saved its state for a snapshot."""
+        name = f"snapshot {_get_last_word(event.text)}"
+        cut = Span("cut", event.device, start=row, end=row, text=name)
+        self.spans.append(cut)
+        self.cuts.append(cut)
+
+    def _update_spans(self, row: int, event: EventRow) -> None:
+        """End and begin the spans of an event's device, and record which are open after it."""
+        open_spans = self._open_spans[-1]
+        for kind in _SPANS_ENDED_BY_EVENT.get(event.kind, ()):
+            ending_span = _find_span_to_end(open_spans, kind, event)
+            if ending_span is not None:
+                ending_span.end = row
+                open_spans = tuple(span for span in open_spans if span is not ending_span)
+        if event.kind in _SPAN_BEGUN_BY_EVENT:
+            new_span = Span(_SPAN_BEGUN_BY_EVENT[event.kind], event.device, row, text=event.text)
+            self.spans.append(new_span)
+            open_spans = (*open_spans, new_span)
+        self._open_spans.append(open_spans)
+
+    def _apply_network_change(self, row: int) -> None:
+        """Update the partitions for an event that splits or heals the network."""
+        event = self.rows[row]
+        self._network_change_rows.append(row)
+        split = parse_split(event.text)
+        if event.kind == "partition":
+            self._active_splits.append(split)
+        elif split in self._active_splits:
+            self._active_splits.remove(split)
+        partition = combine_splits(tuple(self._active_splits), len(self.lanes))
+
+        start = row
+        if self.partitions and self.partitions[-1].end is None:
+            current = self.partitions[-1]
+            if partition == current.partition:
+                return
+            first_change = self.rows[current.start]
+            if first_change.step == event.step and first_change.time == event.time:
+                # Changes that are made at the same time count as one.
+                self.partitions.pop()
+                start = current.start
+            else:
+                current.end = row
+        if partition:
+            self._begin_partition(partition, start)
+
+    def _begin_partition(self, partition: Partition, start: int) -> None:
+        """Add the span of a partition, reordering the lanes no more than necessary."""
+        previous_order = self.partitions[-1].lanes if self.partitions else range(len(self.lanes))
+        lanes = partition.sort_by_group(previous_order)
+        span = Span("partition", device=None, start=start, partition=partition, lanes=lanes)
+        self.partitions.append(span)
+
+    def _format_time(self, event: EventRow) -> str:
+        """Return the round of the newest event, or its time if the network is asynchronous."""
+        if event.kind == "round":
+            return f"round {_get_last_word(event.text)}"
+        previous_time = self.times[-1] if self.times else ""
+        # A "swap" changes the type of the network, which ends the current round.
+        if previous_time.startswith("round") and event.kind != "swap":
+            return previous_time
+        return f"{seconds(event.time):.3f} s"
+
+    def _update_unfolded_devices(self, row: int, event: EventRow) -> None:
+        """Record which devices of a crowd have their own lanes after an event.
+
+        A device at either end of a message takes over the lane of the device that was involved
+        least recently. No other lane moves.
+        """
+        unfolded = self.unfolded_devices[-1]
+        folding_order = self._folding_orders[-1]
+        if event.kind in MESSAGE_STEP_KINDS and self.is_crowd:
+            involved = self._list_involved_devices(row, event)
+            uninvolved = [device for device in folding_order if device not in involved]
+            lanes = list(unfolded)
+            for device in involved:
+                if device not in lanes:
+                    folded_device = uninvolved.pop(0)
+                    lanes[lanes.index(folded_device)] = device
+            unfolded = tuple(lanes)
+            folding_order = (*uninvolved, *involved)
+        self.unfolded_devices.append(unfolded)
+        self._folding_orders.append(folding_order)
+
+    def _list_involved_devices(self, row: int, event: EventRow) -> list[int]:
+        """Return the devices that need a lane for a message. A broadcast unfolds one receiver."""
+        ends = {event.source}
+        continues_broadcast = event.kind == "send" and self.arrows[-1].group != row
+        if not continues_broadcast:
+            ends.add(event.destination)
+        return sorted(end for end in ends if end is not None and 0 <= end < len(self.lanes))
+
+    # -- removing events
 
     def truncate(self, count: int) -> None:
         """Remove all events after the first `count`."""
         if count >= len(self):
             return
-        self._clocks.clear()
+        self._clock_caches.clear()
         self._truncate_arrows(count)
         self.columns.truncate(count)
-        del self.rows[count:], self.times[count:]
-        del self.unfolded[count + 1 :], self._involved[count + 1 :], self._open[count + 1 :]
-        for numbers in (self.rounds, self.steps, *self.lanes):
-            del numbers[bisect_left(numbers, count) :]
-        for spans in (self.spans, self.cuts):
-            del spans[bisect_left(spans, count, key=_start) :]
-        for span in self._open[-1]:
-            span.end = None
-        if self._changes and self._changes[-1] >= count:
-            changes = self._changes[: bisect_left(self._changes, count)]
-            self.partitions, self._splits, self._changes = [], [], []
-            for at in changes:
-                self._note_partition(at)
+        del self.rows[count:]
+        del self.times[count:]
+        del self.unfolded_devices[count + 1 :]
+        del self._folding_orders[count + 1 :]
+        for rows in (self.rounds, *self.lanes):
+            del rows[bisect_left(rows, count) :]
+        self._truncate_spans(count)
+        self._truncate_partitions(count)
 
     def _truncate_arrows(self, count: int) -> None:
+        """Remove the arrows that begin after `count` events, and reopen those that end there."""
         while self.arrows and self.arrows[-1].start >= count:
-            arrow = self.arrows.pop()
-            del self._of_message[arrow.message]
-            self._flying.pop(arrow.start, None)
-        for row in self.rows[count:]:
-            ended = self._of_message.get(row.message)
-            if ended is not None and ended.end is not None and ended.end >= count:
-                ended.end, ended.fate = None, FLYING
-                self._flying[ended.start] = ended
-        self._flying = dict(sorted(self._flying.items()))
+            removed_arrow = self.arrows.pop()
+            del self._arrow_by_message[removed_arrow.message]
+            self._in_transit_by_start.pop(removed_arrow.start, None)
+        for event in self.rows[count:]:
+            arrow = self._arrow_by_message.get(event.message)
+            if arrow is not None and arrow.end is not None and arrow.end >= count:
+                arrow.end = None
+                arrow.fate = IN_TRANSIT
+                self._in_transit_by_start[arrow.start] = arrow
+        # The messages in transit are kept in the order of their sends.
+        self._in_transit_by_start = dict(sorted(self._in_transit_by_start.items()))
 
-    # -- finding
+    def _truncate_spans(self, count: int) -> None:
+        """Remove the spans that begin after `count` events, and reopen those that end there."""
+        for spans in (self.spans, self.cuts):
+            del spans[bisect_left(spans, count, key=_get_start) :]
+        del self._open_spans[count + 1 :]
+        for span in self._open_spans[-1]:
+            span.end = None
+
+    def _truncate_partitions(self, count: int) -> None:
+        """Rebuild the partitions from the first `count` events, if a later one changed them."""
+        remaining_rows = [row for row in self._network_change_rows if row < count]
+        if remaining_rows == self._network_change_rows:
+            return
+        self.partitions = []
+        self._active_splits = []
+        self._network_change_rows = []
+        for row in remaining_rows:
+            self._apply_network_change(row)
+
+    # -- queries
 
     @property
-    def others(self) -> tuple[str, ...]:
-        """The names of the folded lane of a crowd: as usual, and with one more device unfolded."""
-        folded = len(self.lanes) - len(_UNFOLDED)
-        return (f"{folded} others", f"{folded - 1} others") if len(self.lanes) >= CROWD else ()
+    def is_crowd(self) -> bool:
+        """Whether there are so many devices that a diagram folds most of them into one lane."""
+        return len(self.lanes) >= MIN_CROWD_SIZE
 
-    def origin(self, event: EventRow) -> int | None:
-        """Return the row in which the message of an event was sent."""
-        arrow = self._of_message.get(event.message)
-        return None if arrow is None else arrow.origin
+    @property
+    def folded_lane_names(self) -> tuple[str, ...]:
+        """The usual name of a crowd's folded lane, and its name with one more device unfolded.
 
-    def arrow_of(self, row: int) -> Arrow | None:
-        """Return the arrow of the message that an event is about."""
-        return self._of_message.get(self.rows[row].message)
+        This is empty if the devices are not a crowd.
+        """
+        if not self.is_crowd:
+            return ()
+        usual_count = len(_INITIALLY_UNFOLDED)
+        return self.name_folded_lane(usual_count), self.name_folded_lane(usual_count + 1)
 
-    def arrows_of(self, rows: Iterable[int]) -> Iterator[Arrow]:
-        """Return the arrows of the messages that some events are about, each once."""
-        messages = {self.rows[row].message for row in rows}
-        return filter(None, map(self._of_message.get, messages))
+    def name_folded_lane(self, unfolded_count: int) -> str:
+        """Return the name of the lane for all but so many devices, such as ``19 others``."""
+        return f"{len(self.lanes) - unfolded_count} others"
 
-    def spans_between(self, first: int, last: int) -> list[Span]:
-        """Return the spans that last at some time from one row to another."""
-        begin = bisect_left(self.spans, first, key=_start)
-        end = bisect_right(self.spans, last, key=_start)
-        return [*self._open[first], *self.spans[begin:end]]
-
-    def arrows_in_transit(self, count: int) -> Iterator[Arrow]:
-        """Return the arrows that are in transit after the first `count` rows, the newest first."""
-        if count == len(self):
-            return reversed(self._flying.values())
-        sent = (arrow for arrow in reversed(self.arrows) if arrow.start < count)
-        return (arrow for arrow in sent if arrow.fate == FLYING or (arrow.end or 0) >= count)
-
-    def clock(self, kind: str, row: int) -> Any:
-        """Return the logical clock of an event, ``lamport`` or ``vector`` (emulators/events)."""
-        if kind not in self._clocks:
-            new = getattr(causality, f"{kind}_clocks")
-            rows = (self.rows[at] for at in itertools.count())
-            self._clocks[kind] = [], new(rows, self.origin)
-        known, others = self._clocks[kind]
-        while len(known) <= row:
-            known.append(next(others))
-        return known[row]
-
-    def position(self, row: int) -> int:
+    def get_step_number(self, row: int) -> int:
         """Return the number of the step to which the event in a row belongs."""
         return self.rows[row].step
 
-    def in_transit(self) -> list[EventRow]:
-        """Return the events in which the messages were sent that are on their way, oldest first."""
-        return [self.rows[start] for start in self._flying]
+    def find_send_row(self, event: EventRow) -> int | None:
+        """Return the row in which an event's message was originally sent, or None."""
+        arrow = self._arrow_by_message.get(event.message)
+        return None if arrow is None else arrow.origin
+
+    def find_arrow(self, row: int) -> Arrow | None:
+        """Return the arrow of the message that the event in a row is about, or None."""
+        return self._arrow_by_message.get(self.rows[row].message)
+
+    def find_arrows(self, rows: Iterable[int]) -> list[Arrow]:
+        """Return the arrows of the messages that some rows are about, without duplicates."""
+        arrow_by_message = self._arrow_by_message
+        messages = {self.rows[row].message for row in rows}
+        return [arrow_by_message[message] for message in messages if message in arrow_by_message]
+
+    def find_spans(self, first_row: int, last_row: int) -> list[Span]:
+        """Return the spans of devices that overlap a range of rows, which includes both ends."""
+        start_index = bisect_left(self.spans, first_row, key=_get_start)
+        end_index = bisect_right(self.spans, last_row, key=_get_start)
+        already_open = list(self._open_spans[first_row])
+        return already_open + self.spans[start_index:end_index]
+
+    def iter_arrows_in_transit(self, count: int) -> Iterator[Arrow]:
+        """Yield the arrows that are in transit after the first `count` events, newest first."""
+        if count == len(self):
+            yield from reversed(self._in_transit_by_start.values())
+            return
+        for arrow in reversed(self.arrows):
+            ends_later = arrow.end is not None and arrow.end >= count
+            if arrow.start < count and (arrow.fate == IN_TRANSIT or ends_later):
+                yield arrow
+
+    def list_sends_in_transit(self) -> list[EventRow]:
+        """Return the events that sent the messages that are still in transit, oldest first."""
+        return [self.rows[start] for start in self._in_transit_by_start]
+
+    def compute_clock(self, kind: str, row: int) -> Any:
+        """Return the logical clock of the event in a row. `kind` is "lamport" or "vector"."""
+        if kind not in self._clock_caches:
+            # Unlike an iterator over the list, this one can go on after more events are added.
+            events = (self.rows[index] for index in itertools.count())
+            remaining = _CLOCK_GENERATORS[kind](events, self.find_send_row)
+            self._clock_caches[kind] = _ClockCache([], remaining)
+        cache = self._clock_caches[kind]
+        while len(cache.clocks) <= row:
+            cache.clocks.append(next(cache.remaining))
+        return cache.clocks[row]
 
 
-def _start(span: Span) -> int:
+def _get_start(span: Span) -> int:
     return span.start
 
 
-def _goes_on(before: EventRow, send: EventRow) -> bool:
-    """Return whether a message is the one that was sent just before, for another device."""
-    is_next = before.step + 1 == send.step and before.destination != send.destination
-    return is_next and (before.source, before.text) == (send.source, send.text)
+def _get_last_word(text: str) -> str:
+    _, _, last_word = text.rpartition(" ")
+    return last_word
+
+
+def _find_span_to_end(open_spans: Sequence[Span], kind: str, event: EventRow) -> Span | None:
+    """Return the open span of some kind that an event ends: one with its text, or the oldest."""
+    candidates = [span for span in open_spans if span.kind == kind and span.device == event.device]
+    for span in candidates:
+        if span.text == event.text:
+            return span
+    return candidates[0] if candidates else None
+
+
+def _continues_broadcast(previous_send: EventRow, send: EventRow) -> bool:
+    """Return whether a send repeats the message of the step before, for a different receiver."""
+    return (
+        send.step == previous_send.step + 1
+        and send.source == previous_send.source
+        and send.text == previous_send.text
+        and send.destination != previous_send.destination
+    )

@@ -1,4 +1,4 @@
-"""Landmarks of a run: its faults and the actions of a person, as a slider shows them."""
+"""Finds the landmarks that the slider shows for a run: its faults, and the actions of the user."""
 
 from __future__ import annotations
 
@@ -10,74 +10,93 @@ from emulators.events.wording import wording_of
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.scenarios.actions import Action
 from emulators.visualization.description import EventRow
-from emulators.visualization.sentences import words_of
+from emulators.visualization.sentences import format_event_row
 
-FAULT, REPAIR, ACTION, INSIDE = "fault", "repair", "action", "inside"
-_KINDS = {
-    **dict.fromkeys(("crash", "fail", "lose", "partition", "pause"), FAULT),
-    **dict.fromkeys(("heal", "restart", "resume"), REPAIR),
+# The kinds of landmarks.
+FAULT = "fault"
+REPAIR = "repair"
+ACTION = "action"
+INSIDE = "inside"
+
+_LANDMARK_KIND_BY_EVENT = {
+    "crash": FAULT,
+    "fail": FAULT,
+    "lose": FAULT,
+    "partition": FAULT,
+    "pause": FAULT,
+    "heal": REPAIR,
+    "restart": REPAIR,
+    "resume": REPAIR,
     "enter": INSIDE,
 }
-_UNREMARKABLE = ("live", "end", "deliver")
-"""What a person does to the run as a whole, and what a search has done."""
+_UNREMARKABLE_ACTIONS = ("live", "end", "deliver")
+"""Actions that concern the run as a whole, and those that a search has taken."""
 
 
 class Landmark(NamedTuple):
-    """A remarkable event at a `step`: its `kind`, a `label` of a word or two, and its sentence.
-
-    The label calls a device by its index, as in "crash device 2". If it has no room, the name of
-    the `device` at which the event happens is better than nothing.
-    """
+    """A remarkable event at one step of a run."""
 
     step: int
     kind: str
     label: str
+    """A word or two that refer to a device by its index, as in "crash device 2". May be empty."""
     sentence: str
     device: int | None = None
+    """The device at which the event happens. Its name is shown if the label has no room."""
 
 
-def landmarks_of(rows: Iterable[EventRow], names: Names) -> list[Landmark]:
-    """Return the landmarks among some events."""
-    return [
-        Landmark(
-            row.step, _KINDS.get(row.kind, ACTION), _label(row), words_of(row, names), row.device
-        )
-        for row in rows
-        if row.kind in _KINDS or (row.by_person and row.kind not in _UNREMARKABLE)
-    ]
+def find_landmarks(rows: Iterable[EventRow], names: Names) -> list[Landmark]:
+    """Return a landmark for each fault, repair, critical section and action of the user."""
+    landmarks = []
+    for event in rows:
+        is_remarkable_action = event.by_person and event.kind not in _UNREMARKABLE_ACTIONS
+        if event.kind in _LANDMARK_KIND_BY_EVENT or is_remarkable_action:
+            kind = _LANDMARK_KIND_BY_EVENT.get(event.kind, ACTION)
+            sentence = format_event_row(event, names)
+            landmarks.append(
+                Landmark(event.step, kind, _label_event(event), sentence, event.device)
+            )
+    return landmarks
 
 
-def _label(row: EventRow) -> str:
-    """Return an event in a word or two; nothing for one of which a run may have hundreds."""
-    if row.kind == "request":
-        return f"device {row.device}: {row.text}"
-    if row.kind in ("lose", "enter") and not row.by_person:
+def _label_event(event: EventRow) -> str:
+    """Return an event in a word or two, or "" if a run may have hundreds like it."""
+    if event.kind == "request":
+        return f"device {event.device}: {event.text}"
+    if event.kind in ("lose", "enter") and not event.by_person:
         return ""
-    wording = wording_of(row.kind)
-    if row.device is None or row.message:
+    wording = wording_of(event.kind)
+    if event.device is None or event.message:
         return wording.label
-    if wording.note and not row.by_person:
-        return f"device {row.device} {wording.note}"
-    return f"{wording.label} device {row.device}"
+    if wording.note and not event.by_person:
+        return f"device {event.device} {wording.note}"
+    return f"{wording.label} device {event.device}"
 
 
-def with_actions(
+def add_action_landmarks(
     landmarks: Sequence[Landmark], actions: Iterable[Action], rows: Sequence[EventRow]
 ) -> tuple[Landmark, ...]:
-    """Add the actions that the events so far do not show: they lie ahead, or cause none."""
-    shown = {landmark.step for landmark in landmarks if landmark.label}
-    known = rows[-1].step if rows else -1
-    return tuple(landmarks) + tuple(
-        Landmark(action.step, _KINDS.get(action.kind, ACTION), words, words)
-        for action in actions
-        if _needs_landmark(action, shown, known)
-        for words in [describe_action(action)]
-    )
+    """Return the landmarks, plus one for each action that the events so far do not show.
+
+    Such an action either lies ahead of the events in `rows`, or causes no event at all.
+    """
+    labeled_steps = {landmark.step for landmark in landmarks if landmark.label}
+    last_known_step = rows[-1].step if rows else -1
+    all_landmarks = list(landmarks)
+    for action in actions:
+        if _needs_landmark(action, labeled_steps, last_known_step):
+            kind = _LANDMARK_KIND_BY_EVENT.get(action.kind, ACTION)
+            text = describe_action(action)
+            all_landmarks.append(Landmark(action.step, kind, label=text, sentence=text))
+    return tuple(all_landmarks)
 
 
 def _needs_landmark(action: Action, labeled_steps: set[int], last_known_step: int) -> bool:
-    if action.takeover is not None:  # It causes no event.
+    """Return whether an action is remarkable, and no landmark of an event shows it already."""
+    if action.takeover is not None:  # A takeover causes no event.
         return not action.takeover.ends_story
-    if action.kind in _UNREMARKABLE or labeled_steps & {action.step, action.step + 1}:
+    # The event of an action belongs either to the action's step or to the next one.
+    is_labeled = action.step in labeled_steps or action.step + 1 in labeled_steps
+    if action.kind in _UNREMARKABLE_ACTIONS or is_labeled:
         return False
     return action.step >= last_known_step or action.kind not in ("request", "timeout")

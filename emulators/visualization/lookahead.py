@@ -1,25 +1,24 @@
-"""Lookahead: describes the steps of a stepper from a copy of its run that is a little ahead.
+"""Describes the steps of a stepper from a copy of its run that is slightly ahead.
 
-The run itself stands where a message is sent or received, so that a person can act. Only the copy
-knows what the device does next. If a program does something else each time, there is no copy of
-its run: the run itself is then described, as it stands.
+The run itself pauses where a message is sent or received, so that the user can act. Only the copy
+knows what the device does next. If a program behaves differently each time, the copy diverges, and
+the run itself is described instead.
 
-After a jump, the copy describes only the last steps before the target, and counts the others.
+After a jump, the copy describes only the last steps before the target, and just counts the others.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
 from functools import partial
-from itertools import groupby, islice, takewhile
-from operator import not_
+from itertools import islice
 from types import FrameType, ModuleType
 
 from msgspec import structs
 
 from emulators.base.usage_error import UsageError
-from emulators.events.model import Trace, is_step_event
+from emulators.events.model import Event, Trace, is_step_event
 from emulators.runs.config import RunConfig
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.prepared_run import Result, Run
@@ -34,52 +33,71 @@ from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.narration.scene import MOST_INSPECTED
 from emulators.visualization.step_filter import StepFilter
 
-_BEFORE = 24
-"""Steps before the one asked for that are described too, for who goes back from there."""
-_MOST_KEPT = 5000
-_UNREPEATABLE = "shown before the device acts: the run could not be repeated"
-_MOST_UNCHANGED = 500
+_LEAD_IN_STEPS = 24
+"""How many steps are described up to a requested one, in case the user goes back from there."""
+_MAX_CACHED_STEPS = 5000
+_MAX_UNCHANGED_STEPS = 500
+_UNREPEATABLE_NOTE = "shown before the device acts: the run could not be repeated"
 
 
 class NoChange(UsageError):
-    """Raised if the next change is sought in a live run that only keeps itself busy."""
+    """Raised when the user asks for the next change in a live run that only keeps itself busy."""
+
+
+@dataclass
+class _Fallback:
+    """A narrator that reads the trace of the run itself, because the copy has diverged."""
+
+    trace: Trace
+    narrator: Narrator
+    events_read: int = 0
 
 
 class Lookahead:
-    """Describes any step of the present branch of a stepper.
+    """Describes any step of the current branch of a stepper.
 
-    `rows` are the events so far, also some after that step; `files` has the paths of its places.
+    `rows` are the events known so far, which may go beyond the last described step. `files` maps
+    the file names in the descriptions to their paths.
     """
 
     def __init__(self) -> None:
         self.student_calls = StudentCalls()
         self.findings = Findings()
-        self._narrator: Narrator | None = None
-        self._emulator: SteppingEmulator | None = None
-        self._way: tuple[object, ...] = ()
-        self._first = self._first_seen = 0
-        self._selected = NOBODY
-        self._is_over = False
         self.rows: Sequence[EventRow] = ()
         self.files: dict[str, str] = {}
-        self._known: dict[int, Step] = {}
-        self._follower: tuple[Trace, Narrator, int] | None = None
+        self._branch_key: tuple[object, ...] = ()
+        self._selected_device = NOBODY
+        self._cached_steps: dict[int, Step] = {}
+        self._fallback: _Fallback | None = None
 
-    def step(self, config: RunConfig, stepper: Stepper, number: int, hurried: bool = False) -> Step:
-        """Return the description of a step, or of the end if the run has not so many.
+        # The copy of the run.
+        self._narrator: Narrator | None = None
+        self._emulator: SteppingEmulator | None = None
+        self._is_copy_over = False
+        self._first_narrated_step = 0
+        self._baseline_step = 0
+        """The steps up to this one are only narrated so that later ones can be compared to them."""
 
-        In a `hurried` run the steps before it are not described, to save time.
+    def describe_step(
+        self, config: RunConfig, stepper: Stepper, number: int, hurried: bool = False
+    ) -> Step:
+        """Return the description of a step, or of the end if the run has fewer steps.
+
+        `hurried` saves time by not describing the steps before this one as well.
         """
-        self._forget_other_branch(stepper)
-        is_present = number == stepper.position
-        if self._follower is not None and is_present:
-            return self._as_it_stands(config, stepper)
-        if number not in self._known:
+        self._reset_if_branch_changed(stepper)
+        is_current_step = number == stepper.position
+        if self._fallback is not None and is_current_step:
+            return self._describe_without_copy(config, stepper)
+
+        if number not in self._cached_steps:
+            lead_in = 1 if hurried else _LEAD_IN_STEPS
             with listening_to_output(self._on_output), suppress_output():
-                self._look(config, stepper, number, 1 if hurried else _BEFORE)
-        step = self._known.get(number) or self._known[max(self._known)]
-        if is_present and not self._agrees(step, stepper):
-            return self._as_it_stands(config, stepper)
+                self._run_copy_until(config, stepper, number, lead_in)
+        available_number = number if number in self._cached_steps else max(self._cached_steps)
+        step = self._cached_steps[available_number]
+        if is_current_step and not self._matches_real_run(step, stepper):
+            return self._describe_without_copy(config, stepper)
         return judged(step, self.findings)
 
     def keep_up(self, config: RunConfig, stepper: Stepper) -> None:
@@ -87,158 +105,203 @@ class Lookahead:
 
         The copy stays far enough behind that the jump can end here, and be described at once.
         """
-        self._forget_other_branch(stepper)
-        if self._follower is not None:
-            self._as_it_stands(config, stepper)
-        elif stepper.position not in self._known:
+        self._reset_if_branch_changed(stepper)
+        if self._fallback is not None:
+            self._describe_without_copy(config, stepper)
+        elif stepper.position not in self._cached_steps:
             with listening_to_output(self._on_output), suppress_output():
-                _, emulator = self._copy_before(config, stepper, stepper.position, _BEFORE)
-                emulator.advance(self._first_seen - 1)
+                _, emulator = self._prepare_copy(config, stepper, stepper.position, _LEAD_IN_STEPS)
+                emulator.advance(self._first_narrated_step - 1)
+
+    def find_next_stop(
+        self, config: RunConfig, stepper: Stepper, steps: range, stops: StepFilter
+    ) -> int | None:
+        """Return the first of some steps at which the filter `stops` makes playback stop, or None.
+
+        Raises `NoChange` if a live run might go on forever without reaching such a step.
+        """
+        if self._fallback is not None:
+            # Without a copy, the coming steps are unknown, so playback stops at each.
+            return steps[0] if steps else None
+        for number in steps:
+            step = self.describe_step(config, stepper, number)
+            event = self.rows[step.event] if step.event >= 0 else None
+            if stops.stops_at(step, event):
+                return step.number
+            if stops.changes and step.is_live and number >= stepper.position + _MAX_UNCHANGED_STEPS:
+                raise NoChange(
+                    f"Nothing changes in the next {_MAX_UNCHANGED_STEPS} steps unless you act"
+                )
+        return None
+
+    def select(self, config: RunConfig, index: int) -> None:
+        """Choose the device whose state is shown. This matters if there are too many to inspect."""
+        if index != self._selected_device and config.devices > MOST_INSPECTED:
+            self.close()
+        self._selected_device = index
 
     @property
     def has_output(self) -> bool:
         """Whether a device of the copy has printed anything."""
         return self._narrator is not None and not self._narrator.output.is_empty
 
+    def close(self) -> None:
+        """End the copy of the run, and forget its steps. A later request starts a new copy."""
+        self._cached_steps = {}
+        self._close_copy()
+
     def _on_output(self, text: str, writer: FrameType) -> None:
         if self._narrator is not None:
             self._narrator.on_output(text, writer)
 
-    def _forget_other_branch(self, stepper: Stepper) -> None:
-        """Drop the copy and its steps if the stepper has moved to another branch or has acted."""
+    def _reset_if_branch_changed(self, stepper: Stepper) -> None:
+        """Forget everything if the stepper has moved to another branch, or the user has acted."""
         branch = stepper.branch
-        way = (stepper, id(branch.program), branch.seed, *branch.actions)
-        if way != self._way:
+        branch_key = (stepper, id(branch.program), branch.seed, *branch.actions)
+        if branch_key != self._branch_key:
             self.close()
-            self._way, self.findings, self.rows = way, Findings(), ()
-            self._follower = None
+            self._branch_key = branch_key
+            self.findings = Findings()
+            self.rows = ()
+            self._fallback = None
 
-    def _agrees(self, step: Step, stepper: Stepper) -> bool:
-        """Return whether the copy has made the step at which the run itself stands."""
-        if (step.number, step.is_end) != (stepper.position, stepper.ended):
+    # -- the run itself
+
+    def _matches_real_run(self, step: Step, stepper: Stepper) -> bool:
+        """Return whether a step of the copy is the same as the one at which the stepper is."""
+        if step.number != stepper.position or step.is_end != stepper.ended:
             return False
-        last = stepper.last if step.event >= 0 else None
-        if last is None or last.envelope is None:
+        if step.event < 0:
             return True
-        row, sent = self.rows[step.event], last.envelope
-        told = row.kind, row.time, row.device, row.source, row.message, row.type
-        return told == (*last[:3], sent.sender, sent.serial, sent.cls.__name__)
-
-    def _as_it_stands(self, config: RunConfig, stepper: Stepper) -> Step:
-        """Describe the present step from the trace and the devices of the run itself."""
-        trace, emulator = stepper.trace, stepper.emulator
-        if self._follower is None or self._follower[0] is not trace:
-            narrator = Narrator(self.student_calls, traces=False)
-            narrator.watch(emulator, config.declared_lecture.picture)
-            narrator.is_wanted = lambda step: step >= stepper.position
-            self._follower = trace, narrator, 0
-        _, narrator, heard = self._follower
-        with emulator.watchdog:
-            for place in range(heard, len(trace)):
-                narrator.on_event(trace[place])
-            narrator.pause()
-            step = narrator.end() if stepper.ended else narrator.steps[max(narrator.steps)]
-            self.findings = findings_of(result_so_far(config, emulator), narrator)
-        self._follower, self.rows = (trace, narrator, len(trace)), narrator.rows
-        self.files.update(narrator.inspector.files)
-        return judged(
-            structs.replace(step, number=stepper.position, detail=_UNREPEATABLE), self.findings
+        real_event = stepper.last
+        if real_event is None or real_event.envelope is None:
+            return True
+        envelope = real_event.envelope
+        copied_event = self.rows[step.event]
+        return (
+            copied_event.kind == real_event.kind
+            and copied_event.time == real_event.time
+            and copied_event.device == real_event.device
+            and copied_event.source == envelope.sender
+            and copied_event.message == envelope.serial
+            and copied_event.type == envelope.cls.__name__
         )
 
-    def next_stop(
-        self, config: RunConfig, stepper: Stepper, steps: range, stops: StepFilter
-    ) -> int | None:
-        """Return the first of some steps at which a story stops, or None.
-
-        Raises `NoChange` where a live run could go on for ever without one.
-        """
-        if self._follower is not None:  # nobody knows what comes
-            return steps[0] if steps else None
-        for number in steps:
-            step = self.step(config, stepper, number)
-            if stops.stops_at(step, self.rows[step.event] if step.event >= 0 else None):
-                return step.number
-            if stops.changes and step.is_live and number >= stepper.position + _MOST_UNCHANGED:
-                raise NoChange(
-                    f"Nothing changes in the next {_MOST_UNCHANGED} steps unless you act"
-                )
-        return None
-
-    def select(self, config: RunConfig, index: int) -> None:
-        """Choose the device whose state is wanted, in a run with too many to look at all."""
-        if index != self._selected and config.devices > MOST_INSPECTED:
-            self.close()
-        self._selected = index
-
-    def _look(self, config: RunConfig, stepper: Stepper, number: int, before: int) -> None:
-        """Let the copy run until a step is described."""
-        if self._is_over and self._narrator is not None and number > self._narrator.step_count:
-            return
-        narrator, emulator = self._copy_before(config, stepper, number, before)
-        while narrator.settled < number and not (emulator.ended or emulator.is_waiting):
-            emulator.advance(max(number, emulator.steps) + 1)
+    def _describe_without_copy(self, config: RunConfig, stepper: Stepper) -> Step:
+        """Describe the current step from the trace and the devices of the run itself."""
+        trace = stepper.trace
+        emulator = stepper.emulator
+        if self._fallback is None or self._fallback.trace is not trace:
+            self._fallback = self._start_fallback(config, stepper)
+        narrator = self._fallback.narrator
         with emulator.watchdog:
-            self._keep(replace(config, actions=tuple(stepper.branch.actions)), narrator, emulator)
+            for index in range(self._fallback.events_read, len(trace)):
+                narrator.on_event(trace[index])
+            narrator.pause()
+            step = narrator.end() if stepper.ended else narrator.steps[max(narrator.steps)]
+            self.findings = findings_of(build_current_result(config, emulator), narrator)
+        self._fallback.events_read = len(trace)
+        self.rows = narrator.rows
+        self.files.update(narrator.inspector.files)
+        step = structs.replace(step, number=stepper.position, detail=_UNREPEATABLE_NOTE)
+        return judged(step, self.findings)
 
-    def _copy_before(
-        self, config: RunConfig, stepper: Stepper, number: int, before: int
+    def _start_fallback(self, config: RunConfig, stepper: Stepper) -> _Fallback:
+        """Return a narrator for the run itself, which describes only the stepper's current step."""
+        narrator = Narrator(self.student_calls, traces=False)
+        narrator.watch(stepper.emulator, config.declared_lecture.picture)
+        narrator.is_wanted = lambda number: number >= stepper.position
+        return _Fallback(stepper.trace, narrator)
+
+    # -- the copy
+
+    def _run_copy_until(
+        self, config: RunConfig, stepper: Stepper, number: int, lead_in: int
+    ) -> None:
+        """Run the copy until it has described a step, and cache `lead_in` steps up to that one."""
+        if self._is_copy_over and self._narrator is not None and number > self._narrator.step_count:
+            return
+        narrator, emulator = self._prepare_copy(config, stepper, number, lead_in)
+        while narrator.settled < number and not emulator.ended and not emulator.is_waiting:
+            emulator.advance(max(number, emulator.steps) + 1)
+        branch_config = replace(config, actions=tuple(stepper.branch.actions))
+        with emulator.watchdog:
+            self._collect_results(branch_config, narrator, emulator)
+            self._cache_finished_steps(narrator)
+
+    def _prepare_copy(
+        self, config: RunConfig, stepper: Stepper, number: int, lead_in: int
     ) -> tuple[Narrator, SteppingEmulator]:
-        """Return a copy that will describe a step and some `before` it.
+        """Return a copy that will describe `lead_in` steps up to the one with some number.
 
-        That is the present copy, unless it has already passed the step.
+        This is the existing copy, unless that has already passed the step.
         """
-        narrator, emulator = self._narrator, self._emulator
-        if narrator is not None and number - before > narrator.step_count:
-            self._begin_at(stepper, number - before)
-        if narrator is None or emulator is None or number <= max(self._first, narrator.settled):
-            self._end_copy()
-            self._begin_at(stepper, number - before)
-            narrator = Narrator(self.student_calls)
-            narrator.may_quote_code = not runs_reference_solution(config)
-            narrator.is_wanted = lambda step: step >= self._first_seen
-            emulator = stepper.new_emulator(narrator)
-            self._narrator, self._emulator = narrator, emulator
-            narrator.watch(emulator, config.declared_lecture.picture)
-            narrator.scene.selected_device = self._selected
-            if any(action.step == 0 for action in stepper.branch.actions):
-                narrator.apply_initial_actions(partial(emulator.advance, 0, once=True))
+        narrator = self._narrator
+        emulator = self._emulator
+        baseline_step = number - lead_in
+        if narrator is not None and emulator is not None:
+            if baseline_step > narrator.step_count:
+                self._skip_to(stepper, baseline_step)
+            if number > max(self._baseline_step, narrator.settled):
+                return narrator, emulator
+        self._close_copy()
+        self._skip_to(stepper, baseline_step)
+        return self._start_copy(config, stepper)
+
+    def _skip_to(self, stepper: Stepper, baseline_step: int) -> None:
+        """Describe only the steps after this one. If they begin within a batch, narrate it all."""
+        self._baseline_step = baseline_step
+        self._first_narrated_step = _find_step_before_batch(stepper, baseline_step + 1)
+
+    def _start_copy(self, config: RunConfig, stepper: Stepper) -> tuple[Narrator, SteppingEmulator]:
+        """Start a new copy of the stepper's branch, with a narrator that observes it."""
+        narrator = Narrator(self.student_calls)
+        narrator.may_quote_code = not runs_reference_solution(config)
+        narrator.is_wanted = lambda number: number >= self._first_narrated_step
+        emulator = stepper.new_emulator(narrator)
+        self._narrator = narrator
+        self._emulator = emulator
+        narrator.watch(emulator, config.declared_lecture.picture)
+        narrator.scene.selected_device = self._selected_device
+        if any(action.step == 0 for action in stepper.branch.actions):
+            narrator.apply_initial_actions(partial(emulator.advance, 0, once=True))
         return narrator, emulator
 
-    def _begin_at(self, stepper: Stepper, first: int) -> None:
-        """Describe the steps after the `first`, which needs all of the batch that they begin in."""
-        self._first, self._first_seen = first, _before_batch(stepper, first + 1)
-
-    def _keep(self, config: RunConfig, narrator: Narrator, emulator: SteppingEmulator) -> None:
-        """Keep the steps that are settled, and what is found of the run so far."""
-        if emulator.ended and not self._is_over:
-            self._is_over = True
-            narrator.end()
-        elif emulator.is_waiting and not self._is_over:
-            self._is_over = True
-            narrator.describe_pending_steps()
+    def _collect_results(
+        self, config: RunConfig, narrator: Narrator, emulator: SteppingEmulator
+    ) -> None:
+        """Let the narrator finish if the copy has stopped, and adopt its events and findings."""
+        if not self._is_copy_over:
+            if emulator.ended:
+                self._is_copy_over = True
+                narrator.end()
+            elif emulator.is_waiting:
+                self._is_copy_over = True
+                narrator.describe_pending_steps()
+        # An earlier copy may have come further, or even to the verdict.
         if len(narrator.rows) >= len(self.rows) and self.findings.verdict is None:
             self.rows = narrator.rows
-            self.findings = findings_of(result_so_far(config, emulator), narrator)
+            self.findings = findings_of(build_current_result(config, emulator), narrator)
         self.files.update(narrator.inspector.files)
-        if len(self._known) > _MOST_KEPT:
-            self._known.clear()
-        for number in [*narrator.steps]:
-            if self._is_over or number <= narrator.settled:
+
+    def _cache_finished_steps(self, narrator: Narrator) -> None:
+        """Move the steps that can no longer change from the narrator into the cache."""
+        if len(self._cached_steps) > _MAX_CACHED_STEPS:
+            self._cached_steps.clear()
+        for number in list(narrator.steps):
+            if self._is_copy_over or number <= narrator.settled:
                 step = narrator.steps.pop(number)
-                if number > self._first or number == 0 or step.is_end:  # others are compared with
-                    self._known[number] = narrator.key_moments.add_to(step)
+                # The other steps were only narrated for later ones to be compared to.
+                if number > self._baseline_step or number == 0 or step.is_end:
+                    self._cached_steps[number] = narrator.key_moments.add_to(step)
 
-    def close(self) -> None:
-        """End the copy of the run, and forget its steps."""
-        self._known = {}
-        self._end_copy()
-
-    def _end_copy(self) -> None:
+    def _close_copy(self) -> None:
+        """End the copy of the run, if there is one. Its cached steps remain."""
         emulator = self._emulator
         narrator = self._narrator
         self._emulator = None
         self._narrator = None
-        self._is_over = False
+        self._is_copy_over = False
         if emulator is not None:
             with suppress_output():
                 emulator.close()
@@ -246,25 +309,52 @@ class Lookahead:
             narrator.stop_tracing()
 
 
-def _before_batch(stepper: Stepper, number: int) -> int:
-    """Return a step before the receipts that may be in a row with a step, or lead to its send."""
-    step, trace = stepper.emulator.steps, stepper.trace
-    if number > step + MAX_BATCH_STEPS:
+def _find_step_before_batch(stepper: Stepper, number: int) -> int:
+    """Return a step that precedes both the given one and any batch of receipts that leads to it.
+
+    A step can only be described together with the whole batch that it is part of, or reacts to.
+    """
+    current_step = stepper.emulator.steps
+    if number > current_step + MAX_BATCH_STEPS:
         return number - MAX_BATCH_STEPS
-    events = (trace[place] for place in range(len(trace) - 1, -1, -1))
-    steps = islice((event for event in events if is_step_event(event)), max(0, step - number), None)
-    own = next(groupby(steps, key=lambda event: (event.device, event.time)), (None, ()))[1]
-    are_sends = [event.kind != "receive" for event in own]
-    sends = len([*takewhile(bool, are_sends)])
-    receipts = len([*takewhile(not_, are_sends[sends:])])
-    return (
-        min(number, step + 1)
-        - 1
-        - (sends + receipts if receipts and sends <= MAX_BATCH_STEPS else 0)
-    )
+
+    # Going backward from that step, count the sends of its device and then the receipts.
+    later_step_count = max(0, current_step - number)
+    send_count = 0
+    receipt_count = 0
+    for event in _iter_turn_backward(stepper.trace, skip=later_step_count):
+        if event.kind == "receive":
+            receipt_count += 1
+        elif receipt_count == 0:
+            send_count += 1
+        else:
+            break
+
+    previous_step = min(number - 1, current_step)
+    if receipt_count > 0 and send_count <= MAX_BATCH_STEPS:
+        return previous_step - send_count - receipt_count
+    return previous_step
 
 
-def result_so_far(config: RunConfig, emulator: SteppingEmulator) -> Result:
-    """Return the result of a run in steps; until its end, one that has not `ended`."""
+def _iter_turn_backward(trace: Trace, skip: int) -> Iterator[Event]:
+    """Go backward through a trace, and yield the steps that one device took at one time.
+
+    The first of them is the latest step, not counting the last `skip` ones.
+    """
+    events = (trace[index] for index in reversed(range(len(trace))))
+    step_events = (event for event in events if is_step_event(event))
+    latest = None
+    for event in islice(step_events, skip, None):
+        if latest is None:
+            latest = event
+        elif event.device != latest.device or event.time != latest.time:
+            return
+        yield event
+
+
+def build_current_result(config: RunConfig, emulator: SteppingEmulator) -> Result:
+    """Return the result of a stepped run so far. Its `ended` is empty until the run is over."""
     run = Run(config, emulator, ModuleType(config.algorithm))
-    return run.result() if emulator.ended else Result(config, emulator, run.module, "")
+    if emulator.ended:
+        return run.result()
+    return Result(config, emulator, run.module, ended="")

@@ -46,7 +46,7 @@ def iter_coming_steps(
     """Yield the steps after the present one, each with the events so far. The run stays."""
     with closing(Lookahead()) as lookahead:
         for number in range(stepper.position + 1, stepper.position + 1 + _MOST_STEPS):
-            step = lookahead.step(config, stepper, number, hurried=True)
+            step = lookahead.describe_step(config, stepper, number, hurried=True)
             if step.number < number:
                 return
             yield step, lookahead.rows

@@ -6,13 +6,11 @@ from msgspec import Struct
 
 
 class Refusal(Struct, frozen=True):
-    """The `reason` why an `action` on a `device` is not possible.
-
-    The action is ``timeout``, ``pause``, ``resume``, or ``request`` followed by a name. If the
-    refusal is only `about_values`, the request may be possible with others than the suggested ones.
-    """
+    """The reason why an action on a device is not possible."""
 
     device: int
     action: str
+    """One of ``timeout``, ``pause`` and ``resume``, or ``request`` followed by a request's name."""
     reason: str
     about_values: bool = False
+    """Whether only the suggested values of a request are refused, so that others may work."""

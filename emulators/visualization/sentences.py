@@ -1,4 +1,4 @@
-"""Sentences for pictures, in parts that have the colors of their devices.
+"""Builds the sentences of a picture, out of parts that have the colors of their devices.
 
 The words come from `events.wording`, and the names of devices from `base.device_names`.
 """
@@ -20,7 +20,7 @@ from emulators.base.device_names import (
     make_unique,
     split_at_devices,
 )
-from emulators.events.event_text import OTHER_ENDS, describe_groups, shorten
+from emulators.events.event_text import OTHER_ENDS, describe_groups
 from emulators.events.model import is_framework_class
 from emulators.events.wording import WORDINGS, sentence_template, wording_of
 from emulators.visualization.description import NOBODY, DeviceView, EventRow, Part, Sentence
@@ -28,19 +28,14 @@ from emulators.visualization.partitions import Partition, parse_split
 
 __all__ = ["Names"]
 
-_LABELED_ACTIONS = frozenset(
-    {"timeout", "crash", "restart", "pause", "resume", "heal"}
-    | {"lose", "delay", "duplicate", "corrupt"}
-)
+_DEVICE_ACTIONS = frozenset({"timeout", "crash", "restart", "pause", "resume"})
+_NETWORK_ACTIONS = frozenset({"heal", "lose", "delay", "duplicate", "corrupt"})
+_LABELED_ACTIONS = _DEVICE_ACTIONS | _NETWORK_ACTIONS
 """The kinds of events that a diagram labels with their short form if the user has caused them."""
+_IDENTIFIER = re.compile(r"[^\W\d]\w*")
 
 
-def shown(text: str) -> str:
-    """Return a text as a picture has it: not too long, and without what cannot be seen."""
-    return shorten(text)
-
-
-def names_of(devices: Iterable[DeviceView]) -> dict[int, str]:
+def collect_device_names(devices: Iterable[DeviceView]) -> dict[int, str]:
     """Return the names of the devices in a picture, as `read_device_names` does for a run."""
     names = {}
     byzantine_devices = []
@@ -54,79 +49,104 @@ def names_of(devices: Iterable[DeviceView]) -> dict[int, str]:
     return label_byzantine(make_unique(names), byzantine_devices)
 
 
-def named(device: int | None, names: Names) -> Part:
-    """Return a device as a part of a sentence."""
-    return Part("nobody") if device is None else Part(device_name(device, names), device)
+def name_device(device: int | None, names: Names) -> Part:
+    """Return the name of a device as a part of a sentence, or "nobody" for None."""
+    if device is None:
+        return Part("nobody")
+    return Part(device_name(device, names), device)
 
 
-def plain(sentence: Iterable[Part]) -> str:
-    """Return a sentence as plain text."""
+def to_plain_text(sentence: Iterable[Part]) -> str:
+    """Return the text of a sentence, without its colors."""
     return "".join(part.text for part in sentence)
 
 
 @lru_cache(maxsize=256)
-def _parse(template: str) -> list[tuple[str, str | None, str | None, str | None]]:
-    return list(Formatter().parse(template))
+def _parse_template(template: str) -> list[tuple[str, str | None]]:
+    """Split a format string into pairs of a literal text and the placeholder after it, if any."""
+    return [(text, placeholder) for text, placeholder, _, _ in Formatter().parse(template)]
 
 
-def filled(template: str, parts: Mapping[str, Part | Sentence]) -> Sentence:
-    """Return a template with its parts as a sentence."""
+def fill_template(template: str, parts: Mapping[str, Part | Sentence]) -> Sentence:
+    """Build a sentence by replacing each placeholder in a template with one or several parts."""
     sentence: list[Part] = []
-    for literal_text, placeholder, _, _ in _parse(template):
+    for literal_text, placeholder in _parse_template(template):
         sentence.append(Part(literal_text))
-        value = parts[placeholder] if placeholder else ()
-        if isinstance(value, tuple):
-            sentence += value
-        else:
+        if not placeholder:
+            continue
+        value = parts[placeholder]
+        if isinstance(value, Part):
             sentence.append(value)
+        else:
+            sentence.extend(value)
     return capitalize(sentence)
 
 
 def capitalize(parts: Iterable[Part]) -> Sentence:
-    """Return parts as a sentence with a capital letter. A message keeps its spelling."""
-    first, *rest = [part for part in parts if part.text] or [Part("")]
+    """Drop the empty parts, and capitalize the first of the others unless it is a message."""
+    sentence = [part for part in parts if part.text]
+    if not sentence:
+        return (Part(""),)
+    first = sentence[0]
     if not first.is_message:
-        first = Part(capitalize_first(first.text), first.device)
-    return first, *rest
+        sentence[0] = Part(capitalize_first(first.text), first.device)
+    return tuple(sentence)
 
 
 def as_clause(sentence: Sentence, names: Names) -> Sentence:
-    """Return a sentence for use within another one, where its device has no capital letter."""
-    if not sentence or sentence[0].is_message or sentence[0].device == NOBODY:
+    """Undo the capitalization of a leading device name, so that a sentence fits inside another."""
+    if not sentence:
         return sentence
-    return named(sentence[0].device, names), *sentence[1:]
+    first, *rest = sentence
+    if first.is_message or first.device == NOBODY:
+        return sentence
+    return (name_device(first.device, names), *rest)
 
 
-def with_devices(text: str, names: Names) -> Sentence:
-    """Return a text as a sentence, the devices in it with their names and colors."""
-    return capitalize(
-        Part(piece.text, NOBODY if piece.device is None else piece.device)
-        for piece in split_at_devices(text, names, labels=True)
-    )
+def highlight_devices(text: str, names: Names) -> Sentence:
+    """Turn a text into a sentence in which each mention of a device has its name and color."""
+    parts = []
+    for piece in split_at_devices(text, names, labels=True):
+        device = NOBODY if piece.device is None else piece.device
+        parts.append(Part(piece.text, device))
+    return capitalize(parts)
 
 
-def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
-    """Return an event as a sentence. `template` replaces its usual wording."""
+def build_event_sentence(event: EventRow, names: Names, template: str = "") -> Sentence:
+    """Return the sentence that describes an event. A `template` replaces its usual wording."""
     text = event.text
     if event.kind == "idle":
-        return with_devices(text, names)
+        return highlight_devices(text, names)
     if event.kind in ("partition", "heal"):
         text = describe_groups(parse_split(text), names)
-    return _fill_event(
-        template or event.wording or sentence_template(event.kind, event.device, text),
+    if not template:
+        template = event.wording or sentence_template(event.kind, event.device, text)
+    return _fill_event_template(
+        template,
         event.kind,
         text,
         event.operation,
-        named(event.device, names),
-        named(event.source, names),
-        named(event.destination, names),
+        device=name_device(event.device, names),
+        sender=name_device(event.source, names),
+        receiver=name_device(event.destination, names),
     )
 
 
 @lru_cache(maxsize=4096)
-def _fill_event(
-    template: str, kind: str, text: str, operation: str, device: Part, sender: Part, receiver: Part
+def _fill_event_template(
+    template: str,
+    kind: str,
+    text: str,
+    operation: str,
+    *,
+    device: Part,
+    sender: Part,
+    receiver: Part,
 ) -> Sentence:
+    """Fill in the sentence of an event, with "itself" for a device that is mentioned twice.
+
+    This takes single fields rather than the event, so that equal events share a cached sentence.
+    """
     parts = {
         "device": device,
         "text": Part(text),
@@ -135,75 +155,99 @@ def _fill_event(
         "from": sender,
         "to": receiver,
     }
-    other_end = OTHER_ENDS.get(kind)
-    if other_end is not None and parts[other_end] == device:
-        parts[other_end] = Part("itself", device.device)
-    elif other_end is None and sender == receiver and sender.device != NOBODY:
+    peer_placeholder = OTHER_ENDS.get(kind)
+    if peer_placeholder is not None:
+        if parts[peer_placeholder] == device:
+            parts[peer_placeholder] = Part("itself", device.device)
+    elif sender == receiver and sender.device != NOBODY:
         parts["to"] = Part("itself", sender.device)
-    return filled(template, parts)
+    return fill_template(template, parts)
 
 
-def words_of(event: EventRow, names: Names | None = None) -> str:
-    """Return an event as plain text."""
-    return plain(sentence_of(event, names or {}))
+def format_event_row(event: EventRow, names: Names | None = None) -> str:
+    """Return the sentence that describes an event, as plain text."""
+    return to_plain_text(build_event_sentence(event, names or {}))
 
 
 def describe_partition(partition: Partition, names: Names) -> str:
-    """Describe what all partitions and cut links come to together, or that none is left."""
+    """Describe the combined effect of all partitions and cut links, or say that none is left."""
     if not partition:
         return WORDINGS["heal"].without_text
-    if partition.groups or len(partition.cuts) == 1:
-        groups = partition.groups or [[device] for device in partition.cuts[0]]
-        return WORDINGS["partition"].sentence.format(text=describe_groups(groups, names))
-    return WORDINGS["partition:links"].sentence.format(text=len(partition.cuts))
+    if partition.groups:
+        groups_text = describe_groups(partition.groups, names)
+    elif len(partition.cuts) == 1:
+        first_device, second_device = partition.cuts[0]
+        groups_text = describe_groups([[first_device], [second_device]], names)
+    else:
+        return WORDINGS["partition:links"].sentence.format(text=len(partition.cuts))
+    return WORDINGS["partition"].sentence.format(text=groups_text)
 
 
-def deed_of(event: EventRow) -> str:
-    """Return the label of what a person has done, as in ``you: crash``; or an empty text."""
-    if event.by_person and event.kind == "request":
+def format_user_action(event: EventRow) -> str:
+    """Return a label such as ``you: crash`` for an action of the user, or "" if it gets none."""
+    if not event.by_person:
+        return ""
+    if event.kind == "request":
         return f"you: {event.text}"
-    if event.by_person and event.kind in _LABELED_ACTIONS:
+    if event.kind in _LABELED_ACTIONS:
         return f"you: {wording_of(event.kind).label}"
     return ""
 
 
-def broadcast(
+def build_broadcast_sentence(
     sends: Sequence[EventRow], devices: int, names: Names, template: str = ""
 ) -> Sentence:
-    """Return messages of one class that a device has sent in a row as one sentence.
+    """Return one sentence for consecutive messages of one class from one device.
 
-    `template` replaces the usual wording of a send.
+    `devices` is the number of devices in the run. A `template` replaces the usual wording.
     """
-    first = sends[0]
-    text = first.text
-    if any(send.text != text for send in sends):
-        text = _kind_of_message(first)
+    first_send = sends[0]
+    are_all_equal = all(send.text == first_send.text for send in sends)
+    text = first_send.text if are_all_equal else _name_message_kind(first_send)
+    sender = name_device(first_send.device, names)
+    parts = {
+        "device": sender,
+        "message": Part(text, sender.device, is_message=True),
+        "to": Part(_describe_receivers(sends, devices, names)),
+    }
+    return fill_template(template or WORDINGS["send"].sentence, parts)
 
+
+def _describe_receivers(sends: Sequence[EventRow], device_count: int, names: Names) -> str:
+    """Return "all", "all others" or a list of names for the receivers of a device's broadcast."""
     destinations = [send.destination for send in sends if send.destination is not None]
-    receivers = dict.fromkeys(destinations)
-    if len(receivers) == devices:
-        to = "all"
-    elif len(receivers.keys() - {first.device}) == devices - 1:
-        to = "all others"
-    else:
-        to = list_devices(receivers, names) or "nobody"
-    sender = named(first.device, names)
-    message = Part(text, sender.device, is_message=True)
-    parts = {"device": sender, "message": message, "to": Part(to)}
-    return filled(template or WORDINGS["send"].sentence, parts)
+    receivers = list(dict.fromkeys(destinations))
+    other_receivers = set(receivers) - {sends[0].device}
+    if len(receivers) == device_count:
+        return "all"
+    if len(other_receivers) == device_count - 1:
+        return "all others"
+    return list_devices(receivers, names) or "nobody"
 
 
-def _kind_of_message(send: EventRow) -> str:
-    """Return the word with which the text of a message begins, or else the name of its class."""
-    first_word = re.match(r"[^\W\d]\w*", send.text)
-    kind = first_word[0] if first_word else send.type
-    return kind.removesuffix("Message") or kind
+def _name_message_kind(send: EventRow) -> str:
+    """Return the first word of a message or else the name of its class, without "Message"."""
+    first_word = _IDENTIFIER.match(send.text)
+    kind = first_word.group() if first_word else send.type
+    if kind == "Message":
+        return kind
+    return kind.removesuffix("Message")
 
 
-def rule_of(devices: Iterable[object]) -> str:
-    """Return the first sentence of the class of all devices, if there is only one."""
-    kinds = {type(device) for device in devices}
-    lineage = kinds.pop().__mro__[:-1] if len(kinds) == 1 else ()
-    texts = (kind.__doc__ for kind in lineage if kind.__doc__ and not is_framework_class(kind))
-    paragraph = inspect.cleandoc(next(texts, "")).partition("\n\n")[0]
-    return " ".join(paragraph.split()).partition(". ")[0].removesuffix(".")
+def summarize_device_class(devices: Iterable[object]) -> str:
+    """Return the first sentence of the docstring of the devices' class, or "" if they differ."""
+    classes = {type(device) for device in devices}
+    if len(classes) != 1:
+        return ""
+    for cls in classes.pop().__mro__:
+        if cls.__doc__ and cls is not object and not is_framework_class(cls):
+            return _extract_first_sentence(cls.__doc__)
+    return ""
+
+
+def _extract_first_sentence(docstring: str) -> str:
+    """Return the first sentence of a docstring on one line, without its period."""
+    first_paragraph, _, _ = inspect.cleandoc(docstring).partition("\n\n")
+    single_line = " ".join(first_paragraph.split())
+    first_sentence, _, _ = single_line.partition(". ")
+    return first_sentence.removesuffix(".")

@@ -1,4 +1,7 @@
-"""Filter of steps: at which ones a story stops."""
+"""Decides at which steps the playback of a run stops.
+
+player/src/step_filter.ts does the same for the HTML page.
+"""
 
 from __future__ import annotations
 
@@ -8,23 +11,36 @@ from emulators.visualization.description import NOBODY, EventRow, Step
 
 
 class StepFilter(NamedTuple):
-    """Which steps are told: whole `broadcasts`, `changes` of marks, those of one `device`, or of
-    one class of messages, the `type`. A story always stops at its beginning, failure and end, at
-    the request or timeout of a person, and where a live run is idle.
+    """The user's choice of which steps to see.
+
+    Whatever the choice, playback stops at the beginning, at the failure and at the end, at a
+    request or timeout by the user, and where a live run is idle.
     """
 
     broadcasts: bool = False
+    """Stop only once for a whole broadcast or batch."""
     changes: bool = False
+    """Stop only where a mark changes."""
     device: int = NOBODY
+    """Stop only at the steps that involve this device."""
     type: str = ""
+    """Stop only at messages of the class with this name."""
 
     def stops_at(self, step: Step, event: EventRow | None) -> bool:
-        """Return whether a step is told; `event` is that of its message."""
+        """Return whether playback stops at a step. `event` is the one that the step is about."""
         if event is None or step.is_focused or event.by_person or event.kind == "idle":
             return True
-        if (self.changes and not step.changes_mark) or self.type not in ("", event.type):
+        if self.changes and not step.changes_mark:
             return False
-        if self.device != NOBODY:
-            is_own = self.device in (event.source, event.destination, event.device)
-            return is_own and not (self.broadcasts and step.is_inner and step.actor == self.device)
-        return self.changes or not (self.broadcasts and step.is_inner)
+        if self.type and event.type != self.type:
+            return False
+
+        is_within_broadcast = self.broadcasts and step.is_inner
+        if self.device == NOBODY:
+            # A change of a mark is worth a stop even in the middle of a broadcast.
+            return self.changes or not is_within_broadcast
+        if self.device not in (event.source, event.destination, event.device):
+            return False
+        # Of another device's broadcast, only the message for the chosen device is seen at all.
+        is_within_own_broadcast = is_within_broadcast and step.actor == self.device
+        return not is_within_own_broadcast

@@ -1,4 +1,7 @@
-"""Story of a run: the description of all its steps, which plays without the program."""
+"""A story is the description of all steps of a run. It can be played without the program.
+
+The fields of these classes are read by player/src/description.ts, so their names must not change.
+"""
 
 from __future__ import annotations
 
@@ -9,25 +12,33 @@ from functools import cache
 from msgspec import Struct
 from msgspec.structs import replace
 
+from emulators.events.event_text import shorten
 from emulators.inspection.source import cached_source_lines
-from emulators.visualization.causes import pasts
+from emulators.visualization.causes import iter_causal_pasts
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.failure.findings import Findings, judged
 from emulators.visualization.failure.indicators import Label, list_indicator_lines
 from emulators.visualization.failure.wording import is_failure_step, promote_failure_to_headline
-from emulators.visualization.history import Arrow, EventIndex, Span, lanes_at
+from emulators.visualization.history import (
+    UNDELIVERABLE,
+    Arrow,
+    EventIndex,
+    Span,
+    find_lane_order,
+)
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.network.board import Board, BoardBuilder
 from emulators.visualization.network.links import Pill, build_pill
-from emulators.visualization.sentences import names_of, shown, words_of
+from emulators.visualization.sentences import collect_device_names, format_event_row
 
-_AROUND = 12
-_MOST_PASTS = 1_000_000
-"""Events times devices up to which a story knows the causal past of each event."""
+_CONTEXT_LINES = 12
+"""How many lines an excerpt has before the first and after the last line that a device reaches."""
+_MAX_CAUSAL_PAST_ENTRIES = 1_000_000
+"""A story only has the causal past of each event if events times devices is at most this."""
 
 
 class Excerpt(Struct, frozen=True):
-    """Lines of a file of the program, from the number `first` on."""
+    """Consecutive lines of a file of the program. `first` is the number of the first one."""
 
     file: str
     first: int
@@ -35,7 +46,7 @@ class Excerpt(Struct, frozen=True):
 
 
 class Caption(Struct, frozen=True):
-    """What a teacher says at a step. With an `answer` it is a question: guess first."""
+    """What a teacher says at a step. With an `answer`, it is a question for the class to guess."""
 
     step: int
     text: str
@@ -43,13 +54,11 @@ class Caption(Struct, frozen=True):
 
 
 class Story(Struct, frozen=True):
-    """A whole run, or a part of it. It opens at the step `start`.
+    """A whole run or a part of it, with everything that is needed to play it.
 
-    `words` has each of the `rows` as a sentence, and `pasts` its causal past, if the run is small
-    enough for that. `spans`, `times`, `unfolded`, `others` and `partitions` are those of its
-    `EventIndex`; the text of a partition is its name. `positions` are the columns of the rows.
-    One that is `illustrated` has `boards` for its steps, and `pills` for its rows; `labels`
-    for the lights of each step, and the step of its failure `headed` by that.
+    `arrows`, `spans`, `times` and `partitions` are those of the run's `EventIndex`, except that
+    each partition has its name as its text. `illustrate_story` adds `boards`, `pills`, `labels`
+    and `headed`.
     """
 
     title: str
@@ -57,109 +66,155 @@ class Story(Struct, frozen=True):
     steps: tuple[Step, ...]
     rows: tuple[EventRow, ...]
     start: int = 0
+    """The number of the step at which the story opens."""
     arrows: tuple[Arrow, ...] = ()
     words: tuple[str, ...] = ()
+    """The sentence for each row."""
     pasts: tuple[tuple[int, ...], ...] = ()
+    """The causal past of each row. Empty if the run is too large."""
     sources: tuple[Excerpt, ...] = ()
     captions: tuple[Caption, ...] = ()
     spans: tuple[Span, ...] = ()
     times: tuple[str, ...] = ()
     unfolded: tuple[tuple[int, ...], ...] = ()
+    """For a crowd, the devices that have lanes of their own after each number of events."""
     others: tuple[str, ...] = ()
+    """For a crowd, the names of its folded lane."""
     boards: tuple[Board, ...] = ()
+    """The picture of the network at each step."""
     pills: tuple[Pill | None, ...] = ()
+    """The picture of the message in each row, or None for a row without a message."""
     partitions: tuple[Span, ...] = ()
     labels: tuple[list[list[Label]], ...] = ()
+    """For each step, the alternative wordings of the indicator of the properties."""
     headed: Step | None = None
+    """The step of the failure, with the failure as its headline."""
     positions: tuple[float, ...] = ()
+    """The position of each row in the space-time diagram."""
 
 
-def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
-    """Return the story of a run whose narrator has come to its end."""
-    with_key_moments = map(narrator.key_moments.add_to, narrator.steps.values())
-    steps = tuple(judged(step, findings) for step in with_key_moments)
-    usual = steps[-1] if steps[-1].score else steps[0]  # a game opens with its final score
-    start = usual.number if findings.failure is None else findings.failure.step
-    return replace(
-        story_from(title, about, steps, narrator.rows),
-        sources=_excerpts(steps, narrator.inspector.files),
-        start=start if start in narrator.steps else steps[-1].number,
-    )
+def build_narrated_story(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
+    """Return the story of a run that a narrator has observed to its end."""
+    steps = []
+    for step in narrator.steps.values():
+        step_with_key_moment = narrator.key_moments.add_to(step)
+        steps.append(judged(step_with_key_moment, findings))
+    story = assemble_story(title, about, tuple(steps), narrator.rows)
+    sources = _collect_excerpts(steps, narrator.inspector.files)
+    return replace(story, sources=sources, start=_choose_opening_step(steps, findings))
 
 
-def story_from(title: str, about: str, steps: tuple[Step, ...], rows: Sequence[EventRow]) -> Story:
-    """Return a story with all that follows from its steps and events, also from stored ones."""
-    history = EventIndex(len(steps[-1].devices))
+def _choose_opening_step(steps: Sequence[Step], findings: Findings) -> int:
+    """Return the number of the step to show first: the failure, a game's end, or the beginning."""
+    last_step = steps[-1]
+    if findings.failure is not None:
+        is_failure_included = any(step.number == findings.failure.step for step in steps)
+        return findings.failure.step if is_failure_included else last_step.number
+    if last_step.score:
+        return last_step.number
+    return steps[0].number
+
+
+def assemble_story(
+    title: str, about: str, steps: tuple[Step, ...], rows: Sequence[EventRow]
+) -> Story:
+    """Return a story with everything that can be derived from its steps and its events."""
+    devices = steps[-1].devices
+    history = EventIndex(len(devices))
     history.extend(rows)
-    is_small = len(history) * len(history.lanes) <= _MOST_PASTS
-    names = names_of(steps[-1].devices)
+    device_labels = [view.label for view in devices]
     for span in history.partitions:
-        span.text = span.partition.format_name([view.label for view in steps[-1].devices])
+        span.text = span.partition.format_name(device_labels)
+    names = collect_device_names(devices)
+    is_small = len(history) * len(history.lanes) <= _MAX_CAUSAL_PAST_ENTRIES
     return Story(
-        title,
-        about,
-        steps,
-        tuple(history.rows),
-        steps[0].number,
-        tuple(history.arrows),
-        tuple(words_of(row, names) for row in history.rows),
-        tuple(pasts(history)) if is_small else (),
+        title=title,
+        about=about,
+        steps=steps,
+        rows=tuple(history.rows),
+        start=steps[0].number,
+        arrows=tuple(history.arrows),
+        words=tuple(format_event_row(event, names) for event in history.rows),
+        pasts=tuple(iter_causal_pasts(history)) if is_small else (),
         spans=tuple(history.spans),
         times=tuple(history.times),
-        unfolded=tuple(history.unfolded) if history.others else (),
-        others=history.others,
+        unfolded=tuple(history.unfolded_devices) if history.is_crowd else (),
+        others=history.folded_lane_names,
         partitions=tuple(history.partitions),
         positions=tuple(history.columns.positions),
     )
 
 
-def illustrated(story: Story) -> Story:
-    """Return a story with the drawings of its network, for a painter that cannot make them."""
-    arrows = [arrow for arrow in story.arrows if arrow.fate != "nobody"]
-    starts = [arrow.start for arrow in arrows]
-    ends = sorted(arrow.end for arrow in arrows if arrow.end is not None)
-    boards = BoardBuilder(story.steps)
-    rows = story.rows
-    count = len(story.steps[-1].devices)
-    failing = next(filter(is_failure_step, story.steps), None)
+def illustrate_story(story: Story) -> Story:
+    """Add the drawings and wordings that the HTML page needs, since it cannot compute them."""
     return replace(
         story,
-        labels=tuple(_indicators(story.steps)),
-        headed=failing and promote_failure_to_headline(failing, rows),
-        boards=tuple(
-            boards.build(
-                step,
-                rows,
-                bisect_left(starts, step.rows) - bisect_left(ends, step.rows),
-                lanes_at(story.partitions, step.rows - 1),
-            )
-            for step in story.steps
-        ),
-        pills=tuple(
-            None if row.source is None else build_pill(row.text, row.marks, count) for row in rows
-        ),
+        labels=tuple(_iter_indicator_wordings(story.steps)),
+        headed=_build_failure_step(story),
+        boards=tuple(_iter_boards(story)),
+        pills=tuple(_iter_pills(story)),
     )
 
 
-def _indicators(steps: Iterable[Step]) -> Iterator[list[list[Label]]]:
-    """Yield the wordings of each step's indicator. A failure is too large for a cache key."""
-    cached_lines = cache(list_indicator_lines)
+def _iter_indicator_wordings(steps: Iterable[Step]) -> Iterator[list[list[Label]]]:
+    """Yield the alternative wordings of each step's indicator."""
+    cached_indicator_lines = cache(list_indicator_lines)
     for step in steps:
         if step.failure is None:
-            yield cached_lines(step.lights, step.is_end)
+            yield cached_indicator_lines(step.lights, step.is_end)
         else:
+            # A failure is too large for a cache key.
             yield list_indicator_lines(step.lights, step.is_end, step.failure)
 
 
-def _excerpts(steps: Iterable[Step], files: Mapping[str, str]) -> tuple[Excerpt, ...]:
-    """Return the lines at which devices stand, and some around them."""
-    lines: dict[str, set[int]] = {}
-    for place in {view.place for step in steps for view in step.devices}:
-        if place is not None:
-            lines.setdefault(place.file, set()).add(place.line)
-    found = []
-    for name, seen in sorted(lines.items()):
-        first = max(1, min(seen) - _AROUND)
-        text = cached_source_lines(files[name])[first - 1 : max(seen) + _AROUND]
-        found.append(Excerpt(name, first, tuple(shown(line.rstrip("\n")) for line in text)))
-    return tuple(found)
+def _build_failure_step(story: Story) -> Step | None:
+    """Return the step at which a story fails, with the failure as its headline, or None."""
+    for step in story.steps:
+        if is_failure_step(step):
+            return promote_failure_to_headline(step, story.rows)
+    return None
+
+
+def _iter_boards(story: Story) -> Iterator[Board]:
+    """Yield the picture of the network at each step."""
+    arrows = [arrow for arrow in story.arrows if arrow.fate != UNDELIVERABLE]
+    start_rows = [arrow.start for arrow in arrows]
+    end_rows = sorted(arrow.end for arrow in arrows if arrow.end is not None)
+    builder = BoardBuilder(story.steps)
+    for step in story.steps:
+        sent_count = bisect_left(start_rows, step.rows)
+        ended_count = bisect_left(end_rows, step.rows)
+        in_transit_count = sent_count - ended_count
+        lane_order = find_lane_order(story.partitions, step.rows - 1)
+        yield builder.build(step, story.rows, in_transit_count, lane_order)
+
+
+def _iter_pills(story: Story) -> Iterator[Pill | None]:
+    """Yield the picture of the message in each row, or None for a row without a message."""
+    device_count = len(story.steps[-1].devices)
+    for event in story.rows:
+        if event.source is None:
+            yield None
+        else:
+            yield build_pill(event.text, event.marks, device_count)
+
+
+def _collect_excerpts(steps: Iterable[Step], paths: Mapping[str, str]) -> tuple[Excerpt, ...]:
+    """Return an excerpt of each file in which a device stops. `paths` maps file names to paths."""
+    line_numbers_by_file: dict[str, set[int]] = {}
+    for step in steps:
+        for view in step.devices:
+            if view.place is not None:
+                line_numbers_by_file.setdefault(view.place.file, set()).add(view.place.line)
+    return tuple(
+        _read_excerpt(file, paths[file], line_numbers)
+        for file, line_numbers in sorted(line_numbers_by_file.items())
+    )
+
+
+def _read_excerpt(file: str, path: str, line_numbers: set[int]) -> Excerpt:
+    """Return the part of a file that spans some lines, with context before and after them."""
+    first = max(1, min(line_numbers) - _CONTEXT_LINES)
+    last = max(line_numbers) + _CONTEXT_LINES
+    lines = cached_source_lines(path)[first - 1 : last]
+    return Excerpt(file, first, tuple(shorten(line.rstrip("\n")) for line in lines))

@@ -20,8 +20,8 @@ from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.run_request import RunRequest
 from emulators.explanation.answer import Why
-from emulators.export.html_page import page_of
-from emulators.export.repeated_run import replayed
+from emulators.export.html_page import render_story_page
+from emulators.export.repeated_run import replay_with_recorder
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import RunConfig
 from emulators.runs.load_errors import UnknownAlgorithm
@@ -105,7 +105,7 @@ def _with_run(result: CommandResult) -> tuple[Ending, Run | None]:
     if scope := getattr(result, "scope", "") * (not result.status):
         ending = ending._replace(text=f"{ending.text} Tried: {scope}.")
     if story := getattr(result, "captioned", None):
-        return ending, Run(page_of(story))
+        return ending, Run(render_story_page(story))
     if run is None or result.table is not None:  # a row leads to its run
         return ending, None
     try:
@@ -121,13 +121,15 @@ def _with_run(result: CommandResult) -> tuple[Ending, Run | None]:
 def _replayed(run: RecordedRun, ending: Ending, most: int, why: Why | None) -> tuple[Ending, Run]:
     """Return the page of a recording. Its replay tells what an `ending` leaves open."""
     recording, exercises, checks = run
-    repeated = replayed(recording, exercises, tuple(checks), most=most, only_exercise=True)
+    repeated = replay_with_recorder(
+        recording, exercises, tuple(checks), most=most, only_exercise=True
+    )
     with repeated as (recorder, result):
         verdict = verdict_of(result)
-        story = recorder.story(result, verdict)
+        story = recorder.build_story(result, verdict)
     if result.departure:
         warn(f"the picture ends early: {result.departure}")
-        return ending, Run(page_of(story))
+        return ending, Run(render_story_page(story))
     if ending.tone != GOOD:
         hint, place = find_hint_and_location(result.emulator)
         ending = ending._replace(hint=ending.hint or hint, place=ending.place or place)

@@ -15,8 +15,8 @@ from emulators.checklists.wording import sentences
 from emulators.events.model import is_step_event
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import get_device_names, has_chain
-from emulators.export.repeated_run import replayed
-from emulators.export.run_data import MOST_SEEN, RunRecorder
+from emulators.export.repeated_run import replay_with_recorder
+from emulators.export.run_data import MAX_DETAILED_STEPS, RunRecorder
 from emulators.grading.evidence import MOST_PLAYED, described, is_costly
 from emulators.grading.graded_run import GradedRun
 from emulators.grading.outcome import Evidence
@@ -47,7 +47,7 @@ class _Repeatable(Evidence):
         steps = {step.step for step in why.steps} | {line.step for line in why.lines}
         for step in sorted((step for step in steps if 0 < step < len(self.starts)), reverse=True):
             wider = min(first, self.starts[step - 1]), max(end, self.starts[step])
-            if wider[1] - wider[0] <= MOST_SEEN:
+            if wider[1] - wider[0] <= MAX_DETAILED_STEPS:
                 first, end = wider
         return range(first, end)
 
@@ -90,13 +90,19 @@ def failed_run(evidence: Evidence, happened: str, file: Path, why: Why | None = 
         played = evidence.played_for(why or Why())
         recorder = RunRecorder(played.start, len(played), explains=True)
         handle = watched(evidence.config, recorder)[1]
-        story = recorder.story_with(replace(evidence.violation, hint=""))  # the site says it
+        story = recorder.build_story_with_violation(
+            replace(evidence.violation, hint="")
+        )  # the site says it
     elif evidence.recording is not None:  # a search has found it
-        replay = replayed(evidence.recording, file.parent, evidence.checks, only_exercise=True)
+        replay = replay_with_recorder(
+            evidence.recording, file.parent, evidence.checks, only_exercise=True
+        )
         with replay as (recorder, result):
-            story = recorder.story(result)
+            story = recorder.build_story(result)
             if story.steps[-1].failure is None:
-                story = recorder.story_with(Violation("", "", happened, at_end=True))
+                story = recorder.build_story_with_violation(
+                    Violation("", "", happened, at_end=True)
+                )
         handle = handle_of(evidence.recording, evidence.checks)
     else:
         return None

@@ -21,7 +21,7 @@ from emulators.course.declaration import Score
 from emulators.events.model import Trace, is_step_event
 from emulators.explanation.answer import Why
 from emulators.explanation.queries import explain
-from emulators.export.run_data import RunRecorder, about_run
+from emulators.export.run_data import RunRecorder, describe_run_setup
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import exercise_file
 from emulators.runs.prepared_run import Result, Run, prepared
@@ -32,8 +32,8 @@ from emulators.scenarios.actions import Action
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.failure.indicators import list_indicator_labels
-from emulators.visualization.lookahead import result_so_far
-from emulators.visualization.sentences import names_of
+from emulators.visualization.lookahead import build_current_result
+from emulators.visualization.sentences import collect_device_names
 from emulators.website.continuation import Continuation
 from emulators.website.handles import MOST_SHOWN, Change, Handle
 from emulators.website.site_page import site_page
@@ -63,7 +63,7 @@ class ActedRun:
             emulator = run.emulator
             assert isinstance(emulator, SteppingEmulator)
             self._emulator, emulator.before_planned = emulator, self._before
-            self._about = about_run(handle.original(), emulator.seed)
+            self._about = describe_run_setup(handle.original(), emulator.seed)
             recorder.watch(emulator, self._config.declared_lecture.picture)
             if handle.is_live:
                 self._look_ahead(run, step)
@@ -84,7 +84,7 @@ class ActedRun:
 
     def _conclude(self, result: Result) -> None:
         verdict = self._continuation.verdict(result) if self._continuation else verdict_of(result)
-        self._story = self._recorder.story(result, verdict, self._about)
+        self._story = self._recorder.build_story(result, verdict, self._about)
         self._ended = RunResult(result, verdict)
         self.score = None if result.ended == "interrupted" else self._ended.score
         self.ending = _excused(ending_of(self._ended), result, verdict)
@@ -104,9 +104,9 @@ class ActedRun:
         self._handle.steps, self._has_later = emulator.steps, not emulator.is_waiting
         done = tuple(action for action in self._config.actions if action.step <= emulator.steps)
         self._config = replace(self._config, actions=done, steps=emulator.steps)
-        result = result_so_far(self._config, emulator)
+        result = build_current_result(self._config, emulator)
         with emulator.watchdog:
-            self._story = self._recorder.story_so_far(result, emulator.is_idle, self._about)
+            self._story = self._recorder.build_partial_story(result, emulator.is_idle, self._about)
             verdict = _so_far(verdict_of(result), self._story.steps[-1])
         hint, place = (
             find_hint_and_location(emulator) if verdict.tone == BAD or result.todos else ("", None)
@@ -117,7 +117,7 @@ class ActedRun:
     @property
     def names(self) -> Names:
         """What the devices are called at the last step that is shown."""
-        return names_of(self._story.steps[-1].devices)
+        return collect_device_names(self._story.steps[-1].devices)
 
     @property
     def is_over(self) -> bool:

@@ -102,7 +102,7 @@ def _shown(config: RunConfig, may_fail: bool) -> Run | None:
         return None
     if run.hangs or not run.statistics.sent:
         return None
-    story = recorder.story_with(None)
+    story = recorder.build_story_with_violation(None)
     *steps, end = story.steps
     if not may_fail and end.tone == BAD:
         return None

@@ -8,9 +8,9 @@ from collections.abc import Iterator, Sequence
 from msgspec import Struct
 
 from emulators.explanation.answer import Why
-from emulators.export.html_page import page_of
+from emulators.export.html_page import render_story_page
 from emulators.visualization.description import Step
-from emulators.visualization.device_menu import Offer, offers
+from emulators.visualization.device_menu import Offer, list_offers
 from emulators.visualization.refusal import Refusal
 from emulators.visualization.story import Story
 
@@ -45,7 +45,7 @@ def site_page(
 ) -> str:
     """Return the page of a story with the menus of its devices."""
     playing = Playing(tuple(_menus(story.steps)), tuple(deeds), has_earlier, has_later, undo, redo)
-    return page_of(story, why, playing=playing)
+    return render_story_page(story, why, playing=playing)
 
 
 def _menus(steps: Sequence[Step]) -> Iterator[tuple[_Menu, ...]]:
@@ -64,6 +64,6 @@ def _menus(steps: Sequence[Step]) -> Iterator[tuple[_Menu, ...]]:
         for view in step.devices:
             key = (view.index, view.flags, tuple(refusals[view.index]))
             if key not in cache:
-                cache[key] = tuple(offers(step, view.index))
+                cache[key] = tuple(list_offers(step, view.index))
             menus.append(cache[key])
         yield tuple(menus)

@@ -15,7 +15,7 @@ from PyQt6.QtGui import QCloseEvent, QKeyEvent, QResizeEvent
 from PyQt6.QtWidgets import QApplication, QLabel, QMainWindow, QVBoxLayout, QWidget
 
 from emulators.visualization.network.layout import LAYOUTS
-from emulators.visualization.sentences import named
+from emulators.visualization.sentences import name_device
 from emulators.window.action_states import SELECT_A_DEVICE, ActionStates
 from emulators.window.actions import ActionEntry, Actions
 from emulators.window.keyboard_focus import KeyboardFocus
@@ -179,7 +179,7 @@ class MainWindow(QMainWindow):
             return
         session.request("act", kind, serial)
         if kind == "pick":
-            receiver = named(message.destination, session.names).text
+            receiver = name_device(message.destination, session.names).text
             session.noted.emit(f"Next to be received: {short(message.text)}, by {receiver}")
 
     def act_on_device(self, kind: str) -> None:

@@ -17,7 +17,7 @@ from PyQt6.QtWidgets import QApplication, QFileDialog, QMessageBox, QWidget
 
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
-from emulators.export.formats import FORMATS, SLIDES
+from emulators.export.formats import FORMATS, SLIDE_FORMATS
 from emulators.visualization.story import Story
 from emulators.window.model.session import Session
 from emulators.window.slides import install_for_animations, write_slides
@@ -165,7 +165,7 @@ class RunFiles(QObject):
 
     def export(self, path: str) -> None:
         """Write the run as slides, in a format of `page`, or as a picture of its diagrams."""
-        if os.path.splitext(path)[1].lower() in {*FORMATS, *SLIDES} - {".svg"}:
+        if os.path.splitext(path)[1].lower() in {*FORMATS, *SLIDE_FORMATS} - {".svg"}:
             self._session.request("export", path)
         elif problem := _write_picture(*self._diagrams, path):
             self._session.failed.emit(problem)
@@ -219,7 +219,9 @@ def _write_picture(network: QWidget, spacetime: QWidget, path: str) -> str:
     """Save a picture of both diagrams to a file; return an error, or an empty text."""
     ending = os.path.splitext(path)[1].lower()
     if ending not in (".png", ".svg"):
-        return f"{path} does not end in .png, {', '.join([*FORMATS, *SLIDES])}; try: run.html"
+        return (
+            f"{path} does not end in .png, {', '.join([*FORMATS, *SLIDE_FORMATS])}; try: run.html"
+        )
     if not os.path.isdir(os.path.dirname(os.path.abspath(path))):
         return f"{path}: there is no such folder"
     size = QSize(network.width() + spacetime.width(), max(network.height(), spacetime.height()))

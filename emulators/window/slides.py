@@ -16,7 +16,7 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.required_packages import SetupError
 from emulators.visualization.description import Step
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.story import Story
 from emulators.window.model.session import Session
 from emulators.window.views.header import Header
@@ -104,7 +104,7 @@ class Slide(QWidget):
             self.legend.setText(next((view.legend for view in step.devices if view.legend), ""))
             self.legend.setVisible(bool(self.legend.text()))
             self._settle()
-            yield plain(step.sentence) + self.headline.caption
+            yield to_plain_text(step.sentence) + self.headline.caption
 
     def _settle(self) -> None:
         """Carry out requests and lay out, but take no input: the person's window has to wait."""

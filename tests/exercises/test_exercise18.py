@@ -5,7 +5,7 @@ import io
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.grading import Submission
 from emulators.grading.grader import judged
 from emulators.grading.mutants import Mutant, mutants
@@ -13,7 +13,7 @@ from emulators.grading.run_execution import graded_run
 from emulators.grading.suites import suite
 from emulators.runs.run import RunConfig
 from emulators.scenarios.network import Network
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from lectures.lecture18_raft.logs import ServerState, logs_of, side_by_side
 from lectures.lecture18_raft.messages import Entry
 from tests.framework.command_line import command
@@ -124,7 +124,9 @@ def test_a_server_with_a_snapshot_shows_its_entries_at_their_indices():
 
 
 def test_the_captioned_run_tells_commits_and_the_entry_that_is_overwritten():
-    headlines = [plain(step.sentence) for step in captioned_run(BUILTIN_COURSE[18]).steps]
+    headlines = [
+        to_plain_text(step.sentence) for step in load_captioned_run(BUILTIN_COURSE[18]).steps
+    ]
     assert "Server 0 commits A: 3 of 3 servers have it, a majority" in headlines
     assert "Server 0 overwrites its uncommitted B with the new leader's D" in headlines
 

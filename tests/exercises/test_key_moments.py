@@ -8,7 +8,7 @@ from emulators.runs.run import RunConfig, in_steps
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.visualization.failure.wording import promote_failure_to_headline
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 
@@ -25,8 +25,8 @@ def key_moments(config, *actions):
                 stepper.follow()
         sentences = []
         number = stepper.position
-        while moment := lookahead.step(config, stepper, number, hurried=True).key_moment:
-            sentences.insert(0, plain(moment.sentence))
+        while moment := lookahead.describe_step(config, stepper, number, hurried=True).key_moment:
+            sentences.insert(0, to_plain_text(moment.sentence))
             number = moment.step - 1
         return sentences
 
@@ -190,7 +190,7 @@ def test_paxos_suggests_the_value_that_a_device_prefers():
     config, stepper = in_steps(PAXOS)
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.do("live")
-        step = lookahead.step(config, stepper, 0)
+        step = lookahead.describe_step(config, stepper, 0)
     roles = [mark.text for view in step.devices for mark in view.marks if mark.kind == "role"]
     assert roles == [f"prefers {request.values[0]}" for request in step.requests]
 
@@ -202,7 +202,7 @@ def test_a_message_whose_label_is_only_a_value_is_named_by_its_class(tmp_path):
     (tmp_path / "exercise4.py").write_text(numbered, encoding="utf-8")
     config, stepper = in_steps(RunConfig(4, "TokenRing", "sync", 3, 1, tmp_path))
     with closing(stepper), closing(Lookahead()) as lookahead:
-        lookahead.step(config, stepper, 3)
+        lookahead.describe_step(config, stepper, 3)
         assert next(row.text for row in lookahead.rows if row.kind == "send") == "Mutex 0"
 
 
@@ -212,8 +212,8 @@ def test_the_step_of_a_violation_shows_no_key_moment(tmp_path):
     (tmp_path / "exercise4.py").write_text(careless, encoding="utf-8")
     config, stepper = in_steps(RunConfig(4, "RicartAgrawala", "sync", 3, 1, tmp_path))
     with closing(stepper), closing(Lookahead()) as lookahead:
-        steps = (lookahead.step(config, stepper, number) for number in range(200))
+        steps = (lookahead.describe_step(config, stepper, number) for number in range(200))
         step = next(step for step in steps if step.failure)
         shown = promote_failure_to_headline(step, lookahead.rows)
-    assert plain(step.key_moment.sentence) not in plain(shown.above)
+    assert to_plain_text(step.key_moment.sentence) not in to_plain_text(shown.above)
     assert shown.key_moment is None

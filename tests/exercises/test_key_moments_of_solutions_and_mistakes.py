@@ -11,7 +11,7 @@ from emulators.scenarios.network import Network
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import Step
 from emulators.visualization.narration.narrator import Narrator
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from tests.running import SOLUTIONS
 
 pytestmark = pytest.mark.content
@@ -30,7 +30,7 @@ def key_moments(lecture, algorithm, devices, exercises=SOLUTIONS, seed=2, **opti
     steps = (
         narrator.key_moments.add_to(Step(number, 0)) for number in range(narrator.step_count + 1)
     )
-    return [plain(step.sentence) for step in steps if step.sentence]
+    return [to_plain_text(step.sentence) for step in steps if step.sentence]
 
 
 def mistake(lecture, name, folder):

@@ -16,7 +16,7 @@ def watch(lecture, algorithm, devices, steps):
     """Return a step of a run, and the labels of the messages that have been sent."""
     config, stepper = in_steps(RunConfig(lecture, algorithm, "sync", devices, 1, SOLUTIONS))
     with closing(stepper), closing(Lookahead()) as lookahead:
-        step = lookahead.step(config, stepper, steps, hurried=True)
+        step = lookahead.describe_step(config, stepper, steps, hurried=True)
         return step, [row.text for row in lookahead.rows if row.kind == "send"]
 
 

@@ -37,7 +37,7 @@ def test_a_device_shows_what_it_knows_in_the_run_to_watch(lecture, step, device,
     config = config_of_watched(BUILTIN_COURSE[lecture], read_watch_file(path), path, SOLUTIONS)
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
-        view = lookahead.step(config, stepper, step).devices[device]
+        view = lookahead.describe_step(config, stepper, step).devices[device]
     assert "; ".join(map(mark_in_words, view.marks)) == marks
 
 

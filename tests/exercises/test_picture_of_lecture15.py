@@ -50,7 +50,7 @@ def story_of(folder, **settings):
     recorder = run_data.RunRecorder()
     with prepared(with_default_checks(config), observers=[recorder], quiet=True) as made:
         recorder.watch(made.emulator, config.declared_lecture.picture)
-        return recorder.story(made.go())
+        return recorder.build_story(made.go())
 
 
 def values_at(step):
@@ -75,7 +75,7 @@ def test_a_game_that_is_not_lost_opens_with_its_final_score(program):
 
 
 def test_late_steps_of_a_game_have_score_and_values_but_no_state(program, monkeypatch):
-    monkeypatch.setattr(run_data, "MOST_SEEN_OF_A_GAME", 5)
+    monkeypatch.setattr(run_data, "MAX_DETAILED_GAME_STEPS", 5)
     *_, late, end = story_of(program(*OWN_COPY)).steps
     assert late.score == end.score
     assert values_at(late) == values_at(end) != []

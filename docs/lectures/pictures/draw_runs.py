@@ -23,8 +23,8 @@ if __name__ == "__main__":
 from msgspec.structs import replace  # noqa: E402
 
 from emulators.cli.main import main  # noqa: E402
-from emulators.export.formats import recorded_data  # noqa: E402
-from emulators.export.svg_diagram import story_in, svg_of  # noqa: E402
+from emulators.export.repeated_run import load_recorded_data  # noqa: E402
+from emulators.export.svg_diagram import render_story_svg, unpack_diagram_story  # noqa: E402
 
 GIVEN, SOLVED = PROJECT / "exercises", PROJECT / "tests" / "solutions"
 RUNS = {
@@ -84,10 +84,10 @@ def picture(lecture: str) -> str:
         recording = Path(folder, "run.jsonl")
         run = ["--lecture", str(int(lecture.partition("-")[0])), "--algorithm", *options.split()]
         main([*run, "--exercises", str(exercises), "--quiet", "--record", str(recording)])
-        data, _ = recorded_data(recording, exercises, for_text=False)
-    story = story_in(data)
+        data, _ = load_recorded_data(recording, exercises, for_text=False)
+    story = unpack_diagram_story(data)
     story = replace(story, steps=(replace(story.steps[-1], failure=None),))
-    return svg_of(story, [event.row for event in story.rows if explains(event, shown)])
+    return render_story_svg(story, [event.row for event in story.rows if explains(event, shown)])
 
 
 def explains(event, shown):

@@ -12,16 +12,16 @@ from emulators.cli.options.parser import Parser, add_program, confirm, simple_pa
 from emulators.cli.slide_export import export_slides, prepare_painting
 from emulators.export.formats import (
     FORMATS,
-    SLIDES,
+    SLIDE_FORMATS,
     TEXT_FORMATS,
     check_path,
-    left_out,
-    recorded_data,
-    svg,
-    write,
+    describe_omitted_events,
+    write_export,
 )
-from emulators.export.run_data import data_of
-from emulators.export.saved_run import story_of_file
+from emulators.export.repeated_run import load_recorded_data
+from emulators.export.run_data import story_to_data
+from emulators.export.saved_run import load_story
+from emulators.export.svg_diagram import render_svg
 from emulators.options.values import path
 from emulators.runs.stepping.bookmark_file import read_bookmarks
 
@@ -29,7 +29,7 @@ from emulators.runs.stepping.bookmark_file import read_bookmarks
 def main(arguments: list[str]) -> int:
     """Export a run; return 1 if the program does something else than the recording."""
     options = _parser().read(arguments)
-    check_path(options.to, *FORMATS, ".png", *SLIDES)
+    check_path(options.to, *FORMATS, ".png", *SLIDE_FORMATS)
     try:
         warnings, divergence = _write(options, options.to)
     except OSError as error:
@@ -46,23 +46,23 @@ def _write(options: argparse.Namespace, to: Path) -> tuple[list[str], str]:
     """Write the file; return warnings, and where the program diverges from the recording."""
     ending, run = to.suffix.lower(), (options.recording, options.exercises, tuple(options.checks))
     with Progress("Repeating the run to export it"):
-        if ending in SLIDES:
-            return [export_slides(story_of_file(*run), to)], ""
+        if ending in SLIDE_FORMATS:
+            return [export_slides(load_story(*run), to)], ""
         if ending == ".html" and read_bookmarks(options.recording).bookmarks:
-            return [write(data_of(story_of_file(*run)), to)], ""
-        data, divergence = recorded_data(
+            return [write_export(story_to_data(load_story(*run)), to)], ""
+        data, divergence = load_recorded_data(
             *run, for_page=ending == ".html", for_text=ending in TEXT_FORMATS
         )
     if ending != ".png":
-        return [write(data, to)], divergence
+        return [write_export(data, to)], divergence
     prepare_painting()
     from emulators.window.app import write_png
 
-    return [write_png(svg(data), to), left_out(data, to)], divergence
+    return [write_png(render_svg(data), to), describe_omitted_events(data, to)], divergence
 
 
 def _parser() -> Parser:
-    kinds = {ending: text for ending, (text, _) in FORMATS.items()} | SLIDES
+    kinds = {ending: kind.description for ending, kind in FORMATS.items()} | SLIDE_FORMATS
     formats = ", ".join(f"{ending} ({text})" for ending, text in kinds.items())
     parser = simple_parser(
         "export",

@@ -32,11 +32,11 @@ from emulators.commands.result import CommandResult
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.export.captioned_run import captioned_run, recording_of
-from emulators.export.formats import SLIDES, check_path
-from emulators.export.html_page import page
-from emulators.export.run_data import data_of
-from emulators.export.saved_run import story_of_file
+from emulators.export.captioned_run import load_captioned_run, record_captioned_run
+from emulators.export.formats import SLIDE_FORMATS, check_path
+from emulators.export.html_page import render_page
+from emulators.export.run_data import story_to_data
+from emulators.export.saved_run import load_story
 from emulators.export.watch_file import WatchFile, read_watch_file
 from emulators.options.declaration import options_of
 from emulators.options.run_options import RunOptions
@@ -63,7 +63,7 @@ def show(options: argparse.Namespace) -> Watched | int:
     if options.html:
         check_path(options.html, ".html")
     if options.to:
-        check_path(options.to, ".html", *SLIDES)
+        check_path(options.to, ".html", *SLIDE_FORMATS)
     story = _of_lecture(options) if options.recording is None else _of_file(options)
     if options.html or options.to:
         for target in filter(None, (options.html, options.to)):
@@ -84,7 +84,7 @@ def _of_lecture(options: argparse.Namespace) -> Story:
         _record(lecture, options)
     else:
         warn_of_ignored(options, ("exercises",), "without --record: no program runs")
-    story = captioned_run(lecture)
+    story = load_captioned_run(lecture)
     if story is None:
         raise UsageError(f"{lecture} has no captioned run; {_which_have_one()}")
     return story
@@ -97,15 +97,15 @@ def _of_file(options: argparse.Namespace) -> Story:
             f"{flag} is for a lecture's run: leave out either that option or {options.recording}"
         )
     with Progress("Opening the run"):
-        return story_of_file(options.recording, options.exercises)
+        return load_story(options.recording, options.exercises)
 
 
 def _export(story: Story, target: Path, options: argparse.Namespace) -> None:
     warning = ""
-    if target.suffix.lower() in SLIDES:
+    if target.suffix.lower() in SLIDE_FORMATS:
         warning = export_slides(story, target)
     else:
-        _write(target, page(data_of(story)).encode())
+        _write(target, render_page(story_to_data(story)).encode())
     confirm(options, f"Written: {target}")
     if warning:
         warn(warning)
@@ -136,7 +136,7 @@ def _record(lecture: Lecture, options: argparse.Namespace) -> None:
     path, stored = files
     watched = read_watch_file(path)
     config = config_of_watched(lecture, watched, path, options.exercises)
-    _write(stored, recording_of(config, watched, path))
+    _write(stored, record_captioned_run(config, watched, path))
     confirm(options, f"Written: {stored}, with a run of {exercise_file(config)}")
 
 

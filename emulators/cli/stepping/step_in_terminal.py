@@ -35,7 +35,7 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.stuck_code import finish_if_stuck, redirect_output
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
-from emulators.visualization.lookahead import result_so_far
+from emulators.visualization.lookahead import build_current_result
 from emulators.window.presenter_remote import PresenterRemote
 
 
@@ -141,7 +141,7 @@ def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, S
 def _open_replay(walk: Walk) -> None:
     """Say where a replay stands: at its failure, if it has one."""
     stepper = walk.stepper
-    has_failed = verdict_of(result_so_far(walk.config, stepper.emulator)).tone == BAD
+    has_failed = verdict_of(build_current_result(walk.config, stepper.emulator)).tone == BAD
     where = (
         "the failure, " if has_failed and walk.open_at_failure() else "the end, " * stepper.ended
     )

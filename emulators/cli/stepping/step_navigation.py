@@ -23,7 +23,7 @@ from emulators.events.event_text import EventDescriber
 from emulators.events.model import RawEvent
 from emulators.events.text_output import byzantine_sender_note
 from emulators.events.value_text import format_message
-from emulators.export.saved_run import left_out_of_watch, save_run
+from emulators.export.saved_run import describe_unplayed_bookmarks, save_run
 from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
 from emulators.runs.signal_handlers import handle_signals
@@ -35,7 +35,7 @@ from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.simulation.stepping_emulator import PendingMessage
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import NOBODY
-from emulators.visualization.device_menu import offers
+from emulators.visualization.device_menu import list_offers
 from emulators.visualization.mark_search import seek_mark
 from emulators.visualization.step_filter import StepFilter
 
@@ -358,7 +358,7 @@ class Walk:
         """Print what can be done to a device, and how to type it."""
         self._check_device(device)
         with self._progress():
-            found = offers(self.teller.step(), device)
+            found = list_offers(self.teller.step(), device)
         width = max(len(offer.line) for offer in found)
         for offer in found:
             reason = f" (not now: {offer.refusal})" if offer.refusal else ""
@@ -423,5 +423,5 @@ class Walk:
         print(f"Saved {path}; --replay {path} replays it; add --type stepping to step through it")
         if self.stepper.bookmarks.on_branch(self.stepper.branch):
             print(f"watch {path} plays it from bookmark to bookmark")
-        if left_out := left_out_of_watch(self.stepper):
+        if left_out := describe_unplayed_bookmarks(self.stepper):
             print(left_out)

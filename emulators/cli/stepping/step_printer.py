@@ -21,7 +21,7 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.visualization.description import NOBODY, Failure, KeyMoment, Part, Step
 from emulators.visualization.failure.wording import label_printed_lines
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.why_questions.inquiry import Inquiry
 
@@ -50,7 +50,7 @@ class Teller:
     def step(self, number: int | None = None) -> Step:
         """Return the description of a step, by default of the present one."""
         number = self._stepper.position if number is None else number
-        return self._lookahead.step(self._config, self._stepper, number)
+        return self._lookahead.describe_step(self._config, self._stepper, number)
 
     @property
     def has_output(self) -> bool:
@@ -61,7 +61,7 @@ class Teller:
         """Return those of some steps that are told; with `changes`, those that change a mark."""
         chosen = self.filter._replace(changes=changes)
         while (
-            stop := self._lookahead.next_stop(self._config, self._stepper, steps, chosen)
+            stop := self._lookahead.find_next_stop(self._config, self._stepper, steps, chosen)
         ) is not None:
             yield stop
             steps = range(stop + steps.step, steps.stop, steps.step)
@@ -95,7 +95,7 @@ class Teller:
         views = self.step().devices
         view = views[index]
         emulator = self._stepper.emulator
-        who = capitalize_first(name_with_index(index, names_of(views)))
+        who = capitalize_first(name_with_index(index, collect_device_names(views)))
         if emulator.ports[index].ended or "ended" in view.flags:
             print(f"{who} {WORDINGS['end'].past}")
         elif view.place is None:
@@ -111,7 +111,7 @@ class Teller:
                 print(f"  {CODE_IS_HIDDEN}")
         if marks := marks_in_words(view):
             print(f"  shows: {marks}")
-        for line in state_lines(view, names_of(views)):
+        for line in state_lines(view, collect_device_names(views)):
             print(line)
 
 

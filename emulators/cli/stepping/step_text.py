@@ -10,7 +10,7 @@ from emulators.events.text_output import colorize, colorize_for_device
 from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, Step
 from emulators.visualization.marks import describe_mark_value
 from emulators.visualization.narration.state import name_devices_in_route
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import collect_device_names
 
 CHANGED = "*"
 """Stands before what a step has changed."""
@@ -54,7 +54,7 @@ def marks_in_words(view: DeviceView) -> str:
 
 def device_lines(step: Step, views: Sequence[DeviceView]) -> Iterator[str]:
     """Return a line for each of some devices that shows anything."""
-    names = names_of(step.devices)
+    names = collect_device_names(step.devices)
     shown = [
         (view.index, name_with_index(view.index, names), words)
         for view in views

@@ -76,18 +76,19 @@ def print_last(text: str, tone: str) -> None:
 
 def _is_page_written(result: CommandResult, options: argparse.Namespace) -> bool:
     """Write the page of ``--html``; return False if that has failed."""
-    from emulators.export.formats import recorded_data, write
+    from emulators.export.formats import write_export
+    from emulators.export.repeated_run import load_recorded_data
 
     page, run = options.html, result.recorded
     if run is None or not run.recording.is_file():
         print(f"No run to show, so {page} was not written", file=sys.stderr)
         return True
     with Progress("Repeating the run to export it"):
-        data, divergence = recorded_data(
+        data, divergence = load_recorded_data(
             run.recording, run.exercises, tuple(run.checks), for_text=False
         )
     try:
-        write(data, page)
+        write_export(data, page)
     except OSError as error:
         print(f"{page} could not be written: {error.strerror}", file=sys.stderr)
         return False

@@ -47,9 +47,12 @@ def page(lecture: int, about: str, header: Iterable[str], body: Iterable[str]) -
         "</main>",
     ]
     if any(line.startswith(_RUN) for line in lines):
-        from emulators.export.html_page import PLAYER, in_html  # slow to import, and seldom needed
+        from emulators.export.html_page import (  # slow to import, and seldom needed
+            PLAYER_PATH,
+            encode_json_for_html,
+        )
 
-        player = in_html(PLAYER.read_text(encoding="utf-8"))
+        player = encode_json_for_html(PLAYER_PATH.read_text(encoding="utf-8"))
         lines.append(f'<script type="application/json" id="player">{player}</script>')
         lines.append(f"<script>{_PLAY}</script>")
     return "\n".join([*lines, "</body>\n</html>\n"])
@@ -112,9 +115,9 @@ def run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iterator[st
         yield terms({"preparation": escaped(preparation), **commands})
     if evidence.played is not None:
         yield f'<details class="fold"{" open" * is_open}><summary>Play the run</summary>'
-        from emulators.export.html_page import for_player
+        from emulators.export.html_page import encode_player_data
 
-        yield f"{_RUN}{for_player(evidence.played)}</script>"
+        yield f"{_RUN}{encode_player_data(evidence.played)}</script>"
         yield "</details>"
 
 

@@ -1,6 +1,7 @@
-"""The horizontal axis of the space-time diagram: turns the positions of events into x, in em.
+"""The horizontal axis of the space-time diagram, which turns the positions of events into x.
 
-player/src/diagram_axis.ts is its twin.
+A `ScrollingAxis` shows a window onto a run. A `FittedAxis` shows selected events, for a failure or
+an SVG export. player/src/diagram_axis.ts does the same for the HTML page.
 """
 
 from __future__ import annotations
@@ -9,202 +10,269 @@ import math
 from bisect import bisect_left
 from collections.abc import Sequence
 from itertools import accumulate, pairwise
+from typing import NamedTuple
 
-from emulators.visualization.diagram.columns import column_of
+from emulators.visualization.description import NO_ROW
+from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.drawing import measure_text
 from emulators.visualization.history import EventIndex, Span
 
-_WIDEST_COLUMN = 8.5
-_BEFORE = 0.4
-_AFTER = 0.99
-"""Columns before the first one in view, and after the last one for the messages in transit."""
-_MIN_COLUMNS = 5.4
-"""What fits at the usual zoom, however narrow the diagram is: four message delays, and margins."""
 MAX_ZOOM = 3.5
-_MAX_ROWS = 1500
-_MIN_COLUMN = 0.4
-"""With more events in view, or narrower columns, the diagram shows densities instead of arrows."""
+
+_MAX_COLUMN_WIDTH = 8.5
+_LEADING_COLUMNS = 0.4
+"""The margin before the first column in view, in columns."""
+_TRAILING_COLUMNS = 0.99
+"""The margin after the last column, in columns. The messages in transit reach into it."""
+_MIN_COLUMNS_IN_VIEW = 5.4
+"""What fits at the usual zoom, however narrow the diagram is: four message delays and margins."""
+
+# With more events in view, or with narrower columns, the diagram shows densities instead of arrows.
+_MAX_ROWS_IN_VIEW = 1500
+_MIN_COLUMN_WIDTH = 0.4
+
+# The distances on a fitted axis, before it is stretched to the width of the diagram.
 _POINT_GAP = 1.0
 _COLUMN_GAP = 4.0
+_OPERATION_TEXT_PADDING = 2.4
+
 _MAX_STRETCH = 3.5
-_FITTED_MARGINS = 2.5, 4.0
+_FITTED_LEFT_MARGIN = 2.5
+_FITTED_RIGHT_MARGIN = 4.0
+_MAX_OVERHANG = _FITTED_RIGHT_MARGIN - 0.5
+"""How far a message in transit may reach into the right margin."""
+
+
+class Extent(NamedTuple):
+    """A horizontal range of a diagram."""
+
+    left: float
+    right: float
 
 
 class ScrollingAxis:
-    """Equal columns between `left` and `right`, over the first `count` events of a run.
+    """Columns of equal width over the first `row_count` events of a run.
 
-    The view begins with the column `first`. Without one it follows the run: it shows the newest
-    columns, but never leaves out that of the `current` row. Of `total` columns, `columns`
-    and their `rows` are in view. An axis that `is_dense` has too many rows to list them.
+    The view begins with `first_column`. If that is None, the view follows the run: it shows the
+    newest columns, but never scrolls past the column of `current_row`.
+
+    `columns` and `rows` are those in view. An axis that `is_dense` has too many rows to list them.
     """
 
     def __init__(
         self,
         history: EventIndex,
-        count: int,
-        edges: tuple[float, float],
+        row_count: int,
+        extent: Extent,
         zoom: float,
-        first: float | None,
-        current: int = -1,
+        first_column: float | None,
+        current_row: int = NO_ROW,
     ) -> None:
-        self._history = history
-        self.count = count
-        self.left, self.right = edges
+        self._layout = history.columns
+        self.row_count = row_count
+        self.column_count = self._layout.count_columns(row_count)
+        self.left, self.right = extent
         width = max(1.0, self.right - self.left)
-        self.column = zoom * min(_WIDEST_COLUMN, width / _MIN_COLUMNS)
-        self._in_view = width / self.column
-        # A column is opened by its first row, so these rows are sorted.
-        self.total = bisect_left(history.columns.rows, count, key=lambda rows: rows[0])
-        self.max_first = max(0, self.total - 1 - math.floor(self._in_view - _BEFORE - _AFTER))
-        if first is None:
-            first = self.max_first
-            if current >= 0:
-                first = min(first, column_of(history.columns.positions[current]))
-        self.first = first
+        self.column_width = zoom * min(_MAX_COLUMN_WIDTH, width / _MIN_COLUMNS_IN_VIEW)
+        self._width_in_columns = width / self.column_width
 
-        end = min(self.total, math.floor(self.position(self.right)) + 1)
-        self.columns: Sequence[int] = range(column_of(self.position(self.left)), end)
+        whole_columns = math.floor(self._width_in_columns - _LEADING_COLUMNS - _TRAILING_COLUMNS)
+        self.max_first_column = max(0, self.column_count - 1 - whole_columns)
+        if first_column is None:
+            first_column = self._follow_run(current_row)
+        self.first_column = first_column
+
+        self.columns: Sequence[int] = self._find_columns_in_view()
         self.is_dense = bool(self.columns) and self._has_too_many_rows()
-        self.rows: Sequence[int] = () if self.is_dense else self._rows_in_view()
+        self.rows: Sequence[int] = () if self.is_dense else self._list_rows_in_view()
+
+    def _follow_run(self, current_row: int) -> int:
+        """Return the first column of a view that is as late as it can be with the current row."""
+        if current_row < 0:
+            return self.max_first_column
+        current_column = position_to_column(self._layout.positions[current_row])
+        return min(self.max_first_column, current_column)
+
+    def _find_columns_in_view(self) -> range:
+        """Return the columns that are at least partly between the left and the right edge."""
+        first = position_to_column(self.x_to_position(self.left))
+        last = math.floor(self.x_to_position(self.right))
+        return range(first, min(self.column_count, last + 1))
 
     def _has_too_many_rows(self) -> bool:
-        if self.column < _MIN_COLUMN:
+        """Return whether the view holds more events than can be drawn individually."""
+        if self.column_width < _MIN_COLUMN_WIDTH:
             return True
-        rows = self._history.columns.rows
-        return sum(bisect_left(rows[column], self.count) for column in self.columns) > _MAX_ROWS
+        rows_by_column = self._layout.rows_by_column
+        counts = (bisect_left(rows_by_column[column], self.row_count) for column in self.columns)
+        return sum(counts) > _MAX_ROWS_IN_VIEW
 
-    def _rows_in_view(self) -> list[int]:
+    def _list_rows_in_view(self) -> list[int]:
         rows: list[int] = []
         for column in self.columns:
-            # The first column also has what precedes it.
-            is_whole = column > 0 and self.left <= self.x(column) <= self.right - self.column
-            rows += self.rows_in(column) if is_whole else filter(self.has, self.rows_in(column))
+            column_rows = self.list_column_rows(column)
+            x = self.position_to_x(column)
+            # Column 0 also holds the events at negative positions, which may be out of view.
+            is_fully_in_view = column > 0 and self.left <= x <= self.right - self.column_width
+            if is_fully_in_view:
+                rows += column_rows
+            else:
+                rows += [row for row in column_rows if self.is_in_view(row)]
         return sorted(rows)
 
-    def rows_in(self, column: int) -> list[int]:
-        """Return the rows of a column so far."""
-        rows = self._history.columns.rows[column]
-        return rows[: bisect_left(rows, self.count)]
+    def list_column_rows(self, column: int) -> list[int]:
+        """Return the rows in a column, without those that have not happened yet."""
+        rows = self._layout.rows_by_column[column]
+        return rows[: bisect_left(rows, self.row_count)]
 
-    def x(self, position: float) -> float:
-        """Return the x of a position."""
-        return self.left + (position - self.first + _BEFORE) * self.column
+    def position_to_x(self, position: float) -> float:
+        """Convert a position, which counts columns, to an x."""
+        return self.left + (position - self.first_column + _LEADING_COLUMNS) * self.column_width
 
-    def position(self, x: float) -> float:
-        """Return the position at an x."""
-        return (x - self.left) / self.column + self.first - _BEFORE
+    def x_to_position(self, x: float) -> float:
+        """Convert an x to a position, which counts columns."""
+        return (x - self.left) / self.column_width + self.first_column - _LEADING_COLUMNS
 
-    def has(self, row: int) -> bool:
-        """Return whether a row is in view."""
-        if not 0 <= row < self.count:
+    def is_in_view(self, row: int) -> bool:
+        """Return whether an event has happened, and lies between the left and the right edge."""
+        if not 0 <= row < self.row_count:
             return False
-        return self.left <= self.x(self._history.columns.positions[row]) <= self.right
+        return self.left <= self.position_to_x(self._layout.positions[row]) <= self.right
 
-    def end_of(self, span: Span) -> int:
-        """Return the row in which a span ends; `count` if it still lasts."""
-        return self.count if span.end is None else min(span.end, self.count)
+    def find_end_row(self, span: Span) -> int:
+        """Return the row in which a span ends, or `row_count` if it has not ended yet."""
+        return _limit_end_row(span, self.row_count)
 
-    def present(self) -> float:
-        """Return the furthest position that the run has reached."""
-        positions = self._history.columns.positions
-        rows = self.rows_in(self.total - 1) if self.total else []
-        return max((positions[row] for row in rows), default=0)
+    def find_latest_position(self) -> float:
+        """Return the rightmost position that the run has reached."""
+        if self.column_count == 0:
+            return 0
+        rows = self.list_column_rows(self.column_count - 1)
+        return max((self._layout.positions[row] for row in rows), default=0)
 
-    def zoom_to_fit(self) -> float:
-        """Return the factor by which to zoom so that the whole run is just in view."""
-        return self._in_view / (self.total + _BEFORE + _AFTER)
+    def compute_zoom_to_fit(self) -> float:
+        """Return the factor by which to change the zoom so that the whole run just fits."""
+        return self._width_in_columns / (self.column_count + _LEADING_COLUMNS + _TRAILING_COLUMNS)
 
 
 class FittedAxis:
-    """Some `rows` of a run, spread between `left` and `right`.
+    """An axis that spreads some sorted `rows` of a run over the available width.
 
-    Columns without any of them take no room, and operations get room for their texts.
+    Columns without any of those rows take no room, and operations get room for their texts.
     """
 
     is_dense = False
-    first = 0.0
+    first_column = 0.0
 
-    def __init__(
-        self, history: EventIndex, rows: Sequence[int], edges: tuple[float, float]
-    ) -> None:
+    def __init__(self, history: EventIndex, rows: Sequence[int], extent: Extent) -> None:
         self._history = history
         self.rows = rows
         self._row_set = frozenset(rows)
-        self.count = rows[-1] + 1 if rows else 0
-        self.left, self.right = edges
+        self.row_count = rows[-1] + 1 if rows else 0
+        self.left, self.right = extent
+
         positions = {history.columns.positions[row] for row in rows}
-        self.columns: Sequence[int] = sorted(set(map(column_of, positions)))
-        self._positions = sorted(positions) or [0]
+        columns = {position_to_column(position) for position in positions}
+        self.columns: Sequence[int] = sorted(columns)
+        self._positions = sorted(positions) if positions else [0]
 
-        gaps = self._gaps()
-        width = max(1.0, self.right - self.left - sum(_FITTED_MARGINS))
-        stretch = min(_MAX_STRETCH, width / max(1.0, sum(gaps)))
-        self.column = stretch * _COLUMN_GAP
-        self._xs = [self.left + _FITTED_MARGINS[0] + stretch * x for x in accumulate(gaps)]
+        gaps = self._compute_gaps()
+        margins = _FITTED_LEFT_MARGIN + _FITTED_RIGHT_MARGIN
+        available_width = max(1.0, self.right - self.left - margins)
+        natural_width = max(1.0, sum(gaps))
+        stretch = min(_MAX_STRETCH, available_width / natural_width)
+        self.column_width = stretch * _COLUMN_GAP
+        first_x = self.left + _FITTED_LEFT_MARGIN
+        self._xs = [first_x + stretch * offset for offset in accumulate(gaps)]
 
-    def _gaps(self) -> list[float]:
-        """Return the distance that each position wants from the one before."""
+    def _compute_gaps(self) -> list[float]:
+        """Return the distance of each position from the previous one, before stretching."""
         gaps = [0.0]
-        for before, position in pairwise(self._positions):
-            is_same_column = column_of(before) == column_of(position)
+        for previous, position in pairwise(self._positions):
+            is_same_column = position_to_column(previous) == position_to_column(position)
             gaps.append(_POINT_GAP if is_same_column else _COLUMN_GAP)
-        positions = self._history.columns.positions
         for span in self._history.spans:
-            if span.kind != "operation" or not (self.has(span.start) or self.has(span.end)):
-                continue
-            start = bisect_left(self._positions, positions[span.start])
-            end = len(gaps) - 1
-            if self.end_of(span) < self.count:
-                end = bisect_left(self._positions, positions[self.end_of(span)])
-            if start < end:
-                wanted = measure_text(operation_text(self._history, span, self.count), True) + 2.4
-                gaps[end] += max(0.0, wanted - sum(gaps[start + 1 : end + 1]))
+            has_end_in_view = self.is_in_view(span.start) or self.is_in_view(span.end)
+            if span.kind == "operation" and has_end_in_view:
+                self._widen_for_text(span, gaps)
         return gaps
 
-    def x(self, position: float) -> float:
-        """Return the x of a position. One between those of the rows lies between their xs."""
+    def _widen_for_text(self, operation: Span, gaps: list[float]) -> None:
+        """Enlarge the last gap within an operation until its text fits into its bar."""
+        positions = self._history.columns.positions
+        start_index = bisect_left(self._positions, positions[operation.start])
+        end_row = self.find_end_row(operation)
+        if end_row < self.row_count:
+            end_index = bisect_left(self._positions, positions[end_row])
+        else:
+            end_index = len(gaps) - 1
+        if start_index >= end_index:
+            return
+        text = format_operation(self._history, operation, self.row_count)
+        needed_width = measure_text(text, bold=True) + _OPERATION_TEXT_PADDING
+        bar_width = sum(gaps[start_index + 1 : end_index + 1])
+        gaps[end_index] += max(0.0, needed_width - bar_width)
+
+    def position_to_x(self, position: float) -> float:
+        """Convert a position to an x, interpolating between the positions of the shown rows."""
         positions = self._positions
         xs = self._xs
-        after = bisect_left(positions, position)
-        if after == len(positions):
-            return xs[-1] + min(1.0, position - positions[-1]) * (_FITTED_MARGINS[1] - 0.5)
-        if after == 0:
-            return xs[0] - (positions[0] - position) * self.column
-        share = (positions[after] - position) / (positions[after] - positions[after - 1])
-        return xs[after] - share * (xs[after] - xs[after - 1])
+        index = bisect_left(positions, position)
+        if index == len(positions):
+            columns_beyond = min(1.0, position - positions[-1])
+            return xs[-1] + columns_beyond * _MAX_OVERHANG
+        if index == 0:
+            return xs[0] - (positions[0] - position) * self.column_width
+        share = (positions[index] - position) / (positions[index] - positions[index - 1])
+        return xs[index] - share * (xs[index] - xs[index - 1])
 
-    def has(self, row: int | None) -> bool:
-        """Return whether a row is one of those shown."""
+    def is_in_view(self, row: int | None) -> bool:
+        """Return whether a row is one of those that the axis shows."""
         return row in self._row_set
 
-    def end_of(self, span: Span) -> int:
-        """Return the row in which a span ends; `count` if it still lasts.
+    def find_end_row(self, span: Span) -> int:
+        """Return the row in which a span ends, or `row_count` if it has not ended yet.
 
-        An operation that is given up in a hidden row lasts until the device's next row in view.
+        An operation that ends in a hidden row lasts until the next shown row of its device.
         """
-        end = self.count if span.end is None else min(span.end, self.count)
-        if span.kind != "operation" or end == self.count:
-            return end
-        later = self.rows[bisect_left(self.rows, end) :]
-        own = (row for row in later if self._history.rows[row].device == span.device)
-        return next(own, self.count)
+        end_row = _limit_end_row(span, self.row_count)
+        if span.kind != "operation" or end_row == self.row_count:
+            return end_row
+        later_rows = self.rows[bisect_left(self.rows, end_row) :]
+        for row in later_rows:
+            if self._history.rows[row].device == span.device:
+                return row
+        return self.row_count
 
-    def present(self) -> float:
-        """Return the furthest position of the rows."""
+    def find_latest_position(self) -> float:
+        """Return the rightmost position of the shown rows."""
         return self._positions[-1]
 
 
-def answer_of(history: EventIndex, span: Span, count: int) -> str | None:
-    """Return the result of an operation, or None if it is not finished within `count` rows."""
+def _limit_end_row(span: Span, row_count: int) -> int:
+    """Return the row in which a span ends, or `row_count` if it lasts beyond so many rows."""
+    if span.end is None:
+        return row_count
+    return min(span.end, row_count)
+
+
+def find_answer(history: EventIndex, span: Span, count: int) -> str | None:
+    """Return the result of an operation, or None if the first `count` events do not answer it."""
     if span.end is None or span.end >= count:
         return None
-    end = history.rows[span.end]
-    return end.text if end.kind == "respond" else None
+    end_event = history.rows[span.end]
+    return end_event.text if end_event.kind == "respond" else None
 
 
-def operation_text(history: EventIndex, span: Span, count: int) -> str:
-    """Return an operation with its result; an arrow keeps that apart from an argument."""
-    answer = answer_of(history, span, count)
+def format_operation(history: EventIndex, span: Span, count: int) -> str:
+    """Return the text of an operation with its result, if the first `count` events include that.
+
+    An arrow separates the result from an argument: ``read 7``, but ``get x → 7``.
+    """
+    answer = find_answer(history, span, count)
     if not answer:
         return span.text
-    return f"{span.text} → {answer}" if " " in span.text else f"{span.text} {answer}"
+    has_argument = " " in span.text
+    if has_argument:
+        return f"{span.text} → {answer}"
+    return f"{span.text} {answer}"

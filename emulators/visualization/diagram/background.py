@@ -1,6 +1,6 @@
-"""The background of the space-time diagram: headings, lanes and their names, and the strip.
+"""Draws what surrounds the events of the space-time diagram: headings, lanes, names and the strip.
 
-player/src/diagram_ground.ts is its twin.
+player/src/diagram_ground.ts does the same for the HTML page.
 """
 
 from __future__ import annotations
@@ -9,183 +9,328 @@ import math
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import pairwise
+from itertools import chain, pairwise
 from typing import NamedTuple
 
 from emulators.visualization.diagram.axis import ScrollingAxis
-from emulators.visualization.diagram.grid import OTHERS, TOP, Grid
-from emulators.visualization.diagram.labels import LINE
-from emulators.visualization.diagram.visible import VisibleEvents, ink_of
+from emulators.visualization.diagram.geometry import clamp
+from emulators.visualization.diagram.grid import FOLDED_LANE, HEADING_HEIGHT, Grid
+from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT
+from emulators.visualization.diagram.visible import VisibleEvents, get_device_color
 from emulators.visualization.drawing import Shape, measure_text
 from emulators.visualization.history import Span
 from emulators.visualization.shapes import Box
 
-_BUCKET = 0.25
-"""The least width over which a dense diagram counts events."""
-_HEADING_GAP = 0.5
-_ROUND = re.compile(r"round [0-9]+")
-_DOTS = 1.05
-"""The room that the sign of skipped rounds needs."""
+_MIN_HIGHLIGHT_MARGIN = 0.2
+_MAX_HIGHLIGHT_MARGIN = 1.8
+_HIGHLIGHT_MARGIN_PER_COLUMN_WIDTH = 0.2
+_HIGHLIGHT_CORNER_RADIUS = 0.45
+
+_HEADING_Y = HEADING_HEIGHT / 2
+_MIN_HEADING_DISTANCE = 2
+"""Of columns that are closer together than this, only some are considered for a heading."""
+_MIN_HEADING_GAP = 0.5
+_HEADING_EDGE_MARGIN = 0.1
+_ROUND_HEADING = re.compile(r"round [0-9]+")
+_ELLIPSIS_WIDTH = 1.05
+
+_LANE_WIDTH = 0.12
+_FOLDED_LANE_WIDTH = 0.45
+_PARTITION_LINE_WIDTH = 0.13
+_CORNER_RADIUS = 0.35
+_MAX_CRITICAL_SECTION_HEIGHT = 0.9
+_MIN_CRITICAL_SECTION_WIDTH = 0.1
+
+_MIN_BUCKET_WIDTH = 0.25
+"""The smallest width over which a dense diagram counts events."""
+_COLUMN_END_WITHOUT_POINTS = 0.4
+"""The fraction at the end of a column that has no points of devices."""
+_MAX_DENSITY_HALF_HEIGHT = 1.2
+_DENSITY_HALF_HEIGHT_PER_LANE_SPACING = 0.36
+
+_NAME_TO_LANE_GAP = 0.7
+_NAME_FRAME_LEFT = 0.2
+_NAME_FRAME_MARGINS = 0.6
+"""How much narrower the frame around a selected name is than the room for names."""
+_NAME_FRAME_HEIGHT = 1.5
+_NAME_FRAME_CORNER_RADIUS = 0.3
+
+_STRIP_LEFT_PADDING = 0.6
+_STRIP_TOP_PADDING = 0.2
 
 
 class _Heading(NamedTuple):
+    """The heading of a column, with the x of its left and its right end."""
+
     left: float
     right: float
     column: int
     text: str
 
+    @property
+    def round_number(self) -> int:
+        """The number in a heading such as ``round 7``."""
+        return int(self.text.removeprefix("round "))
 
-def highlight(visible: VisibleEvents) -> Iterator[Shape]:
-    """Return the band behind the points of the current column, or behind the decisive event."""
-    grid = visible.grid
-    events = visible.history.rows
-    if not grid.axis.has(visible.current):
-        return
-    column = visible.column(visible.current)
-    xs = [grid.x(visible.current)]
-    if not grid.is_fitted:
-        rows = set(visible.rows).intersection(visible.history.columns.rows[column])
-        points = (row for row in rows if events[row].device is not None)
-        xs += [grid.x(row) for row in points if events[row].kind != "lose"]
-    margin = max(0.2, min(1.8, 0.2 * grid.axis.column))
-    left = max(grid.left, min(xs) - margin)
-    right = min(grid.width, max(xs) + margin)
-    yield Shape("box", (left, TOP, right - left, grid.bottom - TOP, 0.45), fill="lit")
+    def is_clear_of(self, other: _Heading) -> bool:
+        """Return whether there is enough of a gap between two headings."""
+        is_before = self.right + _MIN_HEADING_GAP < other.left
+        is_after = other.right + _MIN_HEADING_GAP < self.left
+        return is_before or is_after
 
 
-def headings(visible: VisibleEvents) -> Iterator[Shape]:
-    """Return above each column its round, or the time at which it began, as far as there is room.
+class _DensitySample(NamedTuple):
+    """The number of events on each lane around some x."""
 
-    The heading of the current column is always written.
+    x: float
+    counts: Counter[int | None]
+
+
+def draw_highlight(visible: VisibleEvents) -> Iterator[Shape]:
+    """Yield the band behind the points of the current column, if that is in view.
+
+    In a fitted diagram, the band is only behind the current event.
     """
     grid = visible.grid
-    history = visible.history
-    if grid.strip and grid.strip_box.y < TOP:
+    if not grid.axis.is_in_view(visible.current_row):
         return
-    columns = list(grid.axis.columns[:: 1 if grid.is_fitted else math.ceil(2 / grid.axis.column)])
-    current = visible.column(visible.current) if grid.axis.has(visible.current) else None
-    if current is not None:
-        columns.insert(0, current)
-    written: dict[str, _Heading] = {}
-    for column in columns:
-        text = _time_of(visible, column)
-        x = grid.axis.x(column)
-        is_current = column == current
-        if grid.is_fitted:
-            x = min(grid.x(row) for row in history.columns.rows[column] if grid.axis.has(row))
-        half = measure_text(text, is_current) / 2
-        if text in written or (x < grid.left and not is_current) or 2 * half > grid.width:
-            continue
-        x = max(half + 0.1, min(x, grid.width - half - 0.1))
-        is_free = all(
-            x + half + _HEADING_GAP < left or right + _HEADING_GAP < x - half
-            for left, right, _, _ in written.values()
-        )
-        if is_free:
-            written[text] = _Heading(x - half, x + half, column, text)
-            ink = "text" if is_current else "muted"
-            yield Shape("text", (x, TOP / 2), ink, text=text, bold=is_current, anchor="middle")
-    yield from _skipped_rounds(written.values())
+    rows = [visible.current_row]
+    if not grid.is_fitted:
+        rows += _list_lane_rows(visible, visible.row_to_column(visible.current_row))
+    xs = [grid.row_to_x(row) for row in rows]
+
+    margin = clamp(
+        _HIGHLIGHT_MARGIN_PER_COLUMN_WIDTH * grid.axis.column_width,
+        _MIN_HIGHLIGHT_MARGIN,
+        _MAX_HIGHLIGHT_MARGIN,
+    )
+    left = max(grid.left, min(xs) - margin)
+    right = min(grid.width, max(xs) + margin)
+    band = Box(left, HEADING_HEIGHT, right - left, grid.bottom - HEADING_HEIGHT)
+    yield Shape("box", (*band, _HIGHLIGHT_CORNER_RADIUS), fill="lit")
 
 
-def _time_of(visible: VisibleEvents, column: int) -> str:
-    """Return when a column began. A partition before the first round does not count."""
+def _list_lane_rows(visible: VisibleEvents, column: int) -> list[int]:
+    """Return the visible rows of a column whose events are drawn on a lane."""
     history = visible.history
-    rows = history.columns.rows[column]
-    within = (row for row in rows if history.columns.positions[row] >= 0)
-    first = next(within, rows[0])
-    return history.times[first if first < visible.grid.axis.count else rows[0]]
+    rows = set(visible.rows).intersection(history.columns.rows_by_column[column])
+    events = history.rows
+    return [row for row in rows if events[row].device is not None and events[row].kind != "lose"]
 
 
-def _skipped_rounds(written: Iterable[_Heading]) -> Iterator[Shape]:
-    """Return dots between two headings if rounds without a column lie between them."""
-    rounds = sorted(heading for heading in written if _ROUND.fullmatch(heading.text))
-    for before, after in pairwise(rounds):
-        elapsed = int(after.text.split()[1]) - int(before.text.split()[1])
-        if elapsed > after.column - before.column and after.left - before.right > _DOTS:
-            at = (before.right + after.left) / 2, TOP / 2
-            yield Shape("text", at, "muted", text="…", anchor="middle")
+def draw_headings(visible: VisibleEvents) -> Iterator[Shape]:
+    """Yield the round or the starting time above each column that has room for it.
 
-
-def lanes(visible: VisibleEvents) -> Iterator[Shape]:
-    """Return the lanes, dotted where a device has crashed or ended, and its critical sections."""
+    The heading of the current column comes first, so it always has room.
+    """
     grid = visible.grid
-    height = min(0.9, grid.spacing / 2)
-    for device in grid.lanes:
-        y = grid.y(device) or 0.0
-        left = grid.left
-        ink = ink_of(device) if device == visible.choices.device != OTHERS else "lane"
-        for span in (span for span in visible.spans if span.device == device):
-            begin, end = grid.extent(span)
-            if span.kind == "inside":
-                area = begin, y - height / 2, max(0.1, end - begin), height, 0.35
-                yield Shape("box", area, fill="inside", opacity=0.45)
-            elif span.kind in ("crashed", "ended"):
-                dots = "bad" if span.kind == "crashed" else ink
-                yield Shape("line", (left, y, max(left, begin), y), ink, width=0.12)
-                yield Shape("line", (begin, y, end, y), dots, width=0.12, dash="dotted")
-                left = max(left, end)
-        if left < grid.width:
-            width = 0.45 if device == OTHERS else 0.12
-            yield Shape("line", (left, y, grid.width, y), ink, width=width)
+    if grid.strip and grid.strip_box.y < HEADING_HEIGHT:
+        return  # The strip has taken the place of the headings.
+    current_column = None
+    columns = _select_heading_columns(grid)
+    if grid.axis.is_in_view(visible.current_row):
+        current_column = visible.row_to_column(visible.current_row)
+        columns.insert(0, current_column)
+
+    headings: dict[str, _Heading] = {}
+    for column in columns:
+        is_current = column == current_column
+        text = _get_column_time(visible, column)
+        half_width = measure_text(text, is_current) / 2
+        x = _find_heading_x(visible, column)
+        is_scrolled_away = x < grid.left and not is_current
+        if text in headings or is_scrolled_away or 2 * half_width > grid.width:
+            continue
+
+        min_x = half_width + _HEADING_EDGE_MARGIN
+        max_x = grid.width - half_width - _HEADING_EDGE_MARGIN
+        x = clamp(x, min_x, max_x)
+        heading = _Heading(x - half_width, x + half_width, column, text)
+        if all(heading.is_clear_of(other) for other in headings.values()):
+            headings[text] = heading
+            color = "text" if is_current else "muted"
+            yield Shape("text", (x, _HEADING_Y), color, text=text, bold=is_current, anchor="middle")
+    yield from _draw_skipped_rounds(headings.values())
 
 
-def partition(grid: Grid, span: Span) -> Iterator[Shape]:
-    """Return a line between the groups of a partition, and one across each link as it is cut."""
-    left, right = grid.extent(span)
-    for y in grid.borders(span.partition):
-        yield Shape("line", (left, y, right, y), "bad", width=0.13, dash="dashed")
-    for first, second in span.partition.cuts:
-        if left > grid.left and first in grid.lanes and second in grid.lanes:
-            ends = left, grid.y(first) or 0.0, left, grid.y(second) or 0.0
-            yield Shape("line", ends, "bad", width=0.13, dash="dashed")
+def _select_heading_columns(grid: Grid) -> list[int]:
+    """Return the columns that may get a heading. Of narrow columns, this is only every nth."""
+    if grid.is_fitted:
+        return list(grid.axis.columns)
+    stride = math.ceil(_MIN_HEADING_DISTANCE / grid.axis.column_width)
+    return list(grid.axis.columns[::stride])
 
 
-def densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[Shape]:
-    """Return how many events each part of a lane has, where there is no room for all of them."""
+def _find_heading_x(visible: VisibleEvents, column: int) -> float:
+    """Return the x at which a column begins. In a fitted diagram, its first shown event does."""
     grid = visible.grid
-    events = visible.history.rows
-    size = math.ceil(_BUCKET / axis.column)
-    end = axis.columns[-1] + 1
-    xs = []
-    counts = []
-    for start in range(axis.columns[0] // size * size, end, size):
-        stop = min(end, start + size)
-        # Counting the rows from one column's first to another's is much faster than collecting
-        # them, and differs only by the few that have joined an older column.
-        first = visible.history.columns.rows[start][0]
-        last = visible.history.columns.rows[stop][0] if stop < axis.total else axis.count
-        count = Counter([event.device for event in events[first:last]])
-        count[OTHERS] = count.total() - count[None] - sum(count[lane] for lane in grid.lanes)
-        for position in (start, stop - 0.4) if size == 1 else ((start + stop) / 2,):
-            xs.append(max(grid.left, min(grid.width, axis.x(position))))
-            counts.append(count)
-    highest = max(1, *(count[lane] for count in counts for lane in grid.lanes))
-    reach = min(1.2, 0.36 * grid.spacing)
-    for device in grid.lanes:
-        y = grid.y(device) or 0.0
-        points = [(x, reach * count[device] / highest) for x, count in zip(xs, counts, strict=True)]
-        outline = [number for x, half in points for number in (x, y - half)]
-        outline += [number for x, half in reversed(points) for number in (x, y + half)]
-        yield Shape("polygon", tuple(outline), fill=ink_of(device), opacity=0.4)
+    if not grid.is_fitted:
+        return grid.axis.position_to_x(column)
+    rows = visible.history.columns.rows_by_column[column]
+    return min(grid.row_to_x(row) for row in rows if grid.axis.is_in_view(row))
 
 
-def names(grid: Grid, selected: int) -> Iterator[Shape]:
-    """Return the names of the lanes, as many as have room."""
-    for index in range(0, len(grid.names), math.ceil(LINE / grid.spacing)):
+def _get_column_time(visible: VisibleEvents, column: int) -> str:
+    """Return the text for the round or the time at which a column began."""
+    history = visible.history
+    row_count = visible.grid.axis.row_count
+    # A partition before the first round has a negative position, and does not begin column 0.
+    for row in history.columns.rows_by_column[column]:
+        if row < row_count and history.columns.positions[row] >= 0:
+            return history.times[row]
+    return history.times[history.columns.get_first_row(column)]
+
+
+def _draw_skipped_rounds(headings: Iterable[_Heading]) -> Iterator[Shape]:
+    """Yield an ellipsis between two headings if rounds without a column lie between them."""
+    round_headings = [heading for heading in headings if _ROUND_HEADING.fullmatch(heading.text)]
+    for before, after in pairwise(sorted(round_headings)):
+        has_skipped_rounds = after.round_number - before.round_number > after.column - before.column
+        if has_skipped_rounds and after.left - before.right > _ELLIPSIS_WIDTH:
+            x = (before.right + after.left) / 2
+            yield Shape("text", (x, _HEADING_Y), "muted", text="…", anchor="middle")
+
+
+def draw_lanes(visible: VisibleEvents) -> Iterator[Shape]:
+    """Yield the lanes from top to bottom, with their critical sections."""
+    for device in visible.grid.lanes:
+        yield from _draw_lane(visible, device)
+
+
+def _draw_lane(visible: VisibleEvents, device: int) -> Iterator[Shape]:
+    """Yield a lane and its critical sections. It is dotted where the device is not running."""
+    grid = visible.grid
+    y = grid.lane_ys[device]
+    is_selected = device == visible.choices.device and device != FOLDED_LANE
+    color = get_device_color(device) if is_selected else "lane"
+
+    solid_start = grid.left
+    for span in visible.spans:
+        if span.device != device:
+            continue
+        if span.kind == "inside":
+            yield _draw_critical_section(grid, span, y)
+        elif span.kind in ("crashed", "ended"):
+            left, right = grid.measure_span(span)
+            solid_end = max(solid_start, left)
+            dot_color = "bad" if span.kind == "crashed" else color
+            yield Shape("line", (solid_start, y, solid_end, y), color, width=_LANE_WIDTH)
+            yield Shape("line", (left, y, right, y), dot_color, width=_LANE_WIDTH, dash="dotted")
+            solid_start = max(solid_start, right)
+    if solid_start < grid.width:
+        line_width = _FOLDED_LANE_WIDTH if device == FOLDED_LANE else _LANE_WIDTH
+        yield Shape("line", (solid_start, y, grid.width, y), color, width=line_width)
+
+
+def _draw_critical_section(grid: Grid, span: Span, lane_y: float) -> Shape:
+    left, right = grid.measure_span(span)
+    width = max(_MIN_CRITICAL_SECTION_WIDTH, right - left)
+    height = min(_MAX_CRITICAL_SECTION_HEIGHT, grid.spacing / 2)
+    box = Box(left, lane_y - height / 2, width, height)
+    return Shape("box", (*box, _CORNER_RADIUS), fill="inside", opacity=0.45)
+
+
+def draw_partition(grid: Grid, span: Span) -> Iterator[Shape]:
+    """Yield horizontal lines between a partition's groups, and a vertical one per cut link."""
+    left, right = grid.measure_span(span)
+    for y in grid.find_borders(span.partition):
+        yield Shape("line", (left, y, right, y), "bad", width=_PARTITION_LINE_WIDTH, dash="dashed")
+
+    begins_in_view = left > grid.left
+    for first_device, second_device in span.partition.cuts:
+        if begins_in_view and first_device in grid.lanes and second_device in grid.lanes:
+            ends = (left, grid.lane_ys[first_device], left, grid.lane_ys[second_device])
+            yield Shape("line", ends, "bad", width=_PARTITION_LINE_WIDTH, dash="dashed")
+
+
+def draw_densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[Shape]:
+    """Yield a band along each lane whose thickness shows how many events there are."""
+    grid = visible.grid
+    samples = list(_sample_densities(visible, axis))
+    max_count = 1
+    for sample in samples:
+        max_count = max(max_count, *(sample.counts[device] for device in grid.lanes))
+    max_half_height = min(
+        _MAX_DENSITY_HALF_HEIGHT, _DENSITY_HALF_HEIGHT_PER_LANE_SPACING * grid.spacing
+    )
+
+    for device, y in grid.lane_ys.items():
+        upper_edge = []
+        lower_edge = []
+        for x, counts in samples:
+            half_height = max_half_height * counts[device] / max_count
+            upper_edge.append((x, y - half_height))
+            lower_edge.append((x, y + half_height))
+        outline = chain(*upper_edge, *reversed(lower_edge))
+        yield Shape("polygon", tuple(outline), fill=get_device_color(device), opacity=0.4)
+
+
+def _sample_densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[_DensitySample]:
+    """Divide the columns in view into buckets, and yield the event counts from left to right."""
+    grid = visible.grid
+    bucket_size = math.ceil(_MIN_BUCKET_WIDTH / axis.column_width)
+    # Buckets begin at multiples of their size, so that they stay the same when the view scrolls.
+    first_column = axis.columns[0] // bucket_size * bucket_size
+    end_column = axis.columns[-1] + 1
+    for start in range(first_column, end_column, bucket_size):
+        stop = min(end_column, start + bucket_size)
+        counts = _count_events_by_lane(visible, axis, range(start, stop))
+        if bucket_size == 1:
+            positions = [start, stop - _COLUMN_END_WITHOUT_POINTS]
+        else:
+            positions = [(start + stop) / 2]
+        for position in positions:
+            x = clamp(axis.position_to_x(position), grid.left, grid.width)
+            yield _DensitySample(x, counts)
+
+
+def _count_events_by_lane(
+    visible: VisibleEvents, axis: ScrollingAxis, columns: range
+) -> Counter[int | None]:
+    """Return roughly how many events each lane has in some adjacent columns."""
+    # Counting the rows from one column's first to another's is much faster than collecting them,
+    # and differs only by the few that have joined an older column.
+    layout = visible.history.columns
+    start_row = layout.get_first_row(columns.start)
+    if columns.stop < axis.column_count:
+        end_row = layout.get_first_row(columns.stop)
+    else:
+        end_row = axis.row_count
+    events = visible.history.rows[start_row:end_row]
+    counts = Counter([event.device for event in events])
+
+    device_event_count = counts.total() - counts[None]
+    unfolded_event_count = sum(counts[device] for device in visible.grid.lanes)
+    counts[FOLDED_LANE] = device_event_count - unfolded_event_count
+    return counts
+
+
+def draw_lane_names(grid: Grid, selected_device: int) -> Iterator[Shape]:
+    """Yield the names of the lanes, skipping some if they would overlap. Frame the selected one."""
+    stride = math.ceil(LABEL_LINE_HEIGHT / grid.spacing)
+    for index in range(0, len(grid.names), stride):
         device = grid.lanes[index]
-        y = grid.y(device) or 0.0
-        if device == selected != OTHERS:
-            yield Shape("box", (0.2, y - 0.75, grid.left - 0.6, 1.5, 0.3), "text")
-        at = (grid.left - 0.7, y)
-        ink = ink_of(device)
-        is_bold = device != OTHERS
-        yield Shape("text", at, ink, "", grid.names[index], is_bold, "end", grid.name_size)
+        y = grid.lane_ys[device]
+        if device == selected_device and device != FOLDED_LANE:
+            top = y - _NAME_FRAME_HEIGHT / 2
+            frame = Box(_NAME_FRAME_LEFT, top, grid.left - _NAME_FRAME_MARGINS, _NAME_FRAME_HEIGHT)
+            yield Shape("box", (*frame, _NAME_FRAME_CORNER_RADIUS), ink="text")
+        yield Shape(
+            "text",
+            (grid.left - _NAME_TO_LANE_GAP, y),
+            get_device_color(device),
+            text=grid.names[index],
+            bold=device != FOLDED_LANE,
+            anchor="end",
+            size=grid.name_size,
+        )
 
 
-def strip(lines: Sequence[str], box: Box) -> Iterator[Shape]:
-    """Return some lines of text on a gray ground."""
+def draw_strip(lines: Sequence[str], box: Box) -> Iterator[Shape]:
+    """Yield a gray box with some lines of text in it, or nothing if there are no lines."""
     if lines:
-        yield Shape("box", (*box, 0.35), fill="line", opacity=0.55)
-    for number, line in enumerate(lines):
-        yield Shape("text", (box.x + 0.6, box.y + 0.2 + LINE * (number + 0.5)), "text", text=line)
+        yield Shape("box", (*box, _CORNER_RADIUS), fill="line", opacity=0.55)
+    x = box.x + _STRIP_LEFT_PADDING
+    for index, line in enumerate(lines):
+        center_y = box.y + _STRIP_TOP_PADDING + LABEL_LINE_HEIGHT * (index + 0.5)
+        yield Shape("text", (x, center_y), ink="text", text=line)

@@ -1,238 +1,369 @@
-"""Events in the space-time diagram: their marks, the bars of operations, the cuts of snapshots.
+"""Draws the events of the space-time diagram: their markers, operation bars and snapshot cuts.
 
-What a selected event has to do with others, shapes tell: events of its past point to the left,
-those of its future to the right, and concurrent ones are faint and hollow.
-player/src/diagram_events.ts is its twin.
+While causality is shown, a marker's shape gives its relation to the selected event. Events in its
+past point to the left, those in its future point to the right, and concurrent ones are faint and
+hollow. player/src/diagram_events.ts does the same for the HTML page.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
 from emulators.visualization.causes import CONCURRENT, FUTURE, PAST, SELECTED
 from emulators.visualization.description import EventRow
-from emulators.visualization.diagram.arrows import Line, cross, point_at
-from emulators.visualization.diagram.axis import answer_of
-from emulators.visualization.diagram.grid import TOP
-from emulators.visualization.diagram.labels import Labels, Obstacle
-from emulators.visualization.diagram.visible import VisibleEvents, ink_of
+from emulators.visualization.diagram.arrows import ArrowLine
+from emulators.visualization.diagram.axis import find_answer
+from emulators.visualization.diagram.geometry import draw_cross, interpolate_at_x
+from emulators.visualization.diagram.grid import HEADING_HEIGHT, Grid
+from emulators.visualization.diagram.labels import LabelPlacer, Obstacle
+from emulators.visualization.diagram.visible import VisibleEvents, get_device_color
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import Span
 from emulators.visualization.shapes import Box, Point
 
-_ON_ARROW = frozenset({"pick", "delay", "duplicate", "corrupt"})
-_UNMARKED = frozenset({"lose", "pick", "partition", "heal", "invoke", "respond", "cut"})
-"""Events that an arrow, a bar or the background shows."""
-_OF_DEVICE = frozenset({"request", "timeout", "restart", "pause", "resume"})
-_BAD = frozenset({"fail", "undeliverable", "corrupt"})
-_STROKES = frozenset({"ask", "enter", "leave", "end"})
+Cuts = dict[str, list[Point]]
+"""By the name of a snapshot, the points at which devices recorded their states, from the top."""
+
+_ON_ARROW_KINDS = frozenset({"pick", "delay", "duplicate", "corrupt"})
+_KINDS_WITHOUT_MARKER = frozenset({"lose", "pick", "partition", "heal", "invoke", "respond", "cut"})
+"""Events that an arrow, a bar or the background already shows."""
+_DEVICE_ACTION_KINDS = frozenset({"request", "timeout", "restart", "pause", "resume"})
+_ERROR_KINDS = frozenset({"fail", "undeliverable", "corrupt"})
+_TICK_MARK_KINDS = frozenset({"ask", "enter", "leave", "end"})
+
+_NETWORK_EVENT_Y = HEADING_HEIGHT + 0.3
+_DISTANCE_ALONG_ARROW = 1.0
+"""How far from the tail of its arrow an event is drawn that happens to a message in transit."""
+
+# The sizes of markers, as multiples of the usual radius.
+_CROSS_SCALE = 1.4
+_TRIANGLE_SCALE = 1.4
+_TICK_MARK_SCALE = 1.5
+_CONCURRENT_SCALE = 0.8
+_CURRENT_SCALE = 1.15
+_MINOR_SCALE = 0.6
+
+# What some markers add to the usual radius.
+_RING_EXTRA_RADIUS = 0.28
+_USER_ACTION_EXTRA_RADIUS = 0.1
+_USER_ACTION_EXTRA_CLEARANCE = 0.18
+
+_RING_OUTLINE_CLEARANCE = 0.07
+_FAILURE_RADIUS = 0.6
+_FAILURE_CROSS_HALF_SIZE = 0.25
+_FAILURE_CLEARANCE = 0.68
+_PAUSE_BAR_OFFSET = 0.14
+_PAUSE_BAR_HALF_HEIGHT = 0.3
+_PAUSE_CLEARANCE = 0.35
+
+_MIN_BAR_WIDTH = 0.2
+_BAR_CORNER_RADIUS = 0.3
+_BAR_OUTLINE_WIDTH = 0.13
+_WRONG_BAR_OUTLINE_WIDTH = 0.25
+
+_CUT_STROKE_WIDTH = 0.25
+_MAX_CUT_STROKE_HALF_HEIGHT = 0.9
+_CUT_STROKE_HALF_HEIGHT_PER_LANE_SPACING = 0.3
+_COST_OF_COVERING_CUT = 1.0
 
 
-class Bar(NamedTuple):
-    """An operation as it is drawn. It has no `answer` while it is unfinished.
-
-    Only one that stands out and has no result `is_filled` with its color.
-    """
+class OperationBar(NamedTuple):
+    """The bar that shows an operation of a client."""
 
     span: Span
     box: Box
     answer: str | None
+    """The result, which may be empty, or None while the operation is unfinished."""
     is_wrong: bool
     is_filled: bool
 
     @property
     def rows(self) -> tuple[int, ...]:
-        """The rows of its call and of its answer."""
+        """The row of the call, and the row of the answer if there is one."""
         if self.answer is None or self.span.end is None:
             return (self.span.start,)
         return self.span.start, self.span.end
 
     @property
-    def ink(self) -> str:
-        """Its color."""
-        return "bad" if self.is_wrong else ink_of(self.span.device)
+    def color(self) -> str:
+        """The color of the outline."""
+        return "bad" if self.is_wrong else get_device_color(self.span.device)
 
 
-def spots_of(visible: VisibleEvents, lines: Sequence[Line]) -> dict[int, Point]:
-    """Return where the events in view are, by row. Several may share a point."""
-    line_of = {line.arrow.message: line for line in lines}
+class _Marker(NamedTuple):
+    """The shapes at a point, and how far from that point labels have to stay."""
+
+    shapes: Sequence[Shape]
+    clearance: float
+
+
+_NO_MARKER = _Marker(shapes=(), clearance=0.0)
+
+
+def locate_events(visible: VisibleEvents, lines: Sequence[ArrowLine]) -> dict[int, Point]:
+    """Return the point of each visible event that has one, by row. Events may share a point."""
+    line_by_message = {line.arrow.message: line for line in lines}
     events = visible.history.rows
-    spots = {}
+    points = {}
     for row in visible.rows:
         event = events[row]
         if event.kind == "send":
-            spot = visible.spot(row, event.device, event.destination)
+            point = visible.locate_event(row, event.device, peer=event.destination)
         elif event.kind == "receive":
-            spot = visible.spot(row, event.device, event.source)
+            point = visible.locate_event(row, event.device, peer=event.source)
         else:
-            spot = _other_spot(visible, row, line_of.get(event.message))
-        if spot is not None:
-            spots[row] = spot
-    return spots
-
-
-def _other_spot(visible: VisibleEvents, row: int, line: Line | None) -> Point | None:
-    event = visible.history.rows[row]
-    grid = visible.grid
-    if event.kind == "lose":
-        return None if line is None else line.tip
-    if event.kind in _ON_ARROW:
-        if line is None:
-            return visible.spot(row, event.source, event.destination)
-        return line.tail.move_towards(line.tip, 1.0)
-    if event.kind in ("partition", "heal"):
-        spans = (span for span in visible.partitions if row in (span.start, span.end))
-        span = next(spans, None)
-        return Point(grid.x(row), TOP + 0.3 if span is None else grid.height_of(span.partition))
-    if event.device is None:
-        return Point(grid.x(row), TOP + 0.3) if event.begins_step else None
-    return visible.spot(row, event.device, event.destination)
-
-
-def rows_by_point(spots: dict[int, Point]) -> dict[Point, list[int]]:
-    """Return the events that share each point."""
-    points: dict[Point, list[int]] = {}
-    for row, spot in spots.items():
-        points.setdefault(spot, []).append(row)
+            point = _locate_other_event(visible, row, line_by_message.get(event.message))
+        if point is not None:
+            points[row] = point
     return points
 
 
+def _locate_other_event(visible: VisibleEvents, row: int, line: ArrowLine | None) -> Point | None:
+    """Return the point of an event that is neither a send nor a receipt, if it has one.
+
+    `line` is the arrow of the message that the event is about, if that is drawn.
+    """
+    event = visible.history.rows[row]
+    if event.kind == "lose":
+        return None if line is None else line.tip
+    if event.kind in _ON_ARROW_KINDS:
+        if line is None:
+            return visible.locate_event(row, event.source, peer=event.destination)
+        return line.tail.move_towards(line.tip, _DISTANCE_ALONG_ARROW)
+    if event.kind in ("partition", "heal"):
+        return _locate_network_change(visible, row)
+    if event.device is not None:
+        return visible.locate_event(row, event.device, peer=event.destination)
+    if event.begins_step:
+        return Point(visible.grid.row_to_x(row), _NETWORK_EVENT_Y)
+    return None
+
+
+def _locate_network_change(visible: VisibleEvents, row: int) -> Point:
+    """Return the point of an event that begins or heals a partition, level with its name."""
+    grid = visible.grid
+    x = grid.row_to_x(row)
+    for span in visible.partitions:
+        if row in (span.start, span.end):
+            return Point(x, grid.find_partition_name_y(span.partition))
+    return Point(x, _NETWORK_EVENT_Y)
+
+
+def group_rows_by_point(points: dict[int, Point]) -> dict[Point, list[int]]:
+    """Invert a mapping from rows to points."""
+    rows_by_point: dict[Point, list[int]] = {}
+    for row, point in points.items():
+        rows_by_point.setdefault(point, []).append(row)
+    return rows_by_point
+
+
 def draw_point(
-    visible: VisibleEvents, at: Point, rows: Sequence[int], labels: Labels
+    visible: VisibleEvents, point: Point, rows: Sequence[int], labels: LabelPlacer
 ) -> list[Shape]:
-    """Return the mark of the events at one point, and keep the labels off it."""
+    """Return the marker for the events that share a point, and keep labels away from it.
+
+    The marker gets a ring if one of the events is selected, or has a part in the failure.
+    """
     focus = visible.focus
     events = visible.history.rows
-    # The bar of an operation says itself that it is wrong.
-    blamable = {row for row in rows if events[row].kind not in ("invoke", "respond")}
-    shapes, reach = _mark(visible, at, rows)
-    if focus.decisive in blamable:
-        shapes = [Shape("disc", (*at, 0.6), "bad", "surface", width=0.17), *cross(at, 0.25, "bad")]
-        reach = 0.68
-    is_selected = SELECTED in visible.relations(rows)
-    is_guilty = focus.decisive not in rows and not blamable.isdisjoint(focus.guilty)
-    if is_selected or is_guilty:
-        ring = visible.radius + 0.28
-        shapes.append(Shape("disc", (*at, ring), "text" if is_selected else "bad", width=0.13))
-        reach = max(reach, ring + 0.07)
+    # An operation's bar already shows that it is wrong.
+    blamable_rows = {row for row in rows if events[row].kind not in ("invoke", "respond")}
+    if focus.decisive in blamable_rows:
+        marker = _draw_failure_marker(point)
+    else:
+        marker = _draw_marker(visible, point, rows)
+    shapes = list(marker.shapes)
+    clearance = marker.clearance
+
+    is_selected = SELECTED in visible.find_relations(rows)
+    is_offending = focus.decisive not in rows and not blamable_rows.isdisjoint(focus.guilty)
+    if is_selected or is_offending:
+        ring_radius = visible.marker_radius + _RING_EXTRA_RADIUS
+        ring_color = "text" if is_selected else "bad"
+        shapes.append(Shape("disc", (*point, ring_radius), ring_color, width=0.13))
+        clearance = max(clearance, ring_radius + _RING_OUTLINE_CLEARANCE)
+
     if shapes:
-        labels.taken.append(Box.around(at, 2 * reach, 2 * reach))
+        labels.occupied_boxes.append(Box.around(point, 2 * clearance, 2 * clearance))
     return shapes
 
 
-def _mark(visible: VisibleEvents, at: Point, rows: Sequence[int]) -> tuple[list[Shape], float]:
-    """Return the mark of the most telling event at a point, and how far it reaches."""
-    events = [visible.history.rows[row] for row in rows]
-    events = [event for event in events if event.kind not in _UNMARKED]
+def _draw_failure_marker(point: Point) -> _Marker:
+    """Return a cross in a circle, for the event that completes a failure."""
+    circle = Shape("disc", (*point, _FAILURE_RADIUS), ink="bad", fill="surface", width=0.17)
+    cross = draw_cross(point, _FAILURE_CROSS_HALF_SIZE, "bad")
+    return _Marker([circle, *cross], _FAILURE_CLEARANCE)
+
+
+def _draw_marker(visible: VisibleEvents, point: Point, rows: Sequence[int]) -> _Marker:
+    """Return the marker for the most significant of the events that share a point."""
+    all_events = (visible.history.rows[row] for row in rows)
+    events = [event for event in all_events if event.kind not in _KINDS_WITHOUT_MARKER]
     if not events:
-        return [], 0.0
-    (x, y) = at
-    size = visible.radius
+        return _NO_MARKER
+    radius = visible.marker_radius
     kinds = {event.kind for event in events}
     if "crash" in kinds:
-        return cross(at, 1.4 * size, "bad"), 1.4 * size
+        half_size = _CROSS_SCALE * radius
+        return _Marker(draw_cross(point, half_size, "bad"), half_size)
     if kinds == {"idle"}:
-        # Without the headline beside it, the sign of a pause would tell nobody anything.
-        if visible.current not in rows:
-            return [], 0.0
-        bars = ((x + side, y - 0.3, x + side, y + 0.3) for side in (-0.14, 0.14))
-        return [Shape("line", ends, "muted", width=0.14) for ends in bars], 0.35
-    if kinds & _OF_DEVICE and any(event.by_person and event.kind in _OF_DEVICE for event in events):
-        return [Shape("disc", (x, y, size + 0.1), "text", "lit", width=0.15)], size + 0.18
-
-    return _colored_mark(visible, at, events)
+        # A pause sign only makes sense beside the headline that explains it.
+        return _draw_pause_sign(point) if visible.current_row in rows else _NO_MARKER
+    if kinds & _DEVICE_ACTION_KINDS and any(_is_user_action(event) for event in events):
+        circle = (*point, radius + _USER_ACTION_EXTRA_RADIUS)
+        disc = Shape("disc", circle, ink="text", fill="lit", width=0.15)
+        return _Marker([disc], radius + _USER_ACTION_EXTRA_CLEARANCE)
+    return _draw_colored_marker(visible, point, events)
 
 
-def _colored_mark(
-    visible: VisibleEvents, at: Point, events: Sequence[EventRow]
-) -> tuple[list[Shape], float]:
-    """Return a mark in the color of its device: by relation to the selected event, or by kind."""
-    (x, y) = at
-    size = visible.radius
+def _is_user_action(event: EventRow) -> bool:
+    return event.by_person and event.kind in _DEVICE_ACTION_KINDS
+
+
+def _draw_pause_sign(point: Point) -> _Marker:
+    """Return two vertical bars, for a live run that is waiting."""
+    top = point.y - _PAUSE_BAR_HALF_HEIGHT
+    bottom = point.y + _PAUSE_BAR_HALF_HEIGHT
+    xs = (point.x - _PAUSE_BAR_OFFSET, point.x + _PAUSE_BAR_OFFSET)
+    bars = [Shape("line", (x, top, x, bottom), "muted", width=0.14) for x in xs]
+    return _Marker(bars, _PAUSE_CLEARANCE)
+
+
+def _draw_colored_marker(
+    visible: VisibleEvents, point: Point, events: Sequence[EventRow]
+) -> _Marker:
+    """Return a marker in its device's color, shaped by causal relation or else by kind of event."""
+    x, y = point
+    radius = visible.marker_radius
     rows = [event.row for event in events]
     kinds = {event.kind for event in events}
-    is_on_arrow = kinds <= _ON_ARROW
-    ink = "bad" if kinds & _BAD else ink_of(events[0].source if is_on_arrow else events[0].device)
-    relations = visible.relations(rows)
-    if SELECTED not in relations and relations & {PAST, FUTURE}:
-        way = -1.4 * size if PAST in relations else 1.4 * size
-        corners = x + way, y, x - way, y - way, x - way, y + way
-        return [Shape("polygon", corners, fill=ink)], 1.4 * size
-    if SELECTED not in relations and CONCURRENT in relations:
-        return [Shape("disc", (x, y, 0.8 * size), ink, "surface", opacity=0.5)], 0.8 * size
+    is_on_arrow = kinds <= _ON_ARROW_KINDS
+    device = events[0].source if is_on_arrow else events[0].device
+    color = "bad" if kinds & _ERROR_KINDS else get_device_color(device)
+
+    relations = visible.find_relations(rows)
+    is_selected = SELECTED in relations
+    if not is_selected and relations & {PAST, FUTURE, CONCURRENT}:
+        return _draw_causal_marker(point, radius, color, relations)
     if is_on_arrow:
-        diamond = x, y - size, x + size, y, x, y + size, x - size, y
-        return [Shape("polygon", diamond, ink, ink)], size
-    if kinds <= _STROKES:
-        return [Shape("line", (x, y - 1.5 * size, x, y + 1.5 * size), ink)], 1.5 * size
-    is_broadcast = [event.kind for event in events].count("send") > 1
-    if visible.current in rows:
-        size *= 1.15
-    elif not is_broadcast and SELECTED not in relations:
-        size *= 0.6
-    return [Shape("disc", (x, y, size), fill=ink)], size
+        diamond = (x, y - radius, x + radius, y, x, y + radius, x - radius, y)
+        return _Marker([Shape("polygon", diamond, ink=color, fill=color)], radius)
+    if kinds <= _TICK_MARK_KINDS:
+        half_height = _TICK_MARK_SCALE * radius
+        tick_mark = Shape("line", (x, y - half_height, x, y + half_height), color)
+        return _Marker([tick_mark], half_height)
+
+    sends = [event for event in events if event.kind == "send"]
+    is_broadcast = len(sends) > 1
+    if visible.current_row in rows:
+        radius *= _CURRENT_SCALE
+    elif not is_broadcast and not is_selected:
+        radius *= _MINOR_SCALE
+    return _Marker([Shape("disc", (x, y, radius), fill=color)], radius)
 
 
-def bars_of(visible: VisibleEvents) -> list[Bar]:
-    """Return the operations in view."""
+def _draw_causal_marker(point: Point, radius: float, color: str, relations: set[str]) -> _Marker:
+    """Return a triangle that points to the past or the future, or a hollow disc if concurrent."""
+    x, y = point
+    if relations.isdisjoint({PAST, FUTURE}):
+        disc_radius = _CONCURRENT_SCALE * radius
+        disc = Shape("disc", (x, y, disc_radius), ink=color, fill="surface", opacity=0.5)
+        return _Marker([disc], disc_radius)
+    half_size = _TRIANGLE_SCALE * radius
+    offset = -half_size if PAST in relations else half_size
+    triangle = (x + offset, y, x - offset, y - offset, x - offset, y + offset)
+    return _Marker([Shape("polygon", triangle, fill=color)], half_size)
+
+
+def lay_out_bars(visible: VisibleEvents) -> list[OperationBar]:
+    """Return the bars of the visible operations. A dense diagram has none."""
+    if visible.grid.axis.is_dense:
+        return []
+    return [_lay_out_bar(visible, span) for span in visible.spans if span.kind == "operation"]
+
+
+def _lay_out_bar(visible: VisibleEvents, operation: Span) -> OperationBar:
+    """Return an operation's bar. It is filled if it stands out and has no result to show."""
     grid = visible.grid
-    bars = []
-    for span in visible.spans:
-        if span.kind != "operation" or grid.axis.is_dense:
-            continue
-        left, right = grid.extent(span)
-        half = visible.half_height(span)
-        box = Box(left, (grid.y(span.device) or 0.0) - half, max(0.2, right - left), 2 * half)
-        answer = answer_of(visible.history, span, grid.axis.count)
-        is_wrong = visible.focus.decisive in (span.start, None if answer is None else span.end)
-        stands_out = grid.is_fitted or visible.current in (span.start, span.end)
-        is_filled = stands_out and not (answer or is_wrong)
-        bars.append(Bar(span, box, answer, is_wrong, is_filled))
-    return bars
+    left, right = grid.measure_span(operation)
+    half_height = visible.compute_bar_half_height(operation)
+    top = grid.get_lane_y(operation.device) - half_height
+    box = Box(left, top, max(_MIN_BAR_WIDTH, right - left), 2 * half_height)
+
+    answer = find_answer(visible.history, operation, grid.axis.row_count)
+    answer_row = None if answer is None else operation.end
+    is_wrong = visible.focus.decisive in (operation.start, answer_row)
+    stands_out = grid.is_fitted or visible.current_row in (operation.start, operation.end)
+    is_filled = stands_out and not answer and not is_wrong
+    return OperationBar(operation, box, answer, is_wrong, is_filled)
 
 
-def draw_bar(bar: Bar) -> Shape:
-    """Return the outline of an operation, which is pointed while it is unfinished."""
-    fill = bar.ink if bar.is_filled else "surface"
-    width = 0.25 if bar.is_wrong else 0.13
+def index_bars_by_row(bars: Iterable[OperationBar]) -> dict[int, OperationBar]:
+    """Map the row of each call and of each answer to the bar of its operation."""
+    bar_by_row = {}
+    for bar in bars:
+        for row in bar.rows:
+            bar_by_row[row] = bar
+    return bar_by_row
+
+
+def draw_bar(bar: OperationBar) -> Shape:
+    """Return the outline of an operation. Its right end is pointed while it is unfinished."""
+    box = bar.box
+    fill = bar.color if bar.is_filled else "surface"
+    line_width = _WRONG_BAR_OUTLINE_WIDTH if bar.is_wrong else _BAR_OUTLINE_WIDTH
     if bar.answer is not None:
-        return Shape("box", (*bar.box, 0.3), bar.ink, fill, width=width)
-    left = bar.box.x
-    top = bar.box.y
-    right = left + bar.box.width
-    bottom = top + bar.box.height
-    neck = max(left, right - bar.box.height / 2)
-    corners = left, top, neck, top, right, (top + bottom) / 2, neck, bottom, left, bottom
-    return Shape("polygon", corners, bar.ink, fill, width=width)
+        return Shape("box", (*box, _BAR_CORNER_RADIUS), bar.color, fill, width=line_width)
+
+    left = box.x
+    top = box.y
+    tip_x = left + box.width
+    bottom = top + box.height
+    tip_y = (top + bottom) / 2
+    taper_x = max(left, tip_x - box.height / 2)
+    corners = (left, top, taper_x, top, tip_x, tip_y, taper_x, bottom, left, bottom)
+    return Shape("polygon", corners, bar.color, fill, width=line_width)
 
 
-def cuts_of(visible: VisibleEvents) -> dict[str, list[Point]]:
-    """Return where the devices have recorded their states for each snapshot, from the top."""
+def locate_cuts(visible: VisibleEvents) -> Cuts:
+    """Return where the devices have recorded their states for each snapshot so far."""
     grid = visible.grid
-    cuts: dict[str, list[Point]] = {}
+    axis = grid.axis
+    if axis.is_dense:
+        return {}
+    cuts: Cuts = {}
     for span in visible.history.cuts:
-        is_shown = grid.axis.has(span.start) if grid.is_fitted else span.start < grid.axis.count
-        if is_shown and span.device in grid.lanes and not grid.axis.is_dense:
-            spot = Point(grid.x(span.start), grid.y(span.device) or 0.0)
-            cuts.setdefault(span.text, []).append(spot)
-    return {text: sorted(points, key=lambda point: point.y) for text, points in cuts.items()}
+        # A scrolling diagram also needs the points outside the view, for the lines to them.
+        is_shown = axis.is_in_view(span.start) if grid.is_fitted else span.start < axis.row_count
+        if is_shown and span.device in grid.lanes:
+            point = Point(grid.row_to_x(span.start), grid.get_lane_y(span.device))
+            cuts.setdefault(span.text, []).append(point)
+    for points in cuts.values():
+        points.sort(key=lambda point: point.y)
+    return cuts
 
 
-def draw_cut(visible: VisibleEvents, points: Sequence[Point], labels: Labels) -> list[Shape]:
-    """Return a stroke through each point of a snapshot, and the dashed line that joins them."""
-    grid = visible.grid
-    over = min(0.9, 0.3 * grid.spacing)
+def draw_cut(grid: Grid, points: Sequence[Point], labels: LabelPlacer) -> list[Shape]:
+    """Return a stroke through each point of a snapshot, and dashed lines that join the strokes."""
+    half_height = min(
+        _MAX_CUT_STROKE_HALF_HEIGHT, _CUT_STROKE_HALF_HEIGHT_PER_LANE_SPACING * grid.spacing
+    )
     shapes = []
     for upper, lower in pairwise(points):
-        left, right = sorted((Point(upper.x, upper.y + over), Point(lower.x, lower.y - over)))
-        if right.x > grid.left and left.x < grid.width:
-            start = point_at(left, right, grid.left) if left.x < grid.left else left
-            shapes.append(Shape("line", (*start, *right), "inside", width=0.14, dash="dashed"))
-            labels.obstacles.append(Obstacle(start, right, 1.0))
-    for x, y in points:
-        if grid.left <= x <= grid.width:
-            shapes.append(Shape("line", (x, y - over, x, y + over), "inside", width=0.25))
-            labels.taken.append(Box.around(Point(x, y), 0.25, 2 * over))
+        ends = [Point(upper.x, upper.y + half_height), Point(lower.x, lower.y - half_height)]
+        left, right = sorted(ends)
+        if right.x <= grid.left or left.x >= grid.width:
+            continue
+        if left.x < grid.left:
+            left = interpolate_at_x(left, right, grid.left)
+        shapes.append(Shape("line", (*left, *right), "inside", width=0.14, dash="dashed"))
+        labels.obstacles.append(Obstacle(left, right, _COST_OF_COVERING_CUT))
+
+    for point in points:
+        if grid.left <= point.x <= grid.width:
+            stroke = (point.x, point.y - half_height, point.x, point.y + half_height)
+            shapes.append(Shape("line", stroke, "inside", width=_CUT_STROKE_WIDTH))
+            labels.occupied_boxes.append(Box.around(point, _CUT_STROKE_WIDTH, 2 * half_height))
     return shapes

@@ -1,6 +1,6 @@
-"""Grid of the space-time diagram: its lanes with their names, and its axis. Lengths are in em.
+"""The grid of the space-time diagram: which lanes it has, where they are, and its time axis.
 
-player/src/diagram_grid.ts is its twin.
+player/src/diagram_grid.ts does the same for the HTML page.
 """
 
 from __future__ import annotations
@@ -10,45 +10,74 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from emulators.visualization.description import NOBODY, DeviceView, Focus, Step
-from emulators.visualization.diagram.axis import FittedAxis, ScrollingAxis
-from emulators.visualization.diagram.labels import LINE, wrapped
+from emulators.visualization.diagram.axis import Extent, FittedAxis, ScrollingAxis
+from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT, wrap_lines
 from emulators.visualization.drawing import measure_text
-from emulators.visualization.history import EventIndex, Span, lanes_at
+from emulators.visualization.history import EventIndex, Span, find_lane_order
 from emulators.visualization.partitions import Partition
 from emulators.visualization.shapes import Box
 
-OTHERS = NOBODY
-"""The device of the lane into which a crowd is folded."""
-TOP = 1.7
-"""The height of the headings of the columns."""
-_MARGIN = 2.0
-"""Room for a label above the first lane, and below the last one."""
-_MAX_SPACING = 7.0
-_LASTING = frozenset({"ended", "crashed", "partition"})
-"""Spans that reach to the right edge until an event ends them."""
+FOLDED_LANE = NOBODY
+"""Takes the place of a device's index for the lane that the uninvolved devices of a crowd share."""
+HEADING_HEIGHT = 1.7
+"""The height of the column headings at the top."""
+
+_MAX_LANE_MARGIN = 2.0
+"""The space for labels above the first lane and below the last one."""
+_MIN_LANE_SPACING = 0.1
+_MAX_LANE_SPACING = 7.0
+_MIN_LANE_AREA_HEIGHT = 0.1
+_BOTTOM_MARGIN = 0.2
+
+_NAME_MARGIN = 1.3
+_MAX_NAME_SHARE = 0.3
+"""The share of the diagram's width that the name of a lane may take."""
+_MAX_SHORT_NAME_WIDTH = 2
+_MIN_SPACING_FOR_LARGE_NAMES = 2
+_LARGE_NAME_SIZE = 1.3
+
+_MAX_STRIP_LINES = 3
+_STRIP_SIDE_MARGIN = 0.4
+_STRIP_TEXT_MARGIN = 1
+_STRIP_PADDING = 0.4
+"""How much higher the strip's box is than its text."""
+_STRIP_EXTRA_HEIGHT = 1
+"""How much more height the strip takes from the lanes than its text has."""
+_GAP_ABOVE_STRIP = 0.25
+_MIN_GAP_BELOW_LAST_LANE = 0.4
+_RAISED_STRIP_TOP = 0.05
+
+_PARTITION_NAME_ABOVE_BOTTOM = 0.7
+_OPEN_SPAN_OVERHANG = 2
+"""How far an unfinished operation or critical section reaches beyond the latest event."""
+_LASTING_SPAN_KINDS = frozenset({"ended", "crashed", "partition"})
+"""The spans that reach to the right edge until an event ends them."""
 
 
 class Viewport(NamedTuple):
-    """The size of a diagram, and which part of a run it shows.
-
-    It begins with the column `first`, or else follows the run. A failure is fitted into it, unless
-    it `is_unfolded`. With `lane_ys` for all devices, the lanes continue the rows of a table beside
-    the diagram: each is at its given height, and has no name.
-    """
+    """The size of a diagram, and which part of a run it shows."""
 
     width: float
     height: float
     first: float | None = None
+    """The first column in view. None makes the diagram follow the run."""
     zoom: float = 1.0
     is_unfolded: bool = False
+    """Whether to show the whole run at a failure, instead of only the events that matter to it."""
     lane_ys: Mapping[int, float] | None = None
+    """The y of each device's row in a table beside the diagram. If all devices have one, the lanes
+    continue those rows and have no names."""
 
 
 class Grid:
-    """The `lanes` from top to bottom, `spacing` apart, with their `names` up to `left`.
+    """The coordinate system of a diagram.
 
-    The lines of the `strip` stand in `strip_box`. The `axis` scrolls over the events up to a step,
-    unless the grid is `fitted` to some rows.
+    `lanes` lists the devices from top to bottom, and `spacing` is the distance between their lanes.
+    The lanes run from `left` to `width`, with their `names` before them. `strip` has the lines of a
+    note that is drawn in `strip_box`, usually below `bottom`.
+
+    The `axis` scrolls over the events up to the step. If `fitted_rows` are given, it shows only
+    those instead, stretched to the full width, and the grid `is_fitted`.
     """
 
     def __init__(
@@ -58,151 +87,225 @@ class Grid:
         viewport: Viewport,
         lanes: Sequence[int],
         strip: str = "",
-        fitted: Sequence[int] | None = None,
+        fitted_rows: Sequence[int] | None = None,
     ) -> None:
         self._positions = history.columns.positions
         self.width = viewport.width
         self.height = viewport.height
-        self.strip = wrapped(strip, self.width - 2, 3)
-        self.bottom = self.height - (LINE * len(self.strip) + 1 if self.strip else 0.2)
-        strip_top = self.bottom + 0.25
+        self._put_strip_at_bottom(strip)
 
-        given = viewport.lane_ys or {}
-        if step.devices and all(view.index in given for view in step.devices):
-            self.lanes = sorted(range(len(step.devices)), key=lambda device: given[device])
+        table_ys = viewport.lane_ys or {}
+        if step.devices and all(view.index in table_ys for view in step.devices):
+            self.lanes = sorted(range(len(step.devices)), key=lambda device: table_ys[device])
             self.names: list[str] = []
-            self._ys = {device: given[device] for device in self.lanes}
-            if self.strip and given[self.lanes[-1]] + 0.4 > self.bottom:
-                # The lanes cannot make room, so the strip takes the place of the headings.
-                self.strip = wrapped(strip, self.width - 2, 1)
-                self.bottom = self.height - 0.2
-                strip_top = 0.05
+            self.lane_ys = {device: table_ys[device] for device in self.lanes}
+            # These lanes cannot move to make room for the strip.
+            if self.strip and table_ys[self.lanes[-1]] + _MIN_GAP_BELOW_LAST_LANE > self.bottom:
+                self._put_strip_over_headings(strip)
         else:
             self.lanes = list(lanes)
-            self.names = _lane_names(history, step.devices, lanes, self.width)
-            self._ys = self._spread_lanes()
-        self.strip_box = Box(0.4, strip_top, self.width - 0.8, LINE * len(self.strip) + 0.4)
+            self.names = _choose_lane_names(history, step.devices, lanes, self.width)
+            self.lane_ys = self._spread_lanes()
 
-        gaps = (lower - upper for upper, lower in pairwise(self._ys.values()))
-        self.spacing = max(0.1, min(gaps, default=_MAX_SPACING))
-        widest = max((measure_text(name, True) for name in self.names), default=0)
-        self.name_size = 1.3 if self.spacing > 2 and widest < 2 else 1.0
-        self.left = 1.3 + self.name_size * widest if self.names else 0.0
+        self.spacing = _measure_lane_spacing(self.lane_ys.values())
+        self.name_size, self.left = _fit_lane_names(self.names, self.spacing)
 
-        edges = self.left, self.width
+        extent = Extent(self.left, self.width)
+        self.is_fitted = fitted_rows is not None
         self.axis: ScrollingAxis | FittedAxis
-        if fitted is None:
-            zoom = viewport.zoom
-            first = viewport.first
-            self.axis = ScrollingAxis(history, step.rows, edges, zoom, first, step.event)
+        if fitted_rows is None:
+            self.axis = ScrollingAxis(
+                history, step.rows, extent, viewport.zoom, viewport.first, current_row=step.event
+            )
         else:
-            self.axis = FittedAxis(history, fitted, edges)
-        self.is_fitted = fitted is not None
+            self.axis = FittedAxis(history, fitted_rows, extent)
+
+    def _put_strip_at_bottom(self, text: str) -> None:
+        """Wrap the text of the strip, and reserve room for it below the lanes."""
+        self.strip = wrap_lines(text, self.width - 2 * _STRIP_TEXT_MARGIN, _MAX_STRIP_LINES)
+        if self.strip:
+            reserved_height = LABEL_LINE_HEIGHT * len(self.strip) + _STRIP_EXTRA_HEIGHT
+        else:
+            reserved_height = _BOTTOM_MARGIN
+        self.bottom = self.height - reserved_height
+        self.strip_box = self._compute_strip_box(top=self.bottom + _GAP_ABOVE_STRIP)
+
+    def _put_strip_over_headings(self, text: str) -> None:
+        """Shorten the strip to one line, and let it take the place of the column headings."""
+        self.strip = wrap_lines(text, self.width - 2 * _STRIP_TEXT_MARGIN, most=1)
+        self.bottom = self.height - _BOTTOM_MARGIN
+        self.strip_box = self._compute_strip_box(top=_RAISED_STRIP_TOP)
+
+    def _compute_strip_box(self, top: float) -> Box:
+        width = self.width - 2 * _STRIP_SIDE_MARGIN
+        height = LABEL_LINE_HEIGHT * len(self.strip) + _STRIP_PADDING
+        return Box(_STRIP_SIDE_MARGIN, top, width, height)
 
     def _spread_lanes(self) -> dict[int, float]:
-        height = max(0.1, self.bottom - TOP)
-        gaps = len(self.lanes) - 1
-        margin = min(_MARGIN, height / (gaps + 2))
-        spacing = min(_MAX_SPACING, (height - 2 * margin) / max(1, gaps))
-        top = TOP + (height - spacing * gaps) / 2
+        """Return the y of each lane, evenly spaced and centered in the available height."""
+        height = max(_MIN_LANE_AREA_HEIGHT, self.bottom - HEADING_HEIGHT)
+        gap_count = len(self.lanes) - 1
+        # Neither of the two margins is larger than a gap between lanes.
+        margin = min(_MAX_LANE_MARGIN, height / (gap_count + 2))
+        spacing = min(_MAX_LANE_SPACING, (height - 2 * margin) / max(1, gap_count))
+        top = HEADING_HEIGHT + (height - spacing * gap_count) / 2
         return {device: top + index * spacing for index, device in enumerate(self.lanes)}
 
-    def x(self, row: int) -> float:
+    def row_to_x(self, row: int) -> float:
         """Return the x of an event."""
-        return self.axis.x(self._positions[row])
+        return self.axis.position_to_x(self._positions[row])
 
-    def y(self, device: int | None) -> float | None:
-        """Return the y of the lane of a device, which may be the folded one; None without."""
-        if device in self._ys:
-            return self._ys[device]
-        return None if device is None else self._ys.get(OTHERS)
+    def device_to_y(self, device: int | None) -> float | None:
+        """Return the y of a device's own lane, or else of the folded lane, or else None."""
+        if device is None:
+            return None
+        if device in self.lane_ys:
+            return self.lane_ys[device]
+        return self.lane_ys.get(FOLDED_LANE)
 
-    def device(self, y: float) -> int:
+    def get_lane_y(self, device: int | None) -> float:
+        """Return the y of a device's lane like `device_to_y`, but 0 if it has none."""
+        y = self.device_to_y(device)
+        return 0.0 if y is None else y
+
+    def y_to_device(self, y: float) -> int:
         """Return the device whose own lane is at a height, or `NOBODY`."""
-        near = (lane for lane in self.lanes if abs(self._ys[lane] - y) <= self.spacing / 2)
-        return next(near, NOBODY)
+        for device, lane_y in self.lane_ys.items():
+            if abs(lane_y - y) <= self.spacing / 2:
+                return device
+        return NOBODY
 
-    def borders(self, partition: Partition) -> list[float]:
-        """Return the heights between lanes that a partition keeps apart."""
+    def find_borders(self, partition: Partition) -> list[float]:
+        """Return the y of each line that separates the groups of a partition, from the top."""
         sides = partition.group_indices
+        grouped_lanes = [lane for lane in self.lanes if lane in sides]
         borders = []
-        for upper, lower in pairwise(lane for lane in self.lanes if lane in sides):
+        for upper, lower in pairwise(grouped_lanes):
             if sides[upper] != sides[lower]:
-                below = self.lanes[self.lanes.index(upper) + 1]
-                borders.append((self._ys[upper] + self._ys[below]) / 2)
+                # Lanes that are in no group may lie between the two.
+                next_lane = self.lanes[self.lanes.index(upper) + 1]
+                borders.append((self.lane_ys[upper] + self.lane_ys[next_lane]) / 2)
         return borders
 
-    def height_of(self, partition: Partition) -> float:
-        """Return the height at which a partition is named: on its first line, if it has one."""
-        if borders := self.borders(partition):
+    def find_partition_name_y(self, partition: Partition) -> float:
+        """Return the y for a partition's name: on its first border, or else at a cut link."""
+        if borders := self.find_borders(partition):
             return borders[0]
         for link in partition.cuts:
-            if all(end in self._ys for end in link):
-                return min(self._ys[end] for end in link) + self.spacing / 2
-        return self.bottom - 0.7
+            if all(device in self.lane_ys for device in link):
+                upper_y = min(self.lane_ys[device] for device in link)
+                return upper_y + self.spacing / 2
+        return self.bottom - _PARTITION_NAME_ABOVE_BOTTOM
 
-    def extent(self, span: Span) -> tuple[float, float]:
-        """Return from which x to which a span is in view."""
-        end = self.axis.end_of(span)
-        if end < self.axis.count:
-            right = self.x(end)
-        elif span.kind in _LASTING:
-            right = self.width
+    def measure_span(self, span: Span) -> Extent:
+        """Return the horizontal extent of a span, clipped to the lanes."""
+        axis = self.axis
+        end_row = axis.find_end_row(span)
+        if end_row < axis.row_count:
+            end_x = self.row_to_x(end_row)
+        elif span.kind in _LASTING_SPAN_KINDS:
+            end_x = self.width
         else:
-            right = self.axis.x(self.axis.present()) + 2
-        left = min(self.width, max(self.left, self.x(span.start)))
-        return left, max(left, min(self.width, right))
+            end_x = axis.position_to_x(axis.find_latest_position()) + _OPEN_SPAN_OVERHANG
+        start_x = self.row_to_x(span.start)
+        left = min(self.width, max(self.left, start_x))
+        right = max(left, min(self.width, end_x))
+        return Extent(left, right)
 
 
-def focus_of(step: Step) -> Focus | None:
-    """Return what there is to see of the failure of a step, if it is the one to show that."""
-    focus = step.failure.focus if step.is_focused and step.failure else None
-    return focus if focus and any(row < step.rows for row in focus.rows) else None
+def find_failure_focus(step: Step) -> Focus | None:
+    """Return the focus of a step's failure, if the diagram concentrates on it at this step."""
+    if not step.is_focused or step.failure is None:
+        return None
+    focus = step.failure.focus
+    if focus is not None and any(row < step.rows for row in focus.rows):
+        return focus
+    return None
 
 
-def grid_of(history: EventIndex, step: Step, viewport: Viewport, selected: int = NOBODY) -> Grid:
-    """Return the grid of a step. The `selected` device has a lane even in a crowd."""
-    focus = focus_of(step)
+def build_grid(history: EventIndex, step: Step, viewport: Viewport, selected: int = NOBODY) -> Grid:
+    """Return the grid for a step. The `selected` device gets a lane of its own even in a crowd."""
+    focus = find_failure_focus(step)
     if focus and not viewport.is_unfolded:
         rows = sorted(row for row in focus.rows if row < step.rows)
-        lanes = in_groups(history, focus.lanes, rows[-1])
-        return Grid(history, step, viewport, lanes, f"▸ {focus.folded or 'Unfold'}", rows)
+        lanes = order_by_partition(history, focus.lanes, rows[-1])
+        hint = focus.folded or "Unfold"
+        return Grid(history, step, viewport, lanes, strip=f"▸ {hint}", fitted_rows=rows)
 
-    last = _last_row_in_view(history, step, viewport)
-    if history.others:
-        own = list(history.unfolded[(min(last, step.event) if step.event >= 0 else last) + 1])
-        if 0 <= selected < len(step.devices) and selected not in own:
-            own.append(selected)
-        lanes = [*in_groups(history, own, last), OTHERS]
+    last_row = _estimate_last_row_in_view(history, step, viewport)
+    if history.is_crowd:
+        devices = _select_unfolded_devices(history, step, last_row, selected)
+        lanes = [*order_by_partition(history, devices, last_row), FOLDED_LANE]
     else:
-        lanes = in_groups(history, range(len(step.devices)), last)
-    return Grid(history, step, viewport, lanes, "◂ Back to the failure" if focus else "")
+        lanes = order_by_partition(history, range(len(step.devices)), last_row)
+    strip = "◂ Back to the failure" if focus else ""
+    return Grid(history, step, viewport, lanes, strip)
 
 
-def _last_row_in_view(history: EventIndex, step: Step, viewport: Viewport) -> int:
-    """Return about the last row in view. It decides the lanes, and thus the room for names."""
-    if viewport.first is None:
-        return step.rows - 1
-    axis = ScrollingAxis(history, step.rows, (0, viewport.width), viewport.zoom, viewport.first)
-    return axis.rows_in(axis.columns[-1])[-1] if axis.columns else step.rows - 1
+def _estimate_last_row_in_view(history: EventIndex, step: Step, viewport: Viewport) -> int:
+    """Return the last row that would be in view if the names of the lanes took no room.
+
+    The exact row cannot be known yet: it decides which lanes there are, and so how wide their
+    names are.
+    """
+    if viewport.first is not None:
+        full_width = Extent(0, viewport.width)
+        axis = ScrollingAxis(history, step.rows, full_width, viewport.zoom, viewport.first)
+        if axis.columns:
+            last_column_rows = axis.list_column_rows(axis.columns[-1])
+            return last_column_rows[-1]
+    return step.rows - 1
 
 
-def in_groups(history: EventIndex, lanes: Iterable[int], row: int) -> list[int]:
-    """Return lanes in the order that the last partition up to a row has given them."""
-    order = lanes_at(history.partitions, row)
-    return sorted(lanes, key=order.index) if order else list(lanes)
+def _select_unfolded_devices(
+    history: EventIndex, step: Step, last_row: int, selected_device: int
+) -> list[int]:
+    """Return the devices of a crowd that get lanes of their own, including the selected one."""
+    row = min(last_row, step.event) if step.event >= 0 else last_row
+    # The history has an entry for each number of events, starting with none.
+    devices = list(history.unfolded_devices[row + 1])
+    if 0 <= selected_device < len(step.devices) and selected_device not in devices:
+        devices.append(selected_device)
+    return devices
 
 
-def _lane_names(
+def order_by_partition(history: EventIndex, lanes: Iterable[int], row: int) -> list[int]:
+    """Sort lanes so that the groups of the latest partition up to a row stay together."""
+    order = find_lane_order(history.partitions, row)
+    if not order:
+        return list(lanes)
+    return sorted(lanes, key=order.index)
+
+
+def _choose_lane_names(
     history: EventIndex, devices: Sequence[DeviceView], lanes: Sequence[int], width: float
 ) -> list[str]:
-    """Return what stands before lanes: names, or labels if a name would take too much room."""
-    views = [devices[lane] for lane in lanes if lane != OTHERS]
-    has_room = all(measure_text(view.name, True) <= 0.3 * width for view in views)
+    """Return the name of each lane. If any name is too wide, all devices use short labels."""
+    views = [devices[lane] for lane in lanes if lane != FOLDED_LANE]
+    max_name_width = _MAX_NAME_SHARE * width
+    all_names_fit = all(measure_text(view.name, bold=True) <= max_name_width for view in views)
     names = []
     for view in views:
-        name = view.name if has_room and view.name else view.label
-        names.append(f"{name} (liar)" if "liar" in view.flags else name)
-    if OTHERS in lanes:
-        names.append(history.others[len(views) - len(history.unfolded[0])])
+        name = view.name if all_names_fit and view.name else view.label
+        if "liar" in view.flags:
+            name += " (liar)"
+        names.append(name)
+    if FOLDED_LANE in lanes:
+        names.append(history.name_folded_lane(unfolded_count=len(views)))
     return names
+
+
+def _measure_lane_spacing(lane_ys: Iterable[float]) -> float:
+    """Return the smallest distance between neighboring lanes, given from top to bottom."""
+    gaps = [lower - upper for upper, lower in pairwise(lane_ys)]
+    smallest_gap = min(gaps, default=_MAX_LANE_SPACING)
+    return max(_MIN_LANE_SPACING, smallest_gap)
+
+
+def _fit_lane_names(names: Sequence[str], spacing: float) -> tuple[float, float]:
+    """Return the font size for the names of the lanes, and the width that they need in it."""
+    name_width = max((measure_text(name, bold=True) for name in names), default=0)
+    can_be_large = spacing > _MIN_SPACING_FOR_LARGE_NAMES and name_width < _MAX_SHORT_NAME_WIDTH
+    font_size = _LARGE_NAME_SIZE if can_be_large else 1.0
+    total_width = _NAME_MARGIN + font_size * name_width if names else 0.0
+    return font_size, total_width

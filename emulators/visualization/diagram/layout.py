@@ -1,6 +1,6 @@
-"""The space-time diagram as shapes: a lane for each device, an arrow for each message.
+"""Turns one step of a run into the shapes of its space-time diagram, and resolves clicks on them.
 
-player/src/diagram.ts is its twin.
+player/src/diagram.ts does the same for the HTML page, and must produce the same shapes.
 """
 
 from __future__ import annotations
@@ -9,133 +9,195 @@ import math
 
 from emulators.visualization.description import Step, is_step_row
 from emulators.visualization.diagram import background, events
-from emulators.visualization.diagram.annotations import Annotations
-from emulators.visualization.diagram.arrows import Line, draw_arrows, lines_of
+from emulators.visualization.diagram.annotations import Annotator
+from emulators.visualization.diagram.arrow_shapes import draw_arrows
+from emulators.visualization.diagram.arrows import ArrowLine, lay_out_arrows
 from emulators.visualization.diagram.axis import ScrollingAxis
-from emulators.visualization.diagram.grid import TOP, Grid
-from emulators.visualization.diagram.labels import Labels, Obstacle
-from emulators.visualization.diagram.visible import Choices, VisibleEvents
+from emulators.visualization.diagram.grid import HEADING_HEIGHT, Grid
+from emulators.visualization.diagram.labels import LabelPlacer, Obstacle
+from emulators.visualization.diagram.message_labels import MessageLabeler
+from emulators.visualization.diagram.visible import DiagramChoices, VisibleEvents
 from emulators.visualization.drawing import Shape
-from emulators.visualization.history import FLYING, EventIndex
+from emulators.visualization.history import IN_TRANSIT, EventIndex
 from emulators.visualization.shapes import Box, Point, distance_to_line
 
-__all__ = ["Choices", "Diagram"]
+__all__ = ["Diagram", "DiagramChoices"]
 
-_REACH = 0.5
-"""How far from a point or an arrow a click still means it."""
-_COVERING_A_LANE = 1.5
-_COVERING_A_PARTITION = 0.4
+_CLICK_RADIUS = 0.5
+"""How far from a point or an arrow a click still hits it."""
+_TIP_TO_HEAD_CENTER = 0.3
+_LABEL_AREA_MARGIN = 0.1
+_COST_OF_COVERING_LANE = 1.5
+_COST_OF_COVERING_PARTITION = 0.4
 
 
 class Diagram:
-    """The `shapes` of a step in a grid, and what is where.
+    """The space-time diagram of one step.
 
-    `lines` are its arrows. `spots` has the points of its events, and `bars` the boxes of its
-    operations, both by row. A diagram that `is_dense` has only a few of them. `mesh` is the slice
-    of the shapes that a painter can cache: the many received messages of a crowded diagram.
+    - `shapes` is everything to paint, from back to front.
+    - `mesh` is the slice of `shapes` that a painter can cache: the many received messages of a
+      crowded diagram.
+    - `lines` are the arrows.
+    - `points` and `bars` map rows to the points of events and to the boxes of operations.
+
+    A diagram that `is_dense` has only a few arrows and points, and no bars.
     """
 
-    def __init__(self, history: EventIndex, step: Step, grid: Grid, choices: Choices) -> None:
+    def __init__(
+        self, history: EventIndex, step: Step, grid: Grid, choices: DiagramChoices
+    ) -> None:
         self.grid = grid
         self.is_dense = grid.axis.is_dense
         self._history = history
-        visible = VisibleEvents(history, step, grid, choices)
-        self.lines = lines_of(visible)
-        self.spots = events.spots_of(visible, self.lines)
-        bars = events.bars_of(visible)
-        self.bars = {row: bar.box for bar in bars for row in bar.rows}
-        cuts = events.cuts_of(visible)
 
-        left = grid.left + 0.1
-        self.labels = Labels(Box(left, TOP, grid.width - left - 0.1, grid.bottom - TOP))
-        self.shapes = self._background(visible)
-        for points in cuts.values():
-            self.shapes += events.draw_cut(visible, points, self.labels)
+        visible = VisibleEvents(history, step, grid, choices)
+        self.lines = lay_out_arrows(visible)
+        self.points = events.locate_events(visible, self.lines)
+        bars = events.lay_out_bars(visible)
+        self.bars = {row: bar.box for row, bar in events.index_bars_by_row(bars).items()}
+        cuts = events.locate_cuts(visible)
+
+        # Drawing tells the placer what labels must avoid, so the labels have to come last.
+        self.labels = LabelPlacer(_compute_label_area(grid))
+        self.shapes: list[Shape] = []
+        self._draw_background(visible)
+        self._draw_cuts_and_bars(visible, cuts, bars)
+        self.mesh = self._draw_arrows(visible)
+        self._draw_points(visible)
+
+        self._message_labeler = MessageLabeler(visible, self.labels, self.lines)
+        Annotator(visible, self.labels, self.points, bars, self._message_labeler).write_all(cuts)
+        self.shapes += self.labels.leaders
+        self.shapes += self.labels.shapes
+        self.shapes += background.draw_lane_names(grid, choices.device)
+        self.shapes += background.draw_strip(grid.strip, grid.strip_box)
+
+    def _draw_background(self, visible: VisibleEvents) -> None:
+        """Add everything that lies behind the events, and discourage labels from covering it."""
+        grid = self.grid
+        self.shapes += background.draw_highlight(visible)
+        self.shapes += background.draw_headings(visible)
+        self.shapes += background.draw_lanes(visible)
+        for span in visible.partitions:
+            for line in background.draw_partition(grid, span):
+                self.shapes.append(line)
+                start_x, start_y, end_x, end_y = line.at
+                start = Point(start_x, start_y)
+                end = Point(end_x, end_y)
+                self.labels.obstacles.append(Obstacle(start, end, _COST_OF_COVERING_PARTITION))
+        if isinstance(grid.axis, ScrollingAxis) and grid.axis.is_dense:
+            self.shapes += background.draw_densities(visible, grid.axis)
+        for y in grid.lane_ys.values():
+            lane = Obstacle(Point(0, y), Point(grid.width, y), _COST_OF_COVERING_LANE)
+            self.labels.obstacles.append(lane)
+
+    def _draw_cuts_and_bars(
+        self, visible: VisibleEvents, cuts: events.Cuts, bars: list[events.OperationBar]
+    ) -> None:
+        """Add the cuts of snapshots and the bars of operations."""
+        for cut_points in cuts.values():
+            self.shapes += events.draw_cut(visible.grid, cut_points, self.labels)
         for bar in bars:
             self.shapes.append(events.draw_bar(bar))
-            self.labels.taken.append(bar.box)
-        mesh, arrows = draw_arrows(visible, self.lines, self.labels)
-        self.mesh = slice(len(self.shapes), len(self.shapes) + len(mesh))
-        self.shapes += mesh + arrows
-        for point, rows in events.rows_by_point(self.spots).items():
+            self.labels.occupied_boxes.append(bar.box)
+
+    def _draw_arrows(self, visible: VisibleEvents) -> slice:
+        """Add the arrows, and return the slice of `shapes` that holds the cacheable mesh."""
+        mesh, foreground = draw_arrows(visible, self.lines, self.labels)
+        mesh_start = len(self.shapes)
+        self.shapes += mesh
+        self.shapes += foreground
+        return slice(mesh_start, mesh_start + len(mesh))
+
+    def _draw_points(self, visible: VisibleEvents) -> None:
+        """Add one marker for each point, however many events share it."""
+        for point, rows in events.group_rows_by_point(self.points).items():
             self.shapes += events.draw_point(visible, point, rows, self.labels)
 
-        annotations = Annotations(visible, self.labels, self.lines, self.spots, bars)
-        annotations.write(cuts)
-        self._message_labels = annotations.messages
-        self.shapes += self.labels.leaders + self.labels.shapes
-        self.shapes += background.names(grid, choices.device)
-        self.shapes += background.strip(grid.strip, grid.strip_box)
+    def find_rows_at(self, point: Point) -> list[int]:
+        """Return the rows of the events that a click can refer to, the most likely first.
 
-    def _background(self, visible: VisibleEvents) -> list[Shape]:
-        grid = self.grid
-        shapes = list(background.highlight(visible))
-        shapes += background.headings(visible)
-        shapes += background.lanes(visible)
-        for span in visible.partitions:
-            for line in background.partition(grid, span):
-                shapes.append(line)
-                ends = Point(*line.at[:2]), Point(*line.at[2:])
-                self.labels.obstacles.append(Obstacle(*ends, _COVERING_A_PARTITION))
-        if isinstance(grid.axis, ScrollingAxis) and grid.axis.is_dense:
-            shapes += background.densities(visible, grid.axis)
-        for device in grid.lanes:
-            y = grid.y(device) or 0.0
-            lane = Obstacle(Point(0, y), Point(grid.width, y), _COVERING_A_LANE)
-            self.labels.obstacles.append(lane)
-        return shapes
-
-    def rows_at(self, point: Point) -> list[int]:
-        """Return the events that a click at a point can mean, the likeliest first.
-
-        These are all that share the nearest point, or else the operation there, or else the nearer
-        end of the arrow there.
+        A point takes precedence over an operation's bar, and a bar over an arrow. A click on an
+        arrow refers to the event at its nearer end.
         """
-        if nearest := self._spot_at(point):
-            rows = [row for row, spot in self.spots.items() if spot == nearest]
+        event_point = self._find_event_point_near(point)
+        if event_point is not None:
+            rows = [row for row, other in self.points.items() if other == event_point]
+            # The event that a step is about comes before those that merely accompany it.
             return sorted(rows, key=lambda row: not is_step_row(self._history.rows[row]))
-        if rows := [row for row, box in self.bars.items() if Box(*point, 0, 0).is_inside(box)]:
-            return rows
-        line = self.line_at(point)
+
+        bar_rows = [row for row, box in self.bars.items() if _is_in_box(point, box)]
+        if bar_rows:
+            return bar_rows
+
+        line = self.find_line_at(point)
         if line is None:
             return []
         is_near_tip = math.dist(point, line.tip) < math.dist(point, line.tail)
-        if is_near_tip and line.fate != FLYING and line.arrow.end is not None:
+        if is_near_tip and line.fate != IN_TRANSIT and line.arrow.end is not None:
             return [line.arrow.end]
         return [line.arrow.start]
 
-    def row_at(self, point: Point) -> int | None:
-        """Return the event that a click at a point most likely means, or None."""
-        return next(iter(self.rows_at(point)), None)
+    def find_row_at(self, point: Point) -> int | None:
+        """Return the row of the event that a click most likely refers to, or None."""
+        rows = self.find_rows_at(point)
+        return rows[0] if rows else None
 
-    def message_at(self, point: Point) -> int:
-        """Return the number of the message whose arrow or label is at a point, or 0 at an event."""
-        spot = Box(*point, 0, 0)
-        if self._spot_at(point) or any(map(spot.is_inside, self.bars.values())):
+    def find_message_at(self, point: Point) -> int:
+        """Return the number of the message whose arrow or label is at a point.
+
+        Return 0 if there is none, or if the point is on an event or on an operation's bar.
+        """
+        if self._find_event_point_near(point) is not None:
             return 0
-        for box, arrow in self._message_labels:
-            if spot.is_inside(box):
-                return arrow.message
-        line = self.line_at(point)
+        if any(_is_in_box(point, box) for box in self.bars.values()):
+            return 0
+        for label in self._message_labeler.placed_labels:
+            if _is_in_box(point, label.box):
+                return label.message
+        line = self.find_line_at(point)
         return 0 if line is None else line.arrow.message
 
-    def line_at(self, point: Point) -> Line | None:
-        """Return the arrow at a point, or None."""
+    def find_line_at(self, point: Point) -> ArrowLine | None:
+        """Return the nearest arrow that a click at a point hits, or None."""
+        nearest = min(self.lines, key=lambda line: _measure_distance(point, line), default=None)
+        if nearest is None or _measure_distance(point, nearest) > _CLICK_RADIUS:
+            return None
+        return nearest
 
-        def distance(line: Line) -> float:
-            return min(distance_to_line(point, end, line.middle) for end in (line.tail, line.tip))
-
-        line = min(self.lines, key=distance, default=None)
-        return line if line is not None and distance(line) <= _REACH else None
-
-    def in_transit_at(self, point: Point) -> list[int]:
-        """Return the numbers of the messages in transit whose heads are at a point."""
-        if self._spot_at(point):
+    def find_messages_in_transit_at(self, point: Point) -> list[int]:
+        """Return the numbers of the messages in transit whose arrowheads are at a point."""
+        if self._find_event_point_near(point) is not None:
             return []
-        flying = (line for line in self.lines if line.fate == FLYING)
-        heads = ((line, line.tip.move_towards(line.tail, 0.3)) for line in flying)
-        return [line.arrow.message for line, head in heads if math.dist(point, head) <= _REACH]
+        messages = []
+        for line in self.lines:
+            if line.fate == IN_TRANSIT:
+                head = line.tip.move_towards(line.tail, _TIP_TO_HEAD_CENTER)
+                if math.dist(point, head) <= _CLICK_RADIUS:
+                    messages.append(line.arrow.message)
+        return messages
 
-    def _spot_at(self, point: Point) -> Point | None:
-        spot = min(self.spots.values(), key=lambda spot: math.dist(spot, point), default=None)
-        return spot if spot is not None and math.dist(spot, point) <= _REACH else None
+    def _find_event_point_near(self, click: Point) -> Point | None:
+        """Return the nearest point of an event that a click hits, or None."""
+        nearest = min(self.points.values(), key=lambda point: math.dist(point, click), default=None)
+        if nearest is None or math.dist(nearest, click) > _CLICK_RADIUS:
+            return None
+        return nearest
+
+
+def _compute_label_area(grid: Grid) -> Box:
+    """Return the part of a diagram that is not reserved for lane names, headings or the strip."""
+    left = grid.left + _LABEL_AREA_MARGIN
+    width = grid.width - left - _LABEL_AREA_MARGIN
+    return Box(left, HEADING_HEIGHT, width, grid.bottom - HEADING_HEIGHT)
+
+
+def _is_in_box(point: Point, box: Box) -> bool:
+    return Box(point.x, point.y, width=0, height=0).is_inside(box)
+
+
+def _measure_distance(point: Point, line: ArrowLine) -> float:
+    """Return the distance from a point to an arrow, treating an arc as two straight halves."""
+    to_first_half = distance_to_line(point, line.tail, line.middle)
+    to_second_half = distance_to_line(point, line.tip, line.middle)
+    return min(to_first_half, to_second_half)

@@ -1,6 +1,6 @@
-"""What the space-time diagram has in view at a step, and where on its lane each event is.
+"""Selects what the space-time diagram has in view at a step, and locates events on their lanes.
 
-player/src/diagram_visible.ts is its twin.
+player/src/diagram_visible.ts does the same for the HTML page.
 """
 
 from __future__ import annotations
@@ -9,131 +9,186 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from emulators.visualization.causes import SELECTED
-from emulators.visualization.description import NOBODY, Focus, Step
-from emulators.visualization.diagram.columns import column_of
+from emulators.visualization.description import NO_ROW, NOBODY, Focus, Step
+from emulators.visualization.diagram.columns import position_to_column
+from emulators.visualization.diagram.geometry import clamp
 from emulators.visualization.diagram.grid import Grid
 from emulators.visualization.history import EventIndex, Span
 from emulators.visualization.shapes import Point
 
-MIN_LABELLED_COLUMN = 3.0
-"""With narrower columns, only what stands out has a label."""
-_DETAILED_ROWS = 40
-"""How many events a dense diagram draws around the selected or current one."""
-_NO_FOCUS = Focus((), ())
+_MIN_LABELED_COLUMN_WIDTH = 3.0
+"""In narrower columns, only what stands out gets a label."""
+_DETAILED_ROW_COUNT = 40
+"""How many events a dense diagram draws around the selected or the latest one."""
+_NO_FOCUS = Focus(rows=(), lanes=())
+
+_MIN_MARKER_RADIUS = 0.11
+_MAX_MARKER_RADIUS = 0.3
+_MARKER_RADIUS_PER_COLUMN_WIDTH = 0.1
+_MARKER_RADIUS_PER_LANE_SPACING = 0.2
+
+_MAX_BAR_HALF_HEIGHT = 1.1
+_MAX_INSTANT_BAR_HALF_HEIGHT = 0.45
+_BAR_HALF_HEIGHT_PER_LANE_SPACING = 0.3
 
 
-class Choices(NamedTuple):
-    """What a person has chosen: a `device`, an event's `row`, a `message`, and whether a broadcast
-    is seen `together`.
-
-    `relation` says what an event is to the chosen one, and `clock` gives its logical time.
-    """
+class DiagramChoices(NamedTuple):
+    """What the user has selected in a diagram, and how they want it to be shown."""
 
     device: int = NOBODY
-    row: int = -1
+    row: int = NO_ROW
     together: bool = False
+    """Whether all messages of a broadcast count as the current message."""
     relation: Callable[[int], str] | None = None
+    """Maps a row to its causal relation to the selected event, if causality is shown."""
     clock: Callable[[int], str] | None = None
+    """Maps a row to the text of its logical clock, if clocks are shown."""
     message: int = 0
+    """The number of the selected message, or 0 for none."""
 
 
-def ink_of(device: int | None) -> str:
-    """Return the color of a device."""
-    return "muted" if device is None or device < 0 else f"device {device}"
+def get_device_color(device: int | None) -> str:
+    """Return the name of a device's color in the theme, or a neutral one for no device."""
+    if device is None or device < 0:
+        return "muted"
+    return f"device {device}"
 
 
 class VisibleEvents:
-    """The `rows`, `spans` and `partitions` that a grid shows of a step. None is of a later step.
+    """The `rows`, `spans` and `partitions` that a grid shows at a step. None is from a later step.
 
-    The `current` row is the one whose column is highlighted, and arrows age from the
-    `newest_column`. Marks of events have a `radius`.
+    `current_row` is the event whose column is highlighted. `focus` says which events belong to the
+    step's failure, and is empty if there is no failure.
     """
 
-    def __init__(self, history: EventIndex, step: Step, grid: Grid, choices: Choices) -> None:
+    def __init__(
+        self, history: EventIndex, step: Step, grid: Grid, choices: DiagramChoices
+    ) -> None:
         self.history = history
-        self._positions = history.columns.positions
-        self._points: dict[tuple[int | None, float], Point] = {}
         self.step = step
         self.grid = grid
         self.choices = choices
-        self.focus = (step.failure and step.failure.focus) or _NO_FOCUS
-        self.current = self.focus.decisive if grid.is_fitted else step.event
-        self.newest_column = grid.axis.columns[-1] if grid.axis.columns else 0
-        self.radius = max(0.11, min(0.3, 0.1 * grid.axis.column, 0.2 * grid.spacing))
-        self.rows = self._rows_in_detail() if grid.axis.is_dense else grid.axis.rows
+        self._positions = history.columns.positions
+        self._point_cache: dict[tuple[int | None, float], Point] = {}
 
-        first, last = self._row_range()
-        spans = history.spans_between(first, last) if first <= last else []
-        self.spans = [span for span in spans if self._shows(span)]
-        self.partitions = [
-            span for span in history.partitions if span.start <= last and self._shows(span)
-        ]
-        self.operations: dict[int | None, list[Span]] = {}
-        for span in self.spans:
-            if span.kind == "operation" and not grid.axis.is_dense:
-                self.operations.setdefault(span.device, []).append(span)
+        self.focus = _NO_FOCUS
+        if step.failure is not None and step.failure.focus is not None:
+            self.focus = step.failure.focus
+        self.current_row = self.focus.decisive if grid.is_fitted else step.event
 
-    def _rows_in_detail(self) -> Sequence[int]:
+        axis = grid.axis
+        self.newest_column = axis.columns[-1] if axis.columns else 0
+        self.has_room_for_labels = grid.is_fitted or axis.column_width >= _MIN_LABELED_COLUMN_WIDTH
+        self.marker_radius = _compute_marker_radius(grid)
+        self.rows = self._select_detailed_rows() if axis.is_dense else axis.rows
+
+        self.spans: list[Span] = []
+        self.partitions: list[Span] = []
+        self._operations_by_device: dict[int | None, list[Span]] = {}
+        self._select_spans()
+
+    def _select_detailed_rows(self) -> Sequence[int]:
+        """Return the few rows that a dense diagram draws individually."""
         axis = self.grid.axis
-        selected = self.choices.row
-        rows = {selected, self.focus.decisive}
-        if axis.column >= MIN_LABELLED_COLUMN:
-            end = axis.count if selected < 0 else selected + _DETAILED_ROWS // 2
-            rows.update(range(end - _DETAILED_ROWS, end))
-        return sorted(row for row in rows if axis.has(row))
+        selected_row = self.choices.row
+        rows = {selected_row, self.focus.decisive}
+        if axis.column_width >= _MIN_LABELED_COLUMN_WIDTH:
+            end = axis.row_count if selected_row < 0 else selected_row + _DETAILED_ROW_COUNT // 2
+            rows.update(range(end - _DETAILED_ROW_COUNT, end))
+        return sorted(row for row in rows if axis.is_in_view(row))
 
-    def _row_range(self) -> tuple[int, int]:
+    def _select_spans(self) -> None:
+        """Collect the spans, partitions and operations that overlap the rows in view."""
         axis = self.grid.axis
         if axis.is_dense:
-            return self.history.columns.rows[axis.columns[0]][0], axis.count - 1
-        return (axis.rows[0], axis.rows[-1]) if axis.rows else (0, -1)
+            first_row = self.history.columns.get_first_row(axis.columns[0])
+            last_row = axis.row_count - 1
+        elif axis.rows:
+            first_row = axis.rows[0]
+            last_row = axis.rows[-1]
+        else:
+            return
 
-    def _shows(self, span: Span) -> bool:
+        for span in self.history.partitions:
+            if span.start <= last_row and self._is_span_in_view(span):
+                self.partitions.append(span)
+        for span in self.history.find_spans(first_row, last_row):
+            if self._is_span_in_view(span):
+                self.spans.append(span)
+                if span.kind == "operation" and not axis.is_dense:
+                    self._operations_by_device.setdefault(span.device, []).append(span)
+
+    def _is_span_in_view(self, span: Span) -> bool:
         grid = self.grid
         if span.device is not None and span.device not in grid.lanes:
             return False
         if grid.is_fitted and span.kind == "operation":
-            return grid.axis.has(span.start) or (span.end is not None and grid.axis.has(span.end))
-        left, right = grid.extent(span)
+            is_end_in_view = span.end is not None and grid.axis.is_in_view(span.end)
+            return grid.axis.is_in_view(span.start) or is_end_in_view
+        left, right = grid.measure_span(span)
         return left < grid.width and right > grid.left
 
-    def column(self, row: int) -> int:
-        """Return the column of an event."""
-        return column_of(self._positions[row])
+    def row_to_column(self, row: int) -> int:
+        """Return the column in which an event is drawn."""
+        return position_to_column(self._positions[row])
 
-    def relation(self, row: int) -> str:
-        """Return what an event is to the selected one, or an empty text."""
+    def find_relation(self, row: int) -> str:
+        """Return an event's causal relation to the selected event, or "" if that is not shown."""
         if row == self.choices.row:
             return SELECTED
-        return self.choices.relation(row) if self.choices.relation else ""
+        if self.choices.relation is None:
+            return ""
+        return self.choices.relation(row)
 
-    def relations(self, rows: Sequence[int]) -> set[str]:
-        """Return what the events of a point are to the selected one."""
+    def find_relations(self, rows: Sequence[int]) -> set[str]:
+        """Return the causal relations that some events have to the selected event."""
         if self.choices.relation is None and self.choices.row not in rows:
             return set()
-        return set(map(self.relation, rows))
+        return {self.find_relation(row) for row in rows}
 
-    def half_height(self, operation: Span) -> float:
-        """Return half the height of an operation's bar. One that takes no time is small."""
-        usual = min(1.1, 0.3 * self.grid.spacing)
-        is_instant = self.grid.axis.end_of(operation) == operation.start + 1 < self.grid.axis.count
-        return min(usual, 0.45) if is_instant and not self.grid.is_fitted else usual
-
-    def spot(self, row: int, device: int | None, other: int | None) -> Point | None:
-        """Return where an event is; within an operation at the edge that faces an `other` lane."""
-        # This is the hot path of a frame: many events share a point.
-        key = device, self._positions[row]
-        if point := self._points.get(key):
-            return point
+    def compute_bar_half_height(self, operation: Span) -> float:
+        """Return half the height of an operation's bar. One that is answered at once is lower."""
         grid = self.grid
-        y = grid.y(device)
+        half_height = min(_MAX_BAR_HALF_HEIGHT, _BAR_HALF_HEIGHT_PER_LANE_SPACING * grid.spacing)
+        end_row = grid.axis.find_end_row(operation)
+        is_instant = end_row == operation.start + 1 and end_row < grid.axis.row_count
+        if is_instant and not grid.is_fitted:
+            return min(half_height, _MAX_INSTANT_BAR_HALF_HEIGHT)
+        return half_height
+
+    def locate_event(self, row: int, device: int | None, peer: int | None) -> Point | None:
+        """Return the point of an event on a device's lane, or None if the device has no lane.
+
+        During an operation, the point is on the edge of the bar that faces the lane of `peer`, the
+        device at the other end of the message.
+        """
+        # This is the hot path of a frame, and many events share a point.
+        cache_key = (device, self._positions[row])
+        if point := self._point_cache.get(cache_key):
+            return point
+
+        grid = self.grid
+        y = grid.device_to_y(device)
         if y is None or device is None or not 0 <= device < len(self.step.devices):
             return None
-        if device not in self.operations:
-            self._points[key] = Point(grid.x(row), y)
-            return self._points[key]
-        for span in self.operations[device]:
-            if span.start < row < grid.axis.end_of(span):
-                half = self.half_height(span)
-                return Point(grid.x(row), y + half if (grid.y(other) or 0) > y else y - half)
-        return Point(grid.x(row), y)
+        point = Point(grid.row_to_x(row), y)
+        if device not in self._operations_by_device:
+            self._point_cache[cache_key] = point
+            return point
+
+        for operation in self._operations_by_device[device]:
+            if operation.start < row < grid.axis.find_end_row(operation):
+                half_height = self.compute_bar_half_height(operation)
+                is_peer_below = grid.get_lane_y(peer) > y
+                edge_y = y + half_height if is_peer_below else y - half_height
+                return Point(point.x, edge_y)
+        return point
+
+
+def _compute_marker_radius(grid: Grid) -> float:
+    """Return the radius of an event's marker, which shrinks with the columns and the lanes."""
+    radius = min(
+        _MARKER_RADIUS_PER_COLUMN_WIDTH * grid.axis.column_width,
+        _MARKER_RADIUS_PER_LANE_SPACING * grid.spacing,
+    )
+    return clamp(radius, _MIN_MARKER_RADIUS, _MAX_MARKER_RADIUS)

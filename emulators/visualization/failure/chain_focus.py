@@ -6,11 +6,11 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from emulators.events.event_text import shorten
 from emulators.explanation.answer import Why
 from emulators.visualization.description import EventRow, Step, is_step_row
 from emulators.visualization.failure.failures import DEADLOCK
 from emulators.visualization.failure.focus import Clue, Past, focus_on
-from emulators.visualization.sentences import shown
 
 _LONGEST_NOTE = 48
 
@@ -23,7 +23,7 @@ def focus_on_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
     past = Past(rows, failure.step, len(step.devices))
     effects = _effects_by_step(why)
     clues = [
-        Clue(row, shown(effects[row.step, row.device]))
+        Clue(row, shorten(effects[row.step, row.device]))
         for row in past.rows
         if is_step_row(row) and (row.step, row.device) in effects
     ]

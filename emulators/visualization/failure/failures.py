@@ -11,6 +11,7 @@ from itertools import pairwise, zip_longest
 from emulators.base import errors
 from emulators.base.device_names import Names, list_devices
 from emulators.base.phrases import BYZANTINE_LABEL, devices, listed, wait_or_waits
+from emulators.events.event_text import shorten
 from emulators.events.model import CALL, RawEvent
 from emulators.events.value_text import format_value
 from emulators.events.wording import WORDINGS, wording_of
@@ -27,7 +28,7 @@ from emulators.visualization.failure.focus import Clue, Past, focus_on
 from emulators.visualization.failure.waits import Wait, circle_in, waits_of
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.narration.rows import row_of
-from emulators.visualization.sentences import shown, with_devices
+from emulators.visualization.sentences import highlight_devices
 
 DEADLOCK = "deadlock"
 NO_FAILURE = "no_failure"
@@ -126,7 +127,7 @@ class Failures:
             note = note or f"{subject[0]} {format_value(subject[1], exact=True)}"
         else:
             row = row_of(past.rows, event)
-        return None if row is None else Clue(row, shown(note or wording_of(kind).note))
+        return None if row is None else Clue(row, shorten(note or wording_of(kind).note))
 
     def _sources(self, past: Past, guilty: Iterable[Clue]) -> list[Clue]:
         """Return the calls of the guilty operations with a result, and from whom that has come."""
@@ -234,7 +235,7 @@ class Failures:
         return f"{text}, with {devices(liars)} {BYZANTINE_LABEL} in the run" if liars else text
 
     def _sentence(self, text: str) -> Sentence:
-        return with_devices(shown(text), self._names)
+        return highlight_devices(shorten(text), self._names)
 
 
 def _blamed(violation: Violation, named: Iterable[int]) -> set[int | None]:

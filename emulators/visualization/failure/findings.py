@@ -20,6 +20,7 @@ from emulators.base.outcomes import (
     outcome_name,
     worst,
 )
+from emulators.events.event_text import shorten
 from emulators.properties.property_verdict import (
     CLIENTS_OFF_REASON,
     RUN_NOT_OVER,
@@ -38,7 +39,7 @@ from emulators.runs.verdict import (
 from emulators.visualization.description import EventRow, Failure, Light, Part, Step
 from emulators.visualization.failure.failures import DEADLOCK, NO_FAILURE, Failures, title_of
 from emulators.visualization.narration.narrator import Narrator
-from emulators.visualization.sentences import names_of, sentence_of, shown
+from emulators.visualization.sentences import build_event_sentence, collect_device_names
 
 _VIOLATION_NOTES = (f"{VIOLATED}: ", f"also {VIOLATED}: ")
 
@@ -86,7 +87,7 @@ def findings_of(result: Result, narrator: Narrator, verdict: RunVerdict | None =
         told[key] = failure
     failure = replace(
         failure,
-        beyond=shown(describe_actions_beyond_model(result, judgements, failure.step)),
+        beyond=shorten(describe_actions_beyond_model(result, judgements, failure.step)),
         printed=narrator.output.last_lines(failure.step, failure.devices),
     )
     guilty = [narrator.rows[row] for row in failure.focus.guilty[-1:]] if failure.focus else []
@@ -162,7 +163,7 @@ def judged(step: Step, findings: Findings) -> Step:
     if failure is not None and failure.step <= step.number:
         step = replace(step, failure=failure, is_focused=step.is_end or failure.step == step.number)
     if deed and deed.step == step.number and not step.is_end and deed.device != step.actor:
-        sentence = sentence_of(deed, names_of(step.devices))
+        sentence = build_event_sentence(deed, collect_device_names(step.devices))
         above = (Part("Elsewhere: "), *step.sentence)
         step = replace(step, sentence=sentence, detail="", above=above, is_rule=False)
     if step.is_end and verdict is not None:
@@ -187,11 +188,11 @@ def _with_verdict(end: Step, verdict: RunVerdict) -> Step:
     is_in_run = any(found.violation and not found.violation.at_end for found in verdict.judgements)
     completes_it = is_in_run and failure is not None and failure.step == end.number
     tone = worst(verdict.tone, end.score.tone) if end.score else verdict.tone
-    end = replace(end, tone=tone, verdict=shown(verdict.headline))
+    end = replace(end, tone=tone, verdict=shorten(verdict.headline))
     if completes_it and end.sentence:
-        end = replace(end, detail=shown("; ".join(_beyond_lights(verdict, failure))))
+        end = replace(end, detail=shorten("; ".join(_beyond_lights(verdict, failure))))
     else:
-        end = replace(end, sentence=(Part(shown(headline)),), detail=shown("; ".join(notes)))
+        end = replace(end, sentence=(Part(shorten(headline)),), detail=shorten("; ".join(notes)))
     return replace(end, above=(), is_rule=False) if verdict.tone == BAD else end
 
 
@@ -212,14 +213,14 @@ def _light(judgement: PropertyVerdict, step: int) -> Light:
     name, title = judgement.name, title_of(judgement.name)
     name = name if ".py" in name else title
     if judgement.violation is not None:
-        return Light(name, title, False, shown(judgement.detail.partition("\n")[0]), step)
+        return Light(name, title, False, shorten(judgement.detail.partition("\n")[0]), step)
     if judgement.outcome == HOLDS:
         of_what = "; ".join(filter(None, [judgement.detail, describe_exemptions(judgement)]))
         text = judgement.sentence + (f" ({of_what})" if of_what else "")
-        return Light(name, _kept(title), True, shown(text))
+        return Light(name, _kept(title), True, shorten(text))
     if judgement.detail == RUN_NOT_OVER:
         outcome = NOT_JUDGED if step >= 0 else ""
-        return Light(name, _kept(title), None, shown(judgement.sentence), step, outcome)
+        return Light(name, _kept(title), None, shorten(judgement.sentence), step, outcome)
     outcome = NOTHING_TO_JUDGE if judgement.had_nothing_to_check else judgement.outcome
     text = f"{outcome_name(outcome)}: {judgement.detail}"
-    return Light(name, _kept(title), None, shown(text), step, outcome)
+    return Light(name, _kept(title), None, shorten(text), step, outcome)

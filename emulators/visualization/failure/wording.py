@@ -19,7 +19,11 @@ from emulators.visualization.description import (
     Step,
 )
 from emulators.visualization.narration.headline import NOTE_SEPARATOR
-from emulators.visualization.sentences import names_of, plain, sentence_of
+from emulators.visualization.sentences import (
+    build_event_sentence,
+    collect_device_names,
+    to_plain_text,
+)
 
 
 def format_failure_heading(step: Step, failure: Failure) -> str:
@@ -38,7 +42,7 @@ def label_printed_lines(step: Step) -> list[tuple[Part, str]]:
     """Return the output that a step shows with its failure: for each line, a label and its text."""
     if step.failure is None or not step.is_focused:
         return []
-    names = names_of(step.devices)
+    names = collect_device_names(step.devices)
     lines = []
     for line in step.failure.printed:
         who = capitalize_first(device_name(line.device, names))
@@ -63,8 +67,8 @@ def promote_failure_to_headline(step: Step, rows: Sequence[EventRow] = ()) -> St
     failure = step.failure
     if failure is None or not is_failure_step(step):
         return step
-    told = plain(step.sentence)
-    is_repeated = plain(failure.sentence).startswith(told.partition(": ")[0])
+    told = to_plain_text(step.sentence)
+    is_repeated = to_plain_text(failure.sentence).startswith(told.partition(": ")[0])
     above: Sentence = () if step.is_rule else step.above
     if step.is_end:
         notes = [note for note in step.detail.split("; ") if note != failure.beyond]
@@ -91,7 +95,7 @@ def _without_logs(line: Sentence, step: Step, rows: Sequence[EventRow]) -> Sente
     own = (
         row for row in rows if (row.step, row.kind, row.device) == (step.number, "log", step.actor)
     )
-    logs = {sentence_of(row, names_of(step.devices)) for row in own}
+    logs = {build_event_sentence(row, collect_device_names(step.devices)) for row in own}
     notes = (tuple(parts) for is_gap, parts in groupby(line, NOTE_SEPARATOR.__eq__) if not is_gap)
     return tuple(part for note in notes if note not in logs for part in (NOTE_SEPARATOR, *note))[1:]
 

@@ -17,7 +17,7 @@ from emulators.visualization.narration.receive_batch import Batch, Moment
 from emulators.visualization.narration.scene import Scene, has_changed
 from emulators.visualization.narration.state import MESSAGE, Node, with_locals_of
 from emulators.visualization.narration.state_changes import changed_attributes, changed_variables
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import collect_device_names
 
 Told = tuple[Step, Draft]
 """A step, and what its sentences are made from."""
@@ -223,7 +223,9 @@ class Retelling:
             templates = self._templates if changes_mark else None
             yield (
                 replace(step, devices=devices, changes_mark=changes_mark),
-                draft._replace(actor=view, templates=templates, names=names_of(devices)),
+                draft._replace(
+                    actor=view, templates=templates, names=collect_device_names(devices)
+                ),
             )
             former, indices = devices, range(view.index, view.index + 1)
 

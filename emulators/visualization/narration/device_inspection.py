@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from emulators.base.device_names import choose_name
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.course.layout import LectureLayout
+from emulators.events.event_text import shorten
 from emulators.simulation.read_only import only_reading
 from emulators.visualization.description import DeviceView, Mark, Place
 from emulators.visualization.marks import (
@@ -24,7 +25,6 @@ from emulators.visualization.marks import (
 from emulators.visualization.narration import state
 from emulators.visualization.narration.guarded_calls import StudentCalls
 from emulators.visualization.narration.state_changes import changed_lines, in_short
-from emulators.visualization.sentences import shown
 
 FLAGS: dict[str, tuple[tuple[str, bool], ...]] = {
     "ask": (("waiting", True),),
@@ -151,7 +151,7 @@ class Looks:
         try:
             return self._student_calls.call(type(holder), "appearance", read)
         except (Exception, Unresponsive, SystemExit) as error:
-            return {"text": shown(f"appearance(): {safe_str(error) or type(error).__name__}")}, ()
+            return {"text": shorten(f"appearance(): {safe_str(error) or type(error).__name__}")}, ()
 
     def _tree(self, device: Any, stacks: state.Stacks) -> state.Node:
         visible = {

@@ -29,13 +29,13 @@ from emulators.visualization.narration.reason_text import Reason
 from emulators.visualization.narration.reasons import NO_ANSWER, Silence
 from emulators.visualization.sentences import (
     as_clause,
-    broadcast,
+    build_broadcast_sentence,
+    build_event_sentence,
     capitalize,
-    named,
-    names_of,
-    plain,
-    sentence_of,
-    with_devices,
+    collect_device_names,
+    highlight_devices,
+    name_device,
+    to_plain_text,
 )
 
 NOTE_SEPARATOR = Part("   ·   ")
@@ -121,7 +121,11 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
         if any(part.is_message for part in sentence):
             notes[receipt] = _describe_sender(receipt, sentence, draft.names)
 
-    cause = () if draft.cause is None else sentence_of(draft.cause, draft.names, _WHILE_HANDLING)
+    cause = (
+        ()
+        if draft.cause is None
+        else build_event_sentence(draft.cause, draft.names, _WHILE_HANDLING)
+    )
     aside = [
         (Part(TAKEOVER_NOTE),) if draft.follows_takeover else (),
         _describe_beforehand(draft.beforehand),
@@ -150,30 +154,32 @@ def outcome_of(draft: Draft) -> Sentence:
     receipt = _receipt_in(draft.events)
     if silence is None or receipt is None:
         return ()
-    return _with_reason(sentence_of(receipt, draft.names, silence.template), silence.reason, draft)
+    return _with_reason(
+        build_event_sentence(receipt, draft.names, silence.template), silence.reason, draft
+    )
 
 
 def describe_broadcast(draft: Draft) -> Sentence:
     """Return the headline that tells all sends of a broadcast so far as one."""
     sends, _, reason = draft.sending
     template = _declared_template(sends[0], draft)
-    sentence = broadcast(sends, draft.device_count, draft.names, template)
+    sentence = build_broadcast_sentence(sends, draft.device_count, draft.names, template)
     return sentence if reason.quotes_code else _with_reason(sentence, reason.text, draft)
 
 
 def describe_bare_events(step: Step, rows: Sequence[EventRow]) -> Sentence:
     """Return the aside of a key moment: what happens in the step, without any outcome."""
-    names = names_of(step.devices)
+    names = collect_device_names(step.devices)
     first_row = bisect_left(rows, step.number, hi=step.rows, key=lambda row: row.step)
     events = [
         event
         for event in rows[first_row : step.rows]
         if is_step_row(event) or event.by_person or event.kind in _DISCONNECTIONS
     ]
-    notes = {event.row: sentence_of(event, names) for event in events[-_MAX_LISTED:]}
+    notes = {event.row: build_event_sentence(event, names) for event in events[-_MAX_LISTED:]}
     if step.broadcast is not None and step.event in notes:
         sends = [rows[row] for row in step.broadcast.rows]
-        notes[step.event] = broadcast(sends, len(step.devices), names)
+        notes[step.event] = build_broadcast_sentence(sends, len(step.devices), names)
     return join_notes(notes.values())
 
 
@@ -193,7 +199,7 @@ def _describe_send(send: EventRow, draft: Draft) -> Sentence:
     subject, *predicate = sentence
     if reason.startswith("it ") and subject.device == send.device != send.destination:
         # After "… to device 1:", a reader would take "it" for device 1.
-        fact = with_devices(f"{reason.removeprefix('it')}, so it", draft.names)
+        fact = highlight_devices(f"{reason.removeprefix('it')}, so it", draft.names)
         return subject, *fact, *predicate
     return _with_reason(sentence, reason, draft)
 
@@ -203,7 +209,7 @@ def _with_reason(sentence: Sentence, reason: str, draft: Draft) -> Sentence:
         return sentence
     has_colon = any(":" in part.text for part in sentence)
     separator = ", because" if has_colon else ":"
-    return *sentence, *with_devices(f"{separator} {reason}", draft.names)
+    return *sentence, *highlight_devices(f"{separator} {reason}", draft.names)
 
 
 def _describe_condition(reason: Reason) -> Sentence:
@@ -214,17 +220,19 @@ def _describe_condition(reason: Reason) -> Sentence:
 def _with_receipt(outcome: Sentence, receipt: EventRow, names: Names) -> Sentence:
     """Turn "Node 1 aborts" into "Node 1 receives Abort and aborts", if that fits into a line."""
     subject, *predicate = outcome
-    is_about_receiver = subject.device == receipt.device and plain(predicate).startswith(" ")
+    is_about_receiver = subject.device == receipt.device and to_plain_text(predicate).startswith(
+        " "
+    )
     if not is_about_receiver or any(part.is_message for part in outcome):
         return outcome
-    sentence = (*sentence_of(receipt, names, _RECEIVES_AND), *predicate)
-    return sentence if len(plain(sentence)) <= _ONE_LINE else outcome
+    sentence = (*build_event_sentence(receipt, names, _RECEIVES_AND), *predicate)
+    return sentence if len(to_plain_text(sentence)) <= _ONE_LINE else outcome
 
 
 def _describe_sender(receipt: EventRow, sentence: Sentence, names: Names) -> Sentence:
     """Return what is left to say of a receipt whose message is in the headline."""
     is_named = any(part.device == receipt.source and not part.is_message for part in sentence)
-    return () if is_named else sentence_of(receipt, names, _IS_FROM)
+    return () if is_named else build_event_sentence(receipt, names, _IS_FROM)
 
 
 # -- selecting events
@@ -289,7 +297,7 @@ def _other_events(
 def _describe_event(event: EventRow, draft: Draft) -> Sentence:
     if draft.network and event.kind in _NETWORK_CHANGES:
         return capitalize([Part(draft.network)])
-    return sentence_of(event, draft.names, _declared_template(event, draft))
+    return build_event_sentence(event, draft.names, _declared_template(event, draft))
 
 
 def _declared_template(event: EventRow, draft: Draft) -> str:
@@ -317,7 +325,7 @@ def _describe_batch(receipts: Sequence[EventRow], names: Names) -> Sentence:
         items.append((message,) if count == 1 else (Part(f"{count} × "), message))
 
     parts = [
-        named(receipts[0].device, names),
+        name_device(receipts[0].device, names),
         Part(f" receives {len(receipts)} messages together from {senders_text}: "),
         *_join(items, Part("; ")),  # a message may have commas of its own
     ]
@@ -335,7 +343,7 @@ def _describe_losses(losses: Sequence[EventRow], draft: Draft) -> Sentence:
 def _describe_resumed(messages: Sequence[EventRow], names: Names) -> Sentence:
     if len(messages) > 1:
         return (Part(f"It takes {len(messages)} earlier messages out of its queue"),)
-    return sentence_of(messages[0], names, _TAKES_FROM_QUEUE) if messages else ()
+    return build_event_sentence(messages[0], names, _TAKES_FROM_QUEUE) if messages else ()
 
 
 # -- describing what is not the work on the step's message

@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from emulators.base.errors import Unresponsive
 from emulators.course.key_moments import KeyMoments, Turn
 from emulators.course.layout import LectureLayout
+from emulators.events.event_text import shorten
 from emulators.events.model import Event, RawEvent, as_event
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
@@ -25,7 +26,7 @@ from emulators.visualization.description import EventRow, KeyMoment, Step
 from emulators.visualization.narration.guarded_calls import StudentCalls
 from emulators.visualization.narration.headline import describe_bare_events
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
-from emulators.visualization.sentences import names_of, shown, with_devices
+from emulators.visualization.sentences import collect_device_names, highlight_devices
 
 _Result = TypeVar("_Result")
 
@@ -133,7 +134,7 @@ class KeyMomentTracker:
         finished = Turn(device, turn.events, before, after, self._run.devices, self._crashed)
         for event, text in self._finder.describe(finished):
             step = turn.step_of(event)
-            sentence = shown(text)
+            sentence = shorten(text)
             if step not in self._texts:
                 insort(self._steps, step)
             self._texts[step] = sentence
@@ -151,7 +152,7 @@ class KeyMomentTracker:
         if count == 0:
             return step
         number = self._steps[count - 1]
-        sentence = with_devices(self._texts[number], names_of(step.devices))
+        sentence = highlight_devices(self._texts[number], collect_device_names(step.devices))
         step = replace(step, key_moment=KeyMoment(sentence, number))
         if number != step.number:
             return step

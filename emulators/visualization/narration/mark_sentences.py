@@ -10,7 +10,7 @@ from emulators.base.device_names import Names, list_devices
 from emulators.base.phrases import listed
 from emulators.visualization.description import DeviceView, Mark, Part, Sentence
 from emulators.visualization.marks import NO_VALUE
-from emulators.visualization.sentences import filled, named
+from emulators.visualization.sentences import fill_template, name_device
 
 _INDICES = re.compile(r"\d{1,9}((, | and )\d{1,9})*")
 
@@ -22,12 +22,12 @@ def describe_changed_mark(view: DeviceView, templates: Mapping[str, str], names:
             value = _new_value(key, mark, names) if mark.changed else None
             if value is not None:
                 parts = {
-                    "device": named(view.index, names),
+                    "device": name_device(view.index, names),
                     "name": Part(mark.name),
                     "value": value,
                     "devices": _as_devices(value, view.index, names),
                 }
-                return filled(template, parts)
+                return fill_template(template, parts)
     return ()
 
 
@@ -40,7 +40,7 @@ def _new_value(key: str, mark: Mark, names: Names) -> Part | None:
     if not _matches(key, mark):
         return None
     if mark.kind == "points":
-        return named(mark.new[0], names) if mark.new else None
+        return name_device(mark.new[0], names) if mark.new else None
     text = _gained_text(mark)
     return None if text in ("", NO_VALUE) else Part(text)
 
@@ -74,5 +74,5 @@ def _as_devices(value: Part, actor: int, names: Names) -> Part:
     if indices == [actor]:
         return Part("itself", actor)
     if len(indices) == 1:
-        return named(indices[0], names)
+        return name_device(indices[0], names)
     return Part(list_devices(indices, names))

@@ -26,8 +26,8 @@ from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, ProgramRewriter
 from emulators.visualization import sentences
 from emulators.visualization.description import (
+    MESSAGE_STEP_KINDS,
     NOBODY,
-    STEPS,
     Broadcast,
     EventRow,
     Part,
@@ -152,7 +152,7 @@ class Narrator(Observer, ProgramRewriter):
         class_files = self._tracer.class_files = _class_files(run.devices)
         self.main_file = class_files[0] if class_files else ""
         self.inspector.main_folder = os.path.dirname(self.main_file)
-        rule = sentences.rule_of(run.devices)
+        rule = sentences.summarize_device_class(run.devices)
         self._rule = (Part(rule),) if rule else ()
         refresh_line_cache()
         if self._traces:
@@ -231,7 +231,7 @@ class Narrator(Observer, ProgramRewriter):
         if self._run is None:
             self._early.append(event)
             return
-        if event[0] in STEPS and self._can_skip_step(self._run):
+        if event[0] in MESSAGE_STEP_KINDS and self._can_skip_step(self._run):
             self._skip_step(self._run, event)
             return
         tracer = self._tracer
@@ -321,7 +321,9 @@ class Narrator(Observer, ProgramRewriter):
             # Even a send that is not shown is an answer to a message that is.
             self._reasons.sends(device, self._execution_of(subject[SERIAL]), subject[DESTINATION])
         if not (
-            kind in STEPS and self._is_followed(self.step_count) and self._batches.goes_on(event)
+            kind in MESSAGE_STEP_KINDS
+            and self._is_followed(self.step_count)
+            and self._batches.goes_on(event)
         ):
             self._end_batch()
 
@@ -391,7 +393,7 @@ class Narrator(Observer, ProgramRewriter):
             return _Open(event)
         self._controls.begin_step(device)
         place = self.inspector.place_of(frames)
-        if event.kind not in STEPS:
+        if event.kind not in MESSAGE_STEP_KINDS:
             self._end_handling()
             return _Open(event, place)
         if event.kind == "receive":

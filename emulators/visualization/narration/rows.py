@@ -19,6 +19,7 @@ from emulators.events.event_text import (
     EventDescriber,
     escape_braces,
     format_groups,
+    shorten,
     subject_text,
 )
 from emulators.events.message_texts import MessageTexts
@@ -30,7 +31,6 @@ from emulators.visualization.block_tree import Block
 from emulators.visualization.description import EventRow, Mark
 from emulators.visualization.narration.device_inspection import Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls
-from emulators.visualization.sentences import shown
 
 _REFUSED = WORDINGS["refuse"].label
 """What stands in place of the result of an operation that was refused."""
@@ -165,7 +165,7 @@ class EventRows:
 def _row_text(kind: str, subject: Any) -> str:
     if kind in ("partition", "heal"):
         return format_groups(subject)  # This is never shortened, because the groups are read back.
-    return shown(subject_text(kind, subject))
+    return shorten(subject_text(kind, subject))
 
 
 def row_of(rows: Sequence[EventRow], event: RawEvent) -> EventRow | None:

@@ -23,7 +23,7 @@ from emulators.visualization.narration.guarded_calls import StudentCalls, of_pro
 from emulators.visualization.narration.state import Stacks
 from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
 from emulators.visualization.partitions import combine_splits
-from emulators.visualization.sentences import describe_partition, names_of
+from emulators.visualization.sentences import collect_device_names, describe_partition
 
 MOST_INSPECTED = 64
 """Up to so many devices the state of all is shown, beyond that of the acting and selected one."""
@@ -98,7 +98,7 @@ class Scene:
         is_compared = bool(former) and not self._is_stale
         self.changes_mark = is_compared and has_changed(former, self.devices, self.stirred)
         self._is_stale = False
-        self.names = names_of(views)
+        self.names = collect_device_names(views)
         self.network, self.blocks, self.score = self.surroundings(miners, sent_blocks)
         self.stirred = later
 

@@ -14,7 +14,7 @@ from msgspec import Struct
 
 from emulators.visualization.description import Step
 from emulators.visualization.drawing import Shape
-from emulators.visualization.history import CROWD
+from emulators.visualization.history import MIN_CROWD_SIZE
 from emulators.visualization.network.cards import disc_of
 from emulators.visualization.network.column_table import ColumnTables
 from emulators.visualization.network.mark_table import Table
@@ -52,7 +52,7 @@ def needs_network(step: Step) -> bool:
     Channels are no topology if every linked device has one to every other, or if they all meet in
     one device, such as a server, and no pointers show routes along them.
     """
-    if step.network.ring or step.blocks or not 0 < len(step.devices) < CROWD:
+    if step.network.ring or step.blocks or not 0 < len(step.devices) < MIN_CROWD_SIZE:
         return True
     if not step.network.edges:
         return False

@@ -151,7 +151,7 @@ def waits_of(step: Step) -> tuple[Link, ...]:
 
 def messages_of(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[Link, ...]:
     """Return the messages at hand: that of a step or its broadcast, lost ones, the decisive one."""
-    own = _one_for_each_channel(step.rows_at_hand(together), rows)[::-1]
+    own = _one_for_each_channel(step.get_current_rows(together), rows)[::-1]
     last = range(min(step.rows, len(rows)) - 1, -1, -1)
     of_step = itertools.takewhile(lambda at: rows[at].step >= step.number, last)
     lost = [at for at in of_step if rows[at].kind == "lose"][:_MOST_LOST]

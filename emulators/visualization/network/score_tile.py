@@ -6,9 +6,9 @@ from functools import lru_cache
 
 from emulators.base.outcomes import BAD
 from emulators.course.declaration import Score
+from emulators.events.event_text import shorten
 from emulators.visualization.drawing import Shape
 from emulators.visualization.network.layout_canvas import Sheet
-from emulators.visualization.sentences import shown
 from emulators.visualization.shapes import Box
 from emulators.visualization.tiles import LINE, Tile, fitted, room_for
 
@@ -20,7 +20,7 @@ SCORE_HEIGHT = _HIGH + LINE
 def tile_of_score(score: Score) -> Tile:
     """Return the points in large letters above their reason. Every score is as high as another."""
     ink, points = ("bad", f"✗ {score}") if score.tone == BAD else ("", str(score))
-    reason = fitted(shown(score.reason), _WIDEST)
+    reason = fitted(shorten(score.reason), _WIDEST)
     width = round(max(_SIZE * room_for(points, True), room_for(reason)), 1)
     lines = (
         Shape("text", (width / 2, _HIGH / 2), ink, "", points, True, "middle", _SIZE),

@@ -58,7 +58,7 @@ class Inquiry:
         return self._describe_step(position)
 
     def _describe_step(self, position: int) -> Step:
-        return self._lookahead.step(self._config, self._stepper, position)
+        return self._lookahead.describe_step(self._config, self._stepper, position)
 
     def parse_question(self, text: str) -> Subject | None:
         """Return the subject of a typed question. Raises `UsageError` for an invalid one.

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from emulators.export.saved_run import captions_of
+from emulators.export.saved_run import bookmarks_to_captions
 from emulators.runs.stepping.bookmarks import Bookmark
-from emulators.visualization.landmarks import Landmark, landmarks_of, with_actions
-from emulators.visualization.sentences import names_of
+from emulators.visualization.landmarks import Landmark, add_action_landmarks, find_landmarks
+from emulators.visualization.sentences import collect_device_names
 from emulators.window.model.run_controller import Walk
 from emulators.window.model.snapshot import BookmarksView, Snapshot
 
@@ -75,9 +75,9 @@ class Bookmarking:
         place = Bookmark.at(stepper.branch, snapshot.position)
         return replace(
             snapshot,
-            caption=None if here is None else captions_of([here])[0],
+            caption=None if here is None else bookmarks_to_captions([here])[0],
             is_answered=here is not None and bool(here.answer) and self._answered == here,
-            captions=captions_of(own),
+            captions=bookmarks_to_captions(own),
             landmarks=self._landmarks_of(snapshot),
             bookmarks=BookmarksView(here or place, tuple(own), others, bookmarks.are_saved),
         )
@@ -88,6 +88,6 @@ class Bookmarking:
         way = (stepper.branch, *stepper.branch.actions)
         count, known = self._landmarks.get(way, (0, ()))
         if len(rows) > count:
-            known += tuple(landmarks_of(rows[count:], names_of(snapshot.devices)))
+            known += tuple(find_landmarks(rows[count:], collect_device_names(snapshot.devices)))
             self._landmarks[way] = len(rows), known
-        return with_actions(known, stepper.branch.actions, rows)
+        return add_action_landmarks(known, stepper.branch.actions, rows)

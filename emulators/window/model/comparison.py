@@ -17,7 +17,7 @@ from emulators.runs.verdict import is_deadlock
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import EventRow
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.sentences import names_of, plain, with_devices
+from emulators.visualization.sentences import collect_device_names, highlight_devices, to_plain_text
 from emulators.window.model.run_controller import Walk
 
 _UNAVOIDABLE = "no such run found: delaying any one of the last messages does not avoid it"
@@ -40,7 +40,7 @@ def compare(walk: Walk, first: int, second: int) -> None:
 
 def _rows_of(config: RunConfig, stepper: Stepper) -> tuple[EventRow, ...]:
     with contextlib.closing(Lookahead()) as lookahead:
-        step = lookahead.step(config, stepper, stepper.position, hurried=True)
+        step = lookahead.describe_step(config, stepper, stepper.position, hurried=True)
         return tuple(lookahead.rows[: step.rows])
 
 
@@ -70,10 +70,10 @@ def avoid(walk: Walk) -> None:
         other = stepper.branch
     finally:
         walk.move_to(branch, position)
-    remark = with_devices(
-        f"This does not happen {change}: see the lower diagram", names_of(step.devices)
+    remark = highlight_devices(
+        f"This does not happen {change}: see the lower diagram", collect_device_names(step.devices)
     )
-    walk.report("noted", plain(remark))
+    walk.report("noted", to_plain_text(remark))
     if rows is None:
         compare(walk, branch.number, other.number)
     else:

@@ -17,9 +17,9 @@ from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.runs.stepping.undo_history import UndoHistory
 from emulators.runs.verdict import verdict_of
 from emulators.visualization.description import Step
-from emulators.visualization.lookahead import NoChange, result_so_far
+from emulators.visualization.lookahead import NoChange, build_current_result
 from emulators.visualization.mark_search import find_changed_marks, seek_mark
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.snapshot_maker import SnapshotMaker
@@ -121,7 +121,7 @@ class Navigation:
 
     def step_at(self, position: int) -> Step:
         """Return the description of a step of the present branch."""
-        return self.maker.lookahead.step(self.config, self.stepper, position, hurried=True)
+        return self.maker.lookahead.describe_step(self.config, self.stepper, position, hurried=True)
 
     def use_filter(self, stops: StepFilter) -> None:
         """Choose the steps at which `step`, `back` and `run` stop."""
@@ -154,7 +154,7 @@ class Navigation:
 
     def _stop_at(self, stops: StepFilter, number: int) -> int | None:
         steps = range(number, number + 1)
-        return self.maker.lookahead.next_stop(self.config, self.stepper, steps, stops)
+        return self.maker.lookahead.find_next_stop(self.config, self.stepper, steps, stops)
 
     def go_to(self, position: int) -> None:
         """Move to a position of the present branch."""
@@ -311,7 +311,9 @@ class Navigation:
         position, self.goal = self.stepper.position, None
         step = self.step_at(goal.stop)
         if (step.is_end or not step.number) and abs(goal.stop - position) != 1:
-            remark = none_found(goal.stops, names_of(step.devices), position, step.is_end)
+            remark = none_found(
+                goal.stops, collect_device_names(step.devices), position, step.is_end
+            )
             if remark:
                 self.report("noted", remark)
         self.go_to(goal.stop)
@@ -410,7 +412,7 @@ class Navigation:
     def result(self) -> Result:
         """Return the result of the present branch so far."""
         config = replace(self.config, actions=tuple(self.stepper.branch.actions))
-        return result_so_far(config, self.stepper.emulator)
+        return build_current_result(config, self.stepper.emulator)
 
     def restart(self, new_seed: bool = False, live: bool | None = None) -> None:
         """Start the run again, with the same random seed or another one, and `live` or not."""
@@ -447,7 +449,7 @@ class Navigation:
         stepper = self.stepper
         self.maker.ends[stepper.branch.number] = stepper.position
         self.maker.undone.discard(stepper.branch.number)
-        failure = self.maker.lookahead.step(self.config, stepper, stepper.position).failure
+        failure = self.maker.lookahead.describe_step(self.config, stepper, stepper.position).failure
         self.move_to(stepper.branch, stepper.position if failure is None else failure.step)
 
     def _leave(self) -> None:

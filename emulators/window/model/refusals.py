@@ -5,7 +5,7 @@ from __future__ import annotations
 from emulators.base.time_units import NEVER
 from emulators.simulation.live.obstacles import missing_clock
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.visualization.device_menu import offers
+from emulators.visualization.device_menu import list_offers
 from emulators.window.model.snapshot import Snapshot
 
 _ON_DEVICES = ("crash", "restart", "pause", "resume", "isolate", "move", "timeout")
@@ -38,7 +38,7 @@ def find_refusal(snapshot: Snapshot, kind: str, device: int, serial: int) -> str
 def _of_device(snapshot: Snapshot, kind: str, device: int) -> str:
     if not 0 <= device < len(snapshot.devices):
         return "select a device first"
-    for offer in offers(snapshot.step, device):
+    for offer in list_offers(snapshot.step, device):
         if offer.kind == kind:
             return offer.refusal
     # Pause and Resume share one item of the menu, which is now the other one.

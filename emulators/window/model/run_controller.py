@@ -12,10 +12,10 @@ from msgspec import structs
 
 from emulators.base.device_names import with_names
 from emulators.base.errors import UsageError
-from emulators.export.formats import FORMATS, SLIDES, TEXT_FORMATS, check_path, write
+from emulators.export.formats import FORMATS, SLIDE_FORMATS, TEXT_FORMATS, check_path, write_export
 from emulators.export.repeated_run import run_again
-from emulators.export.run_data import data_of
-from emulators.export.saved_run import left_out_of_watch, save_run, story_of_branch
+from emulators.export.run_data import story_to_data
+from emulators.export.saved_run import build_branch_story, describe_unplayed_bookmarks, save_run
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.load_errors import UnknownAlgorithm
@@ -29,7 +29,7 @@ from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.scenarios.actions import LINK_BASE
 from emulators.stand_ins.output_capture import listening_to_output
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.navigation import Goal, Navigation
@@ -143,7 +143,7 @@ class Walk(Navigation):
         self._report_end()
 
     def _with_names(self, text: str) -> str:
-        return with_names(text, names_of(self.step_at(self.stepper.position).devices))
+        return with_names(text, collect_device_names(self.step_at(self.stepper.position).devices))
 
     def inspect(self, index: int) -> None:
         """Choose the device whose attributes are updated at each step."""
@@ -166,20 +166,25 @@ class Walk(Navigation):
         save_run(self.config, self.stepper, path)
         self.report("saved", path)
         self.report(
-            "noted", "; ".join(filter(None, [f"Saved as {path}", left_out_of_watch(self.stepper)]))
+            "noted",
+            "; ".join(
+                filter(None, [f"Saved as {path}", describe_unplayed_bookmarks(self.stepper)])
+            ),
         )
 
     def export(self, path: str) -> None:
         """Write the present branch as a page, as slides, or in the format of another program."""
         self.rebuild_if_closed()
-        check_path(Path(path), *FORMATS, *SLIDES)
+        check_path(Path(path), *FORMATS, *SLIDE_FORMATS)
         ending, stepper = Path(path).suffix.lower(), self.stepper
-        if ending in SLIDES:
-            self.report("slides_wanted", (story_of_branch(self.config, stepper), Path(path)))
+        if ending in SLIDE_FORMATS:
+            self.report("slides_wanted", (build_branch_story(self.config, stepper), Path(path)))
             return
         if ending == ".html" and stepper.bookmarks.on_branch(stepper.branch):
-            story = story_of_branch(self.config, stepper)
-            data = data_of(story if self.maker.shows_code else structs.replace(story, sources=()))
+            story = build_branch_story(self.config, stepper)
+            data = story_to_data(
+                story if self.maker.shows_code else structs.replace(story, sources=())
+            )
         else:
             data, _ = run_again(
                 config_of_branch(self.config, stepper),
@@ -233,7 +238,7 @@ class Walk(Navigation):
         failure = None
         if path is not None:
             # This describes the last few steps too, so that a failure among them needs no new copy.
-            failure = self.maker.lookahead.step(config, stepper, stepper.position).failure
+            failure = self.maker.lookahead.describe_step(config, stepper, stepper.position).failure
         if step is not None:
             self.go_to(step)
         elif stepper.bookmarks.on_branch(stepper.branch):
@@ -246,7 +251,7 @@ class Walk(Navigation):
 def export_run(data: dict[str, Any], path: Path) -> str:
     """Write the data of a run in the format of a file; return what to tell of that."""
     try:
-        warning = write(data, path)
+        warning = write_export(data, path)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
     return f"Saved, but {warning}" if warning else f"Saved as {path}"

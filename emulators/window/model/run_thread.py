@@ -24,7 +24,7 @@ from emulators.base.source_locations import SourceLocation, is_library_file, loc
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.undo_history import UndoHistory
 from emulators.simulation.call_stacks import frame_of_thread
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import collect_device_names
 from emulators.window.model.answers import answer
 from emulators.window.model.bookmarking import Bookmarking
 from emulators.window.model.comparison import avoid, compare
@@ -280,7 +280,7 @@ class RunThread(QObject):
 
 def _with_edits(snapshot: Snapshot, edits: UndoHistory) -> Snapshot:
     """Return a snapshot that says what Undo and Redo would do."""
-    names = names_of(snapshot.devices)
+    names = collect_device_names(snapshot.devices)
     to_undo = edits.next_undo
     to_redo = edits.next_redo
     return replace(

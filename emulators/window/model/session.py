@@ -21,7 +21,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.visualization.description import DeviceView, EventRow
 from emulators.visualization.history import EventIndex
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Story
 from emulators.window.key_listener import BACK, SPACE, STEP
@@ -212,7 +212,7 @@ class Session(QObject):
 
     def go_to_event(self, row: int) -> None:
         """Move to where an event has just happened."""
-        self.request("go_to", self.history.position(row))
+        self.request("go_to", self.history.get_step_number(row))
 
     def next_of_device(self) -> None:
         """Run to the next event of the selected device."""
@@ -439,9 +439,9 @@ class Session(QObject):
         if len(history.lanes) > len(snapshot.devices):  # another run
             self.history = EventIndex()
             self.history.extend(history.rows)
-        self.history.lane(max(0, len(snapshot.devices) - 1))
+        self.history.ensure_lane(max(0, len(snapshot.devices) - 1))
         self.history.extend(snapshot.events)
-        self.snapshot, self.names = snapshot, names_of(snapshot.devices)
+        self.snapshot, self.names = snapshot, collect_device_names(snapshot.devices)
         picture = replace(snapshot, events=(), branches=(), output="")
         self.miniatures[snapshot.branch] = picture
         if self.selected_row >= len(self.events):

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.visualization.description import DeviceView, EventRow, Light, Step
 from emulators.visualization.landmarks import Landmark
-from emulators.visualization.sentences import named
+from emulators.visualization.sentences import name_device
 from emulators.visualization.story import Caption
 
 
@@ -32,7 +32,7 @@ class MessageInTransit:
     def about(self) -> str:
         """The message in a line."""
         ready = "can be received now" if self.ready else "in transit"
-        source, to = (named(end, self.names).text for end in (self.source, self.destination))
+        source, to = (name_device(end, self.names).text for end in (self.source, self.destination))
         return f"{self.text}, from {source} to {to}, {ready}"
 
 

@@ -16,7 +16,7 @@ from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.visualization.description import EventRow
 from emulators.visualization.failure.chain_focus import focus_on_chain
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import collect_device_names
 from emulators.window.model.refusals import refusals_of_run
 from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
 
@@ -43,7 +43,7 @@ class SnapshotMaker:
     def snapshot(self, config: RunConfig, stepper: Stepper, output: str, slow: bool) -> Snapshot:
         """Return the snapshot of a run at its present position; a `slow` one may go back soon."""
         emulator = stepper.emulator
-        step = self.lookahead.step(config, stepper, stepper.position, hurried=not slow)
+        step = self.lookahead.describe_step(config, stepper, stepper.position, hurried=not slow)
         if step.is_focused and (why := self.chains.get(stepper.branch)):
             step = focus_on_chain(step, self.lookahead.rows, why)
         kept, events = self._new_events(self.lookahead.rows, step.rows)
@@ -51,7 +51,7 @@ class SnapshotMaker:
         if stepper.ended:
             self.ends[stepper.branch.number] = stepper.position
         done = [action for action in stepper.branch.actions if action.step <= stepper.position]
-        names = names_of(step.devices)
+        names = collect_device_names(step.devices)
         return Snapshot(
             step=step,
             round=emulator.number_of_rounds,

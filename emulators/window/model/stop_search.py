@@ -7,7 +7,7 @@ from itertools import count
 
 from emulators.base.device_names import Names
 from emulators.visualization.description import NOBODY
-from emulators.visualization.sentences import named
+from emulators.visualization.sentences import name_device
 from emulators.visualization.step_filter import StepFilter
 
 StopAt = Callable[[int], "int | None"]
@@ -38,7 +38,7 @@ def none_found(stops: StepFilter, names: Names, position: int, forwards: bool) -
     """Return the remark that no step passes a filter; nothing for one that only joins steps."""
     if stops == StepFilter(stops.broadcasts):
         return ""
-    device = "" if stops.device == NOBODY else f" of {named(stops.device, names).text}"
+    device = "" if stops.device == NOBODY else f" of {name_device(stops.device, names).text}"
     what = (
         ("change" if stops.changes else "step") + device + f" with {stops.type}" * bool(stops.type)
     )

@@ -10,11 +10,11 @@ from PyQt6.QtCore import QObject, Qt, QTimer
 
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
-from emulators.export.formats import FORMATS, SLIDES, check_path
-from emulators.export.run_data import data_of
+from emulators.export.formats import FORMATS, SLIDE_FORMATS, check_path
+from emulators.export.run_data import story_to_data
 from emulators.visualization.history import EventIndex
-from emulators.visualization.landmarks import landmarks_of
-from emulators.visualization.sentences import names_of
+from emulators.visualization.landmarks import find_landmarks
+from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Caption, Story
 from emulators.window.model.run_controller import export_run
@@ -46,7 +46,9 @@ class StoryPlayer(QObject):
                 before = sum(step == caption.step for step, _ in self._captions)
                 self._captions[caption.step, before] = caption, is_answered
         self._moment: Moment = (story.start, 0)
-        self._landmarks = tuple(landmarks_of(story.rows, names_of(story.steps[-1].devices)))
+        self._landmarks = tuple(
+            find_landmarks(story.rows, collect_device_names(story.steps[-1].devices))
+        )
         self._stops = StepFilter()
         self._history = EventIndex()
         self._shows_code = True
@@ -156,12 +158,12 @@ class StoryPlayer(QObject):
 
     def export(self, path: str) -> None:
         """Write the story as a page, as slides, or in the format of another program."""
-        check_path(Path(path), *FORMATS, *SLIDES)
-        if Path(path).suffix.lower() in SLIDES:
+        check_path(Path(path), *FORMATS, *SLIDE_FORMATS)
+        if Path(path).suffix.lower() in SLIDE_FORMATS:
             self.reported.emit("slides_wanted", (self._story, Path(path)))
         else:
             story = self._story if self._shows_code else replace(self._story, sources=())
-            self.reported.emit("noted", export_run(data_of(story), Path(path)))
+            self.reported.emit("noted", export_run(story_to_data(story), Path(path)))
 
     def _play(self) -> None:
         self._moment = self._single(forwards=True)
@@ -200,7 +202,7 @@ class StoryPlayer(QObject):
         self.go_to(found)
         if step.event < 0 and abs(found - position) != 1:
             self.reported.emit(
-                "noted", none_found(stops, names_of(step.devices), position, forwards)
+                "noted", none_found(stops, collect_device_names(step.devices), position, forwards)
             )
 
     def _go(self, moment: Moment) -> None:
@@ -211,11 +213,11 @@ class StoryPlayer(QObject):
     def _show(self) -> None:
         story, history, step = self._story, self._history, self._steps[self._moment[0]]
         history.truncate(step.rows)
-        kept, names = len(history), names_of(step.devices)
+        kept, names = len(history), collect_device_names(step.devices)
         history.extend(story.rows[kept : step.rows])
         waiting = tuple(
             MessageInTransit(row.message, row.source, row.destination, row.text, False, names)
-            for row in history.in_transit()
+            for row in history.list_sends_in_transit()
             if row.source is not None and row.destination is not None
         )
         caption, is_answered = self._captions.get(self._moment, (None, False))

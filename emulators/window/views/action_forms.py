@@ -17,8 +17,8 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.visualization.description import RequestView
-from emulators.visualization.device_menu import with_values
-from emulators.visualization.sentences import named
+from emulators.visualization.device_menu import build_request_offer
+from emulators.visualization.sentences import name_device
 from emulators.window.model.session import NONE, Session
 from emulators.window.widgets.basic import FlatButton, describe_widget
 
@@ -101,13 +101,15 @@ class RequestForm(ActionForm):
 
     def __init__(self, session: Session, request: RequestView, parent: QWidget) -> None:
         fields = dict(zip(request.fields, request.values, strict=True))
-        title = f"Request to {named(request.device, session.names).text}"
+        title = f"Request to {name_device(request.device, session.names).text}"
         super().__init__(session, title, fields, verb_of(request), parent)
         self._request = request
 
     def line(self) -> str:
         """Return the request with the values of the fields."""
-        return with_values(self._request, [field.text().strip() for field in self.fields]).line
+        return build_request_offer(
+            self._request, [field.text().strip() for field in self.fields]
+        ).line
 
 
 class PartitionForm(ActionForm):
@@ -130,7 +132,7 @@ class PartitionForm(ActionForm):
         self._light(first)
 
     def _button(self, index: int) -> FlatButton:
-        name = named(index, self.session.names).text
+        name = name_device(index, self.session.names).text
         text = name if str(index) in name.split() else f"{index}: {name}"
         button = FlatButton(text, "Cut this device off, or leave it with the others", self)
         button.setAutoDefault(False)

@@ -6,14 +6,14 @@ from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
 from emulators.visualization.description import DeviceView, EventRow, Step
-from emulators.visualization.diagram.background import strip
-from emulators.visualization.diagram.columns import column_of
-from emulators.visualization.diagram.grid import Viewport, grid_of
-from emulators.visualization.diagram.labels import wrapped
-from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.diagram.background import draw_strip
+from emulators.visualization.diagram.columns import position_to_column
+from emulators.visualization.diagram.grid import Viewport, build_grid
+from emulators.visualization.diagram.layout import Diagram, DiagramChoices
+from emulators.visualization.diagram.line_breaking import wrap_lines
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import EventIndex
-from emulators.visualization.sentences import words_of
+from emulators.visualization.sentences import format_event_row
 from emulators.visualization.shapes import Box
 
 _COLUMNS_BEFORE = 1
@@ -39,16 +39,18 @@ class BranchComparison:
         """Return the title and the diagram of each branch from the top, each with its height."""
         shared = self._shared
         columns = (
-            column_of(history.columns.positions[min(shared, len(history) - 1)])
+            position_to_column(history.columns.positions[min(shared, len(history) - 1)])
             for _, history in self._branches
             if len(history)
         )
         first = max(0, min(columns, default=0) - _COLUMNS_BEFORE)
         viewport = Viewport(width, height / len(self._branches) - _TITLE, first)
         for name, history in self._branches:
-            difference = words_of(history.rows[shared]) if shared < len(history) else "ends here"
-            title = wrapped(f"{name}: {difference}", width - 2, 1)
-            yield list(strip(title, Box(0.4, 0.1, width - 0.8, _TITLE - 0.1))), _TITLE
+            difference = (
+                format_event_row(history.rows[shared]) if shared < len(history) else "ends here"
+            )
+            title = wrap_lines(f"{name}: {difference}", width - 2, 1)
+            yield list(draw_strip(title, Box(0.4, 0.1, width - 0.8, _TITLE - 0.1))), _TITLE
             step = Step(0, len(history), min(shared, len(history) - 1), devices=self._devices)
-            grid = grid_of(history, step, viewport)
-            yield Diagram(history, step, grid, Choices()).shapes, viewport.height
+            grid = build_grid(history, step, viewport)
+            yield Diagram(history, step, grid, DiagramChoices()).shapes, viewport.height

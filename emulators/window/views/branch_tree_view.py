@@ -24,7 +24,7 @@ from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.layout import NetworkPicture
 from emulators.visualization.network.link_layout import Flight
 from emulators.visualization.network.links import Pill
-from emulators.visualization.sentences import words_of
+from emulators.visualization.sentences import format_event_row
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import BranchView, Snapshot
 from emulators.window.views.network_canvas import paint_pieces
@@ -207,7 +207,7 @@ class HistoryView(QWidget):
 
 
 def _words(event: EventRow | None) -> str:
-    return "" if event is None else f"{event.row}  {words_of(event)}"
+    return "" if event is None else f"{event.row}  {format_event_row(event)}"
 
 
 def miniature(snapshot: Snapshot, theme: Theme, font: QFont, size: QSize = _MINIATURE) -> QPixmap:
@@ -231,7 +231,9 @@ def align_events(left: Sequence[EventRow], right: Sequence[EventRow]) -> list[Pa
 
     Equal is all but the time and the number of the message.
     """
-    a, b = ([(row.kind, row.device, words_of(row)) for row in rows] for rows in (left, right))
+    a, b = (
+        [(row.kind, row.device, format_event_row(row)) for row in rows] for rows in (left, right)
+    )
     same = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], zip(a, b, strict=False)))
     until = same + _MOST_ALIGNED
     pairs: list[Pair] = list(zip(left[:same], right, strict=False))

@@ -12,8 +12,8 @@ from PyQt6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 
 from emulators.properties import subjects
 from emulators.visualization.description import DeviceView, RequestView
-from emulators.visualization.device_menu import Offer, offers
-from emulators.visualization.sentences import named
+from emulators.visualization.device_menu import Offer, list_offers
+from emulators.visualization.sentences import name_device
 from emulators.visualization.why_questions.question_parser import make_mark_subject
 from emulators.window.model.session import Session
 from emulators.window.views.action_forms import PartitionForm, RequestForm, verb_of
@@ -27,11 +27,13 @@ def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
     """Return the menu of a device, headed by its name: requests, timeout, faults and questions."""
     menu, index = QMenu(parent), view.index
     menu.setFont(parent.font())
-    name = named(index, session.names).text
+    name = name_device(index, session.names).text
     menu.setTitle(_plain(name))
     menu.addAction(_heading(name[:1].upper() + name[1:], session.theme.device(index), menu))
     if session.story is None and session.snapshot is not None:
-        for _, group in groupby(offers(session.snapshot.step, index), lambda offer: offer.group):
+        for _, group in groupby(
+            list_offers(session.snapshot.step, index), lambda offer: offer.group
+        ):
             for offer in group:
                 _add_offer(menu, session, offer, parent)
             menu.addSeparator()

@@ -19,7 +19,7 @@ from PyQt6.QtWidgets import QVBoxLayout, QWidget
 from emulators.base.outcomes import BAD
 from emulators.visualization.description import KeyMoment, Part, Sentence, Step
 from emulators.visualization.failure.wording import is_failure_step, promote_failure_to_headline
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.story import Caption
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
@@ -94,7 +94,7 @@ class Headline(QWidget):
     @property
     def text(self) -> str:
         """The sentence of the step as plain text."""
-        return plain(self._sentence)
+        return to_plain_text(self._sentence)
 
     @property
     def caption(self) -> str:
@@ -277,7 +277,7 @@ class Headline(QWidget):
         self.setFixedHeight(ceil(max(usual_height + _PADDING, bottom + self._editor_height)))
 
         self.setAccessibleDescription(self.spoken_text)
-        self.setToolTip(as_tooltip("\n".join(map(plain, headline_text.notes_of(step)))))
+        self.setToolTip(as_tooltip("\n".join(map(to_plain_text, headline_text.notes_of(step)))))
 
     def _place_lead_and_note(self, room: float) -> float:
         """Center the large sentence and the small line in a height, and return where they end."""

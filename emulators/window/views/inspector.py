@@ -10,7 +10,7 @@ from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 from emulators.base.device_names import capitalize_first, device_name
 from emulators.visualization.description import NOBODY, Place
 from emulators.visualization.failure.wording import find_raising_device
-from emulators.visualization.sentences import named
+from emulators.visualization.sentences import name_device
 from emulators.visualization.story import Story
 from emulators.window.model.session import NONE, Session
 from emulators.window.views.code_view import CodeView, HiddenCode, hidden_code_note
@@ -186,7 +186,9 @@ class Inspector(QWidget):
             f"<p><b>{title} ({len(messages)})</b>"
             + "".join(
                 "<br>"
-                + link(str(serial), html.escape(f"{text} {way} {named(other, names).text}"), ink)
+                + link(
+                    str(serial), html.escape(f"{text} {way} {name_device(other, names).text}"), ink
+                )
                 for serial, text, way, other in messages[: -_MOST_MESSAGES - 1 : -1]
             )
             for title, messages in found.items()

@@ -16,7 +16,7 @@ from PyQt6.QtWidgets import QApplication, QStyle, QWidget
 from emulators.base.time_units import ROUND
 from emulators.visualization.description import Step
 from emulators.visualization.drawing import Shape
-from emulators.visualization.history import lanes_at
+from emulators.visualization.history import find_lane_order
 from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.device_picture import DevicePicture
 from emulators.visualization.network.font_size import FontSizeChooser
@@ -109,7 +109,7 @@ class NetworkCanvas(QWidget):
         snapshot = self._session.snapshot
         if snapshot is None:
             return
-        lanes = lanes_at(self._session.history.partitions, snapshot.step.rows - 1)
+        lanes = find_lane_order(self._session.history.partitions, snapshot.step.rows - 1)
         allows_table = self._card_width is not None and self.layout_name == LAYOUTS[0]
         self.lane_board = self._lane_boards.build(snapshot.step, lanes) if allows_table else None
         self._traffic = None
@@ -151,7 +151,7 @@ class NetworkCanvas(QWidget):
         session = self._session
         step = snapshot.step
         rows = session.events
-        flying = session.history.in_transit()
+        flying = session.history.list_sends_in_transit()
         count = len(step.devices)
         if self.layout_name != LAYOUTS[0]:
             places = compute_positions(count, self.layout_name)
@@ -202,12 +202,12 @@ class NetworkCanvas(QWidget):
         """Return the messages in transit, and those that have just been lost."""
         history = self._session.history
         waiting = {message.serial: message for message in snapshot.waiting}
-        for row in history.in_transit():
+        for row in history.list_sends_in_transit():
             if message := waiting.get(row.message):
                 yield Journey(row, message.sent, message.arrives)
         since = snapshot.step.time - ROUND
         for row in takewhile(lambda row: row.time >= since, reversed(history.rows)):
-            if row.kind == "lose" and (origin := history.origin(row)) is not None:
+            if row.kind == "lose" and (origin := history.find_send_row(row)) is not None:
                 send = history.rows[origin]
                 yield Journey(send, send.time, send.time + ROUND, is_lost=True)
 

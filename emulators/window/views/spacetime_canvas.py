@@ -15,14 +15,14 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QAbstractScrollArea, QFrame, QScrollBar, QWidget
 
-from emulators.visualization.causes import device_of_step, relation_to
+from emulators.visualization.causes import build_relation_lookup, find_acting_device
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.diagram.axis import MAX_ZOOM, ScrollingAxis
-from emulators.visualization.diagram.grid import Grid, Viewport, focus_of, grid_of
-from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.diagram.grid import Grid, Viewport, build_grid, find_failure_focus
+from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.history import EventIndex
 from emulators.visualization.network.layout import choose_font_size
-from emulators.visualization.sentences import names_of, words_of
+from emulators.visualization.sentences import collect_device_names, format_event_row
 from emulators.window.views.branch_comparison import BranchComparison
 from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.painting import CachedLayer, paint
@@ -100,16 +100,16 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         if (snapshot.branch, snapshot.position) != self._compared_at:
             self._comparison = None
         self._is_scrolled = False
-        if self._is_unfolded and not focus_of(snapshot.step):
+        if self._is_unfolded and not find_failure_focus(snapshot.step):
             self._is_unfolded = False
             self.follow = True
-        self._relation = relation_to(self._history, self._session.selected_row)
+        self._relation = build_relation_lookup(self._history, self._session.selected_row)
         self._set_range()
 
     def _selected(self, row: int) -> None:
-        self._relation = relation_to(self._history, row)
-        if row >= 0 and not self.grid().axis.has(row):
-            self._is_unfolded = bool(focus_of(self._step))
+        self._relation = build_relation_lookup(self._history, row)
+        if row >= 0 and not self.grid().axis.is_in_view(row):
+            self._is_unfolded = bool(find_failure_focus(self._step))
             self._set_range()
             self._bring_into_sight(row)
         self.setAccessibleDescription(self.event_text(row) if row >= 0 else _ABOUT)
@@ -140,7 +140,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         height = self.surface.height() / em
         lane_ys = {lane: y / em for lane, y in (self._lane_ys or {}).items()}
         viewport = Viewport(width, height, first, self._zoom, self._is_unfolded, lane_ys)
-        return grid_of(self._history, self._step, viewport, self._session.selected_device)
+        return build_grid(self._history, self._step, viewport, self._session.selected_device)
 
     @property
     def _first(self) -> float:
@@ -153,8 +153,8 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         bar = self._across
         axis = self._grid(None).axis
         if isinstance(axis, ScrollingAxis):
-            self._column_pixels = self.em * axis.column
-            bar.setRange(0, round(axis.max_first * self._column_pixels))
+            self._column_pixels = self.em * axis.column_width
+            bar.setRange(0, round(axis.max_first_column * self._column_pixels))
             bar.setValue(round(first * self._column_pixels))
         bar.setPageStep(max(1, self.surface.width()))
         self.set_follow(follow)
@@ -168,13 +168,13 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         axis = self.grid().axis
         if isinstance(axis, ScrollingAxis):
             self._is_scrolled = True
-            self._across.setValue(round(axis.first * self._column_pixels + pixels))
+            self._across.setValue(round(axis.first_column * self._column_pixels + pixels))
             self._repaint()
 
     def _bring_into_sight(self, row: int) -> None:
         grid = self.grid()
-        if not grid.axis.has(row):
-            self._scroll(self.em * (grid.x(row) - (grid.left + grid.width) / 2))
+        if not grid.axis.is_in_view(row):
+            self._scroll(self.em * (grid.row_to_x(row) - (grid.left + grid.width) / 2))
 
     # -- zooming
 
@@ -189,7 +189,9 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         stays_at_end = self.follow and x is None
         self._set_zoom(self._zoom * factor)
         if not stays_at_end:
-            self._scroll(self.em * (self.grid().axis.x(axis.position(place)) - place))
+            self._scroll(
+                self.em * (self.grid().axis.position_to_x(axis.x_to_position(place)) - place)
+            )
 
     def show_all(self) -> None:
         """Unfold a failure; else zoom until the whole run just fits, or go back from there."""
@@ -197,7 +199,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         if not isinstance(axis, ScrollingAxis):
             self._toggle_fold()
             return
-        whole = min(MAX_ZOOM, max(_MIN_ZOOM, self._zoom * axis.zoom_to_fit()))
+        whole = min(MAX_ZOOM, max(_MIN_ZOOM, self._zoom * axis.compute_zoom_to_fit()))
         if math.isclose(self._zoom, whole):
             self._is_unfolded = False
             self.follow = True
@@ -206,7 +208,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
 
     def _toggle_fold(self) -> None:
         """Go from the focus of a failure to the whole diagram at that place, or back."""
-        if focus := focus_of(self._step):
+        if focus := find_failure_focus(self._step):
             self._is_unfolded = not self._is_unfolded
             self.follow = True
             self._set_range()
@@ -255,7 +257,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
     # -- painting
 
     def _clock(self, row: int) -> str:
-        clock = self._history.clock(self._show, row)
+        clock = self._history.compute_clock(self._show, row)
         if self._show == "vector" and clock:
             return " ".join(str(clock.get(device, 0)) for device in range(len(self._history.lanes)))
         return str(clock or "")
@@ -282,7 +284,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
     def _paint_run(self, painter: QPainter) -> None:
         session = self._session
         is_short = self._show == "lamport" or len(self._history.lanes) <= MOST_IN_VECTOR
-        choices = Choices(
+        choices = DiagramChoices(
             session.selected_device,
             session.selected_row,
             session.step_filter.broadcasts,
@@ -329,7 +331,8 @@ class SpaceTimeCanvas(QAbstractScrollArea):
     def event_text(self, row: int) -> str:
         """Return an event as text, with its time and logical clocks."""
         event = self._history.rows[row]
-        text = f"{words_of(event, names_of(self._step.devices))}, {event.time / 1_000_000:.3f} s"
-        if device_of_step(self._history, row) is not None:
-            text += f"\nLamport clock {self._history.clock('lamport', row)}"
+        sentence = format_event_row(event, collect_device_names(self._step.devices))
+        text = f"{sentence}, {event.time / 1_000_000:.3f} s"
+        if find_acting_device(self._history, row) is not None:
+            text += f"\nLamport clock {self._history.compute_clock('lamport', row)}"
         return text

@@ -15,8 +15,8 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QApplication, QToolTip, QWidget
 
-from emulators.visualization.causes import device_of_step
-from emulators.visualization.history import FLYING, LOST, NOBODY
+from emulators.visualization.causes import find_acting_device
+from emulators.visualization.history import IN_TRANSIT, LOST, UNDELIVERABLE
 from emulators.visualization.shapes import Box, Point
 from emulators.window.views.device_menu import device_menu
 from emulators.window.views.message_menu import message_menu
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 __all__ = ["CLOCKS", "SpaceTimeView"]
 
-_FATES = {FLYING: "in transit", LOST: "lost", NOBODY: "addressed to nobody"}
+_FATES = {IN_TRANSIT: "in transit", LOST: "lost", UNDELIVERABLE: "addressed to nobody"}
 _DRAG = 5
 
 
@@ -59,7 +59,7 @@ class SpaceTimeView(SpaceTimeCanvas):
         lines = [self.event_text(self._chosen_of(rows))] if rows else []
         if len(rows) > 1:
             lines.append(f"One of {len(rows)} events here; each click selects the next")
-        line = None if self.picture is None else self.picture.line_at(self._point(place))
+        line = None if self.picture is None else self.picture.find_line_at(self._point(place))
         if line is not None and rows == [line.arrow.start] and line.fate in _FATES:
             lines.append(_FATES[line.fate])
         if self._in_transit_at(place):
@@ -72,7 +72,7 @@ class SpaceTimeView(SpaceTimeCanvas):
         return Point(place.x() / self.em, place.y() / self.em)
 
     def _rows_at(self, place: QPointF) -> list[int]:
-        rows = [] if self.picture is None else self.picture.rows_at(self._point(place))
+        rows = [] if self.picture is None else self.picture.find_rows_at(self._point(place))
         return [row for row in rows if row < len(self._history)]
 
     def _chosen_of(self, rows: Sequence[int]) -> int:
@@ -82,7 +82,11 @@ class SpaceTimeView(SpaceTimeCanvas):
 
     def _in_transit_at(self, place: QPointF) -> list[MessageInTransit]:
         """Return the messages in transit whose heads are at a position."""
-        serials = [] if self.picture is None else self.picture.in_transit_at(self._point(place))
+        serials = (
+            []
+            if self.picture is None
+            else self.picture.find_messages_in_transit_at(self._point(place))
+        )
         return self._in_transit(serials)
 
     def _in_transit(self, serials: Sequence[int]) -> list[MessageInTransit]:
@@ -94,7 +98,7 @@ class SpaceTimeView(SpaceTimeCanvas):
     def _message_at(self, place: QPointF) -> int:
         """Return the number of the message about which a click asks why, or 0."""
         picture = self.picture if self._session.story is None else None
-        return 0 if picture is None else picture.message_at(self._point(place))
+        return 0 if picture is None else picture.find_message_at(self._point(place))
 
     # -- hands
 
@@ -117,7 +121,7 @@ class SpaceTimeView(SpaceTimeCanvas):
             index = session.selected_device
             messages = self._in_transit([session.selected_message])
         else:
-            index = self.grid().device(self._point(place).y)
+            index = self.grid().y_to_device(self._point(place).y)
             messages = self._in_transit_at(place) or self._in_transit([self._message_at(place)])
         if messages:
             self._open_message_menu(messages, event.globalPos())
@@ -140,8 +144,8 @@ class SpaceTimeView(SpaceTimeCanvas):
         elif x >= grid.left:
             self._pressed = event.position()
             self._panned = False
-        elif grid.device(y) >= 0:
-            self._session.select_device(grid.device(y))
+        elif grid.y_to_device(y) >= 0:
+            self._session.select_device(grid.y_to_device(y))
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Scroll the diagram while it is dragged; else show where a click asks why."""
@@ -243,10 +247,10 @@ class SpaceTimeView(SpaceTimeCanvas):
         """Select the event of the next device that is closest to the selected one."""
         lanes = self._history.lanes
         row = self._session.selected_row
-        here = device_of_step(self._history, row) if row >= 0 else None
+        here = find_acting_device(self._history, row) if row >= 0 else None
         device = (-1 if step > 0 else len(lanes)) if here is None else here
         positions = self._history.columns.positions
-        position = positions[row] if row >= 0 else self.grid().axis.first
+        position = positions[row] if row >= 0 else self.grid().axis.first_column
         device += step
         while 0 <= device < len(lanes):
             rows = lanes[device]

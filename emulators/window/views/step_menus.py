@@ -10,7 +10,7 @@ from PyQt6.QtGui import QAction
 from PyQt6.QtWidgets import QMenu
 
 from emulators.visualization.description import NOBODY
-from emulators.visualization.sentences import named
+from emulators.visualization.sentences import name_device
 from emulators.visualization.step_filter import StepFilter
 from emulators.window.actions import Actions
 from emulators.window.model.playback import IN_STEPS, IN_TIME
@@ -70,7 +70,7 @@ class FilterMenu(QMenu):
         indices = {*range(min(count, _MAX_LISTED_DEVICES)), session.selected_device, chosen.device}
         by_device = {"All devices": chosen._replace(device=NOBODY)}
         for index in sorted(indices - {NOBODY}):
-            by_device[named(index, session.names).text] = chosen._replace(device=index)
+            by_device[name_device(index, session.names).text] = chosen._replace(device=index)
         by_type = {"All types": chosen._replace(type="")}
         for name in sorted({*self._known_types(), chosen.type} - {""}):
             by_type[name] = chosen._replace(type=name)
@@ -96,7 +96,7 @@ def describe_filter(session: Session) -> str:
     chosen = session.step_filter
     subjects = []
     if chosen.device != NOBODY:
-        subjects.append(named(chosen.device, session.names).text)
+        subjects.append(name_device(chosen.device, session.names).text)
     if chosen.type:
         subjects.append(chosen.type)
     phrases = []

@@ -22,7 +22,7 @@ from PyQt6.QtWidgets import QComboBox, QHBoxLayout, QLabel, QVBoxLayout, QWidget
 
 from emulators.base.time_units import seconds
 from emulators.visualization.description import DeviceView, EventRow
-from emulators.visualization.sentences import words_of
+from emulators.visualization.sentences import format_event_row
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.views.open_questions import has_pending_question
@@ -136,7 +136,7 @@ class EventTable(TextTable):
     def cells(self, item: int) -> tuple[str, ...]:
         """Return the texts for an event."""
         event = self.session.events[item]
-        words = words_of(event, self.session.names)
+        words = format_event_row(event, self.session.names)
         is_unsaid = event.by_person and not event.begins_step  # "You ask …" says it
         if is_unsaid:
             words += " (by you)"
@@ -182,7 +182,7 @@ class EventFilter(QSortFilterProxyModel):
             return False
         if self._type and self._type not in (event.kind, event.type):
             return False
-        words = words_of(event, self._table.session.names) if self._text else ""
+        words = format_event_row(event, self._table.session.names) if self._text else ""
         return self._text in f"{event.type} {words}".casefold()
 
 

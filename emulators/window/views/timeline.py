@@ -10,7 +10,7 @@ from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSlider, QToolTip, QWidget
 
 from emulators.base.device_names import Names, device_name, with_names
 from emulators.visualization.landmarks import ACTION, FAULT, INSIDE, REPAIR
-from emulators.visualization.slider_labels import Label, placed
+from emulators.visualization.slider_labels import SliderLabel, place_slider_labels
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.headline_text import STAR, clock_of
@@ -70,7 +70,7 @@ class Timeline(QSlider):
         self.setMouseTracking(True)
         self._laid_out: object = None
         self._pins: list[_Pin] = []
-        self._labels: list[Label] = []
+        self._labels: list[SliderLabel] = []
         self._fit()
 
     def _fit(self) -> None:
@@ -86,7 +86,7 @@ class Timeline(QSlider):
         self._lay_out()
         return {pin.step: pin.ink for pin in sorted(self._pins, key=lambda pin: pin.sign == STAR)}
 
-    def labels(self) -> list[Label]:
+    def labels(self) -> list[SliderLabel]:
         """Return the labels above the line, from left to right."""
         self._lay_out()
         return self._labels
@@ -118,14 +118,14 @@ class Timeline(QSlider):
         self._pins = _bookmark_pins(snapshot, tells_all=last_told > snapshot.position)
         self._pins += _landmark_pins(snapshot, last_told, self._session.names)
         metrics = QFontMetricsF(self.font())
-        self._labels = placed(
+        self._labels = place_slider_labels(
             self._wishes(),
             lambda text: metrics.horizontalAdvance(text) + 0.8 * metrics.height(),
             self.width(),
             _REACH * metrics.height(),
         )
 
-    def _wishes(self) -> list[Label]:
+    def _wishes(self) -> list[SliderLabel]:
         """Return the labels that are wanted, the most important first."""
         pins = list(enumerate(self._pins))
         stars = [(number, pin) for number, pin in pins if pin.sign == STAR][: 2 * _MOST_LABELLED]
@@ -143,7 +143,9 @@ class Timeline(QSlider):
         for number, text in texts:
             pin = self._pins[number]
             if len(text) <= _LONGEST:
-                wishes.append(Label(number, self.x_of(pin.step), f"{pin.sign} {text}".strip()))
+                wishes.append(
+                    SliderLabel(number, self.x_of(pin.step), f"{pin.sign} {text}".strip())
+                )
         return wishes
 
     @property
@@ -180,7 +182,7 @@ class Timeline(QSlider):
                 painter.setPen(pen(color(theme.on_color), 2))
                 draw_cross(painter, center, 0.36 * _KNOB)
 
-    def _paint_label(self, painter: QPainter, label: Label, tick: float) -> None:
+    def _paint_label(self, painter: QPainter, label: SliderLabel, tick: float) -> None:
         """Paint a label; one that had to stand aside has a line to its tick."""
         ink = color(getattr(self._session.theme, self._pins[label.number].ink))
         area = QRectF(label.left, 0, label.width, self.fontMetrics().height())

@@ -14,7 +14,7 @@ from emulators.runs.stepping.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.stand_ins.output_capture import capture_output
-from emulators.visualization.lookahead import result_so_far
+from emulators.visualization.lookahead import build_current_result
 from tests.running import SOLUTIONS
 
 SCRATCH = "a folder of the test"
@@ -33,7 +33,7 @@ class Played(NamedTuple):
     @property
     def verdict(self) -> RunVerdict:
         config = config_of_branch(self.config, self.stepper)
-        return verdict_of(result_so_far(config, self.stepper.emulator))
+        return verdict_of(build_current_result(config, self.stepper.emulator))
 
     def sent(self, name: str) -> int:
         """Return how many messages of a class have been sent."""

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 import pytest
 
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.sentences import words_of
+from emulators.visualization.sentences import format_event_row
 from lectures.lecture20_eventual_consistency.contents import contents
 from tests.exercises.workloads.test_lectures_13_to_20 import OTHER_STYLES, SET, play
 from tests.running import SOLUTIONS
@@ -67,8 +67,10 @@ def test_a_data_type_may_say_itself_what_it_shows():
 def test_an_operation_is_told_in_the_words_of_its_lecture():
     with play(SET, "live; isolate 0; request 0 add '{tea}'; wait") as run:
         lookahead = Lookahead()
-        lookahead.step(run.config, run.stepper, run.stepper.position)
-        told = [words_of(row) for row in lookahead.rows if row.kind in ("invoke", "respond")]
+        lookahead.describe_step(run.config, run.stepper, run.stepper.position)
+        told = [
+            format_event_row(row) for row in lookahead.rows if row.kind in ("invoke", "respond")
+        ]
         lookahead.close()
     assert told == ["Device 0 adds {tea}", "Device 0 has added {tea} and shows {{tea}}"]
 

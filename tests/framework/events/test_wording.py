@@ -13,7 +13,7 @@ from emulators.events.wording import WORDINGS
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.visualization.description import EventRow
-from emulators.visualization.sentences import deed_of
+from emulators.visualization.sentences import format_user_action
 from tests.framework.command_line import ROOT
 
 NAMES = {0: "server 0", 1: "server 1", 2: "server 2", 3: "client 3"}
@@ -102,5 +102,9 @@ def test_the_player_labels_the_actions_of_a_user_as_the_table_does():
     in_player = {kind: kind for kind in re.findall(r'(?<!: )"(\w+)"', declaration)}
     in_player |= dict(re.findall(r'(\w+): "([\w ]+)"', declaration))
     rows = [EventRow(0, kind, 0, 0, by_person=True) for kind in EVENT_KINDS if kind != "request"]
-    labels = {row.kind: deed_of(row).removeprefix("you: ") for row in rows if deed_of(row)}
+    labels = {
+        row.kind: format_user_action(row).removeprefix("you: ")
+        for row in rows
+        if format_user_action(row)
+    }
     assert in_player == labels

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.cli.handlers.watch import config_of_watched
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.export.captioned_run import captioned_run, recording_of
+from emulators.export.captioned_run import load_captioned_run, record_captioned_run
 from emulators.export.watch_file import read_watch_file
 from tests.framework.command_line import command, refusal
 
@@ -18,7 +18,7 @@ WITH_A_PROGRAM = [number for number in BUILTIN_COURSE if BUILTIN_COURSE[number].
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("number", WITH_A_PROGRAM)
 def test_every_lecture_has_a_run_with_captions_and_a_question_but_no_solution(number):
-    story = captioned_run(BUILTIN_COURSE[number])
+    story = load_captioned_run(BUILTIN_COURSE[number])
     assert 8 <= len(story.captions) <= 14
     assert any(caption.answer for caption in story.captions)
     views = {view for step in story.steps for view in step.devices}
@@ -39,7 +39,9 @@ def test_a_stored_run_is_what_the_solution_does_today(number):
     """If it is not: exercise_runner.py watch --lecture N --record"""
     path, stored = BUILTIN_COURSE.captioned_run_paths(number)
     watched = read_watch_file(path)
-    again = recording_of(config_of_watched(BUILTIN_COURSE[number], watched, path), watched, path)
+    again = record_captioned_run(
+        config_of_watched(BUILTIN_COURSE[number], watched, path), watched, path
+    )
     assert json.loads(again)["story"]["pool"] == json.loads(stored.read_bytes())["story"]["pool"]
 
 

@@ -4,10 +4,11 @@ import pytest
 
 from emulators.base.errors import Failure, Unresponsive
 from emulators.events.model import EVENT_KINDS
-from emulators.export.event_table import event_table
-from emulators.export.formats import recorded_data, write
+from emulators.export.event_table import build_event_table
+from emulators.export.formats import write_export
 from emulators.export.frozen_text import FrozenTexts
-from emulators.export.text_formats import sentence
+from emulators.export.repeated_run import load_recorded_data
+from emulators.export.text_formats import format_table_event
 from emulators.MessageStub import MessageStub
 from emulators.visualization.description import EventRow
 from tests.framework.command_line import command, write_exercise
@@ -32,8 +33,8 @@ def exported(*events):
         route = {"message": subject[1], "source": 0, "destination": 1} if is_message else {}
         rows.append(EventRow(len(rows), row_kind, 0, device, text="for people", **route))
     rows = list(texts.reword(rows))
-    table = event_table(rows, devices=2)
-    return rows[-1].text, sentence(table, table["events"][-1])
+    table = build_event_table(rows, devices=2)
+    return rows[-1].text, format_table_event(table, table["events"][-1])
 
 
 VOTE = envelope(value=5)
@@ -154,8 +155,8 @@ def test_the_command_and_a_script_write_the_frozen_text(tmp_path, suffix, line):
     command(*options, "--algorithm", "Bidder", "--record", recording)
 
     command("export", recording, *options[:2], "--to", by_command)
-    data, _ = recorded_data(recording, tmp_path)
-    write(data, by_script)
+    data, _ = load_recorded_data(recording, tmp_path)
+    write_export(data, by_script)
 
     assert line in by_command.read_text("utf-8")
     assert by_script.read_bytes() == by_command.read_bytes()

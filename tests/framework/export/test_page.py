@@ -171,7 +171,7 @@ def test_a_page_that_finds_no_room_costs_no_results(monkeypatch):
     def full(data, path):
         raise OSError(28, "No space left on device")
 
-    monkeypatch.setattr("emulators.export.formats.write", full)
+    monkeypatch.setattr("emulators.export.formats.write_export", full)
     ran = command("--lecture", 0, "--algorithm", "PingPong", "--html", "run.html")
     assert (ran.status, "got 2 of 2 pongs" in ran.out) == (1, True)
     assert ran.err == "run.html could not be written: No space left on device\n"

@@ -7,9 +7,9 @@ from contextlib import closing
 import pytest
 
 from emulators.api.scripts import RunConfig, in_steps, save_run
-from emulators.export.saved_run import story_of_file
+from emulators.export.saved_run import load_story
 from emulators.runs.run import open_recording
-from emulators.visualization.slider_labels import Label, placed
+from emulators.visualization.slider_labels import SliderLabel, place_slider_labels
 from tests.framework.command_line import command, refusal
 
 PROGRAM = """
@@ -62,7 +62,7 @@ def test_saving_after_going_back_keeps_the_whole_branch(run, tmp_path):
     run[1].finish()
     run[1].go_to(1)
     save_run(*run, tmp_path / "run.jsonl")
-    story = story_of_file(tmp_path / "run.jsonl")
+    story = load_story(tmp_path / "run.jsonl")
     assert ([caption.step for caption in story.captions], story.steps[-1].is_end) == ([2, 6], True)
 
 
@@ -93,14 +93,14 @@ def test_a_saved_run_is_watched_without_its_program(saved, tmp_path):
 def test_what_was_shown_is_saved_even_if_the_file_has_changed_since(run, tmp_path):
     (tmp_path / "exercise1.py").write_text("def broken(:")
     save_run(*run, tmp_path / "run.jsonl")
-    assert len(story_of_file(tmp_path / "run.jsonl").captions) == 2
+    assert len(load_story(tmp_path / "run.jsonl").captions) == 2
 
 
 def test_the_last_step_of_a_recording_that_stops_midway_shows_its_effect(tmp_path):
     config, stepper = in_steps(RunConfig(0, "PingPong", "stepping", 3, seed=1))
     stepper.run_until(lambda event: event.kind == "receive" and event.device == 0)
     save_run(config, stepper, tmp_path / "run.jsonl")
-    last = story_of_file(tmp_path / "run.jsonl").steps[stepper.position]
+    last = load_story(tmp_path / "run.jsonl").steps[stepper.position]
     assert last.changes_mark
 
 
@@ -113,7 +113,7 @@ def test_a_recording_without_bookmarks_is_watched_with_its_program(run, tmp_path
         run[1].bookmarks.remove(bookmark)
     save_run(*run, tmp_path / "run.jsonl")
     assert "story" not in (tmp_path / "run.jsonl").read_text()
-    assert story_of_file(tmp_path / "run.jsonl", tmp_path).steps[6].event > 0
+    assert load_story(tmp_path / "run.jsonl", tmp_path).steps[6].event > 0
 
 
 @pytest.mark.sampled(every=3)
@@ -139,11 +139,13 @@ def test_the_terminal_sets_bookmarks_and_saves_them(run, tmp_path, monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO("\n".join([*typed, "", "bookmark Late"])))
     words = ("--lecture", 1, "--algorithm", "Greeter", "--devices", 2, "--exercises", tmp_path)
     done = command(*words, "--type", "stepping", "--no-gui")
-    (caption,) = story_of_file(path).captions
+    (caption,) = load_story(path).captions
     assert (caption.step, caption.text, caption.answer) == (2, "1 | 2?", "Yes")
     assert "Bookmark at step 3: Late" in done.err
 
 
 def test_labels_that_would_overlap_stand_side_by_side_and_the_last_wishes_go_without():
-    wishes = [Label(number, 50, "x" * 30) for number in range(4)]
-    assert [round(label.left) for label in placed(wishes, len, room=100, reach=50)] == [5, 35, 65]
+    wishes = [SliderLabel(number, 50, "x" * 30) for number in range(4)]
+    assert [
+        round(label.left) for label in place_slider_labels(wishes, len, room=100, reach=50)
+    ] == [5, 35, 65]

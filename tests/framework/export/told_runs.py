@@ -11,7 +11,7 @@ from dataclasses import replace
 from itertools import product
 from pathlib import Path
 
-from emulators.export.html_page import page
+from emulators.export.html_page import render_page
 from emulators.export.repeated_run import run_again
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, in_steps
@@ -46,16 +46,16 @@ def story_in(html):
 
 
 def page_of(config):
-    return page(run_again(with_default_checks(config))[0])
+    return render_page(run_again(with_default_checks(config))[0])
 
 
 def in_window(config):
     """Return the steps and the events of a run, for who walks through it in the window."""
     config, stepper = in_steps(with_default_checks(config))
     with closing(stepper), closing(Lookahead()) as lookahead:
-        steps = [lookahead.step(config, stepper, 0)]
+        steps = [lookahead.describe_step(config, stepper, 0)]
         while not steps[-1].is_end:
-            steps.append(lookahead.step(config, stepper, len(steps)))
+            steps.append(lookahead.describe_step(config, stepper, len(steps)))
         return steps, list(lookahead.rows)
 
 

@@ -8,7 +8,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.stepping.run_in_steps import config_of_branch, in_steps
 from emulators.runs.verdict import verdict_of
-from emulators.visualization.lookahead import result_so_far
+from emulators.visualization.lookahead import build_current_result
 from tests.framework.command_line import ROOT
 
 RAFT = RunConfig(18, "Election", "async", 3, 1, ROOT / "tests/solutions", max_time=0.5)
@@ -20,7 +20,7 @@ def verdict_after(*lines):
         for line in lines:
             stepper.do(line)
         stepper.finish()
-        return verdict_of(result_so_far(config_of_branch(config, stepper), stepper.emulator))
+        return verdict_of(build_current_result(config_of_branch(config, stepper), stepper.emulator))
 
 
 @pytest.mark.parametrize(

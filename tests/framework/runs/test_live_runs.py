@@ -14,9 +14,9 @@ from emulators.course.workloads import load_workload
 from emulators.runs.stepping.run_in_steps import open_recording, save_recording
 from emulators.runs.verdict import verdict_of
 from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.visualization.device_menu import offers, with_values
-from emulators.visualization.lookahead import Lookahead, NoChange, result_so_far
-from emulators.visualization.sentences import plain
+from emulators.visualization.device_menu import build_request_offer, list_offers
+from emulators.visualization.lookahead import Lookahead, NoChange, build_current_result
+from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.step_filter import StepFilter
 from tests.framework.command_line import PING, refusal
 from tests.framework.walking import picture
@@ -42,7 +42,7 @@ def after(config, *lines):
 def verdict(config, walked):
     walked.finish()
     config = replace(config, actions=tuple(walked.branch.actions))
-    return verdict_of(result_so_far(config, walked.emulator))
+    return verdict_of(build_current_result(config, walked.emulator))
 
 
 def kinds(walked, kind):
@@ -166,17 +166,17 @@ def test_what_cannot_be_done_is_refused_and_changes_nothing(line, error):
 def test_a_value_from_a_form_arrives_as_that_text(text):
     config, walked = after(RAFT)
     (request,) = [
-        found for found in Lookahead().step(config, walked, 0).requests if not found.device
+        found for found in Lookahead().describe_step(config, walked, 0).requests if not found.device
     ]
-    assert walked.do(with_values(request, [text]).line).arguments == (text,)
+    assert walked.do(build_request_offer(request, [text]).line).arguments == (text,)
 
 
 @pytest.mark.slow
 def test_everything_in_a_menu_can_be_done():
     scene = "live", "timeout 1", 20, "partition 0 1 | 2 3 4", "crash 2"
     config, walked = after(RAFT, *scene)
-    step = Lookahead().step(config, walked, walked.position)
-    menus = [offers(step, device) for device in (1, 2)]
+    step = Lookahead().describe_step(config, walked, walked.position)
+    menus = [list_offers(step, device) for device in (1, 2)]
     assert [[offer.title for offer in menu if not offer.refusal][:2] for menu in menus] == [
         ["Submit X", "Time out now"],
         ["Isolate", "Move to the other side"],
@@ -211,7 +211,9 @@ def test_an_action_at_the_end_is_done_at_the_step_before():
 
 def test_an_operation_is_a_step_with_its_own_sentence():
     config, walked = after(STORE, 1)
-    assert "client 3" in plain(Lookahead().step(config, walked, 1).sentence).lower()
+    assert (
+        "client 3" in to_plain_text(Lookahead().describe_step(config, walked, 1).sentence).lower()
+    )
     assert walked.last.kind == "invoke"
 
 
@@ -300,9 +302,9 @@ def test_a_run_that_was_live_is_so_again_after_an_action_at_its_end():
 
 def next_change(config, walked):
     steps = range(walked.position + 1, 10_000)
-    number = Lookahead().next_stop(config, walked, steps, StepFilter(changes=True))
+    number = Lookahead().find_next_stop(config, walked, steps, StepFilter(changes=True))
     walked.go_to(number)
-    return plain(Lookahead().step(config, walked, number).sentence)
+    return to_plain_text(Lookahead().describe_step(config, walked, number).sentence)
 
 
 def test_a_change_of_a_mark_is_the_headline_although_its_message_is_lost():

@@ -9,7 +9,7 @@ from emulators.base.time_units import seconds
 from emulators.Device import Device
 from emulators.runs.verdict import verdict_of
 from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.visualization.lookahead import Lookahead, result_so_far
+from emulators.visualization.lookahead import Lookahead, build_current_result
 from tests.framework.walking import stepper
 
 PROGRAM = """
@@ -77,7 +77,7 @@ def test_the_others_wait_as_long_as_ever(patient, way, timing):
 def test_a_step_shows_the_timers_that_are_running(patient, way):
     config, walked = patient(way)
     walked.do("timeout 2")
-    timers = Lookahead().step(config, walked, 2).timers
+    timers = Lookahead().describe_step(config, walked, 2).timers
     assert [(timer.device, seconds(timer.due - timer.began)) for timer in timers] == [
         (0, 5),
         (1, 5),
@@ -125,7 +125,7 @@ def verdict_after_timeout(lecture, algorithm, timing, devices, device=0):
     walked.go_to(2)
     config = replace(config, actions=(walked.do(f"timeout {device}"),))
     walked.finish()
-    return str(verdict_of(result_so_far(config, walked.emulator)))
+    return str(verdict_of(build_current_result(config, walked.emulator)))
 
 
 def test_it_breaks_bully_and_the_verdict_says_that_it_is_outside_the_model():

@@ -9,13 +9,13 @@ import msgspec
 from msgspec.structs import replace
 
 from emulators.course.catalog import current_course
-from emulators.export.captioned_run import captioned_run
-from emulators.visualization.causes import relation_to
+from emulators.export.captioned_run import load_captioned_run
+from emulators.visualization.causes import build_relation_lookup
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Step
-from emulators.visualization.diagram.grid import Viewport, grid_of
-from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.diagram.grid import Viewport, build_grid
+from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.history import EventIndex
-from emulators.visualization.story import story_from
+from emulators.visualization.story import assemble_story
 
 HALL, PHONE = Viewport(42, 24), Viewport(24, 20)
 
@@ -37,7 +37,7 @@ def story(devices, *events, name=""):
             rows.append(EventRow(row, kind, 0, subject, row, *more))
     views = tuple(DeviceView(at, str(at), name and f"{name} {at}") for at in range(devices))
     steps = tuple(Step(row, row + 1, row, devices=views) for row in range(len(rows)))
-    return story_from("", "", steps, rows)
+    return assemble_story("", "", steps, rows)
 
 
 def failing(told, focus):
@@ -56,9 +56,9 @@ def drawn(told, number=-1, viewport=HALL, device=-1, causes=False):
     """Return the diagram of a step as the window draws it, which knows no later event."""
     step = told.steps[number]
     history = history_of(replace(told, rows=told.rows[: step.rows]))
-    relation = relation_to(history, step.event) if causes else None
-    grid = grid_of(history, step, viewport, device)
-    return Diagram(history, step, grid, Choices(device, relation=relation))
+    relation = build_relation_lookup(history, step.event) if causes else None
+    grid = build_grid(history, step, viewport, device)
+    return Diagram(history, step, grid, DiagramChoices(device, relation=relation))
 
 
 def aligned(viewport, devices):
@@ -160,7 +160,7 @@ def cases(told):
 
 
 if __name__ == "__main__":
-    lectures = [captioned_run(current_course()[number]) for number in range(21)]
+    lectures = [load_captioned_run(current_course()[number]) for number in range(21)]
     stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, HEALED, *lectures
     found = [(told, list(cases(told))) for told in stories]
     Path(sys.argv[1]).write_text(json.dumps(msgspec.to_builtins(found)), encoding="utf-8")

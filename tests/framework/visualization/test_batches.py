@@ -100,7 +100,7 @@ def story(config, is_traced=True):
         if not is_traced:
             run.emulator.observe(recorder)
         recorder.watch(run.emulator, config.declared_lecture.picture)
-        return recorder.story(run.go())
+        return recorder.build_story(run.go())
 
 
 def of_host(config, is_traced=True):
@@ -320,7 +320,7 @@ def test_a_device_that_crashes_within_its_loop_shows_only_what_it_has_handled(pr
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.go_to(8)
         stepper.do("crash 0")
-        steps = [lookahead.step(config, stepper, number) for number in (4, 5, 6)]
+        steps = [lookahead.describe_step(config, stepper, number) for number in (4, 5, 6)]
         assert news(steps) == [(lookahead.rows[steps[0].event].source,), (), ()]
 
 
@@ -329,11 +329,14 @@ def test_a_step_of_a_long_batch_is_the_same_however_one_has_come_to_it(program):
     config, stepper = in_steps(program(LOOP.replace("handle", "answer"), devices=31))
     before = sys.gettrace()
     with closing(stepper), closing(Lookahead()) as lookahead:
-        forwards = [lookahead.step(config, stepper, number) for number in range(91)]
+        forwards = [lookahead.describe_step(config, stepper, number) for number in range(91)]
         for number, is_hurried in ((89, False), (45, True), (58, True), (60, False)):
             lookahead.close()
             stepper.go_to(number)
-            step, known = lookahead.step(config, stepper, number, is_hurried), forwards[number]
+            step, known = (
+                lookahead.describe_step(config, stepper, number, is_hurried),
+                forwards[number],
+            )
             assert (step.devices[0], step.above) == (known.devices[0], known.above)
     assert sys.gettrace() is before
 

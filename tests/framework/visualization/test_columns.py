@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from emulators.base.time_units import ticks
 from emulators.course.catalog import current_course
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.visualization.history import RECEIVED, EventIndex
 from tests.framework.visualization.diagrams import history_of, story
 
@@ -93,13 +93,13 @@ def assert_truthful(history):
         assert all(found[row] <= found[later] for row, later in itertools.pairwise(lane))
     for arrow in history.arrows:
         assert arrow.fate != RECEIVED or found[arrow.start] < found[arrow.end]
-    assert all(history.columns.rows)
+    assert all(history.columns.rows_by_column)
 
 
 @pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("lecture", range(21))
 def test_arrows_point_to_the_right_and_lanes_keep_their_order(lecture):
-    assert_truthful(history_of(captioned_run(current_course()[lecture])))
+    assert_truthful(history_of(load_captioned_run(current_course()[lecture])))
 
 
 def random_events(rng):
@@ -128,9 +128,13 @@ def test_any_run_is_truthful_and_going_back_leaves_no_trace(seed):
     history = EventIndex(4)
     history.extend(rows)
     assert_truthful(history)
-    before = repr((history.columns.positions, history.columns.rows, history.arrows, history.spans))
+    before = repr(
+        (history.columns.positions, history.columns.rows_by_column, history.arrows, history.spans)
+    )
     count = rng.randrange(len(rows))
     history.truncate(count)
     history.extend(rows[count:])
-    after = repr((history.columns.positions, history.columns.rows, history.arrows, history.spans))
+    after = repr(
+        (history.columns.positions, history.columns.rows_by_column, history.arrows, history.spans)
+    )
     assert after == before

@@ -9,7 +9,7 @@ import pytest
 from emulators.base.usage_error import UsageError
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.actions import Action
-from emulators.visualization.device_menu import offers
+from emulators.visualization.device_menu import list_offers
 from emulators.visualization.lookahead import Lookahead
 
 SOLUTIONS = Path(__file__).parents[2] / "solutions"
@@ -32,8 +32,8 @@ def test_a_random_walk_through_the_menus_is_never_refused(lecture, algorithm, de
     layouts = set()
     with closing(stepper), closing(Lookahead()) as lookahead:
         for _ in range(10):
-            step = lookahead.step(config, stepper, stepper.position, hurried=True)
-            menus = [offers(step, index) for index in range(devices)]
+            step = lookahead.describe_step(config, stepper, stepper.position, hurried=True)
+            menus = [list_offers(step, index) for index in range(devices)]
             layouts.add(tuple(tuple(map(item_of, menu)) for menu in menus))
             enabled = [offer for menu in menus for offer in menu if not offer.refusal]
             weights = [8 if offer.request else 1 for offer in enabled]
@@ -49,7 +49,7 @@ def test_a_request_that_is_over_keeps_its_place_and_says_why():
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.do("request 0 begin")
         stepper.follow()
-        begin = offers(lookahead.step(config, stepper, stepper.position), 0)[0]
+        begin = list_offers(lookahead.describe_step(config, stepper, stepper.position), 0)[0]
     assert (begin.title, begin.refusal) == ("Begin the transaction", "the run has already started")
 
 
@@ -58,7 +58,7 @@ def test_a_request_that_restarts_the_run_is_disabled_if_the_start_would_refuse_i
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.go_to(30)
-        send = offers(lookahead.step(config, stepper, 30, hurried=True), 0)[0]
+        send = list_offers(lookahead.describe_step(config, stepper, 30, hurried=True), 0)[0]
         with pytest.raises(UsageError, match="no route"):
             stepper.do(send.line)
     assert "would start over" in send.refusal

@@ -4,11 +4,12 @@ import itertools
 
 import pytest
 
-from emulators.export.svg_diagram import svg_of
+from emulators.export.svg_diagram import render_story_svg
 from emulators.visualization.description import Focus
-from emulators.visualization.diagram.grid import grid_of
-from emulators.visualization.diagram.labels import Label, Labels, Style, around
-from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.diagram.grid import build_grid
+from emulators.visualization.diagram.label_places import place_around
+from emulators.visualization.diagram.labels import LabelPlacer, LabelRequest, LabelStyle
+from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.drawing import measure_text
 from emulators.visualization.shapes import Box
 from tests.framework.visualization.diagrams import (
@@ -61,7 +62,7 @@ def test_only_a_received_message_is_a_cause(fate, past, relation):
 
 def test_a_failure_is_fitted_with_its_true_rounds_and_its_decisive_message():
     diagram = drawn(CONFLICT)
-    assert {0, 52, 58} <= diagram.spots.keys() <= {0, *range(45, 59)}
+    assert {0, 52, 58} <= diagram.points.keys() <= {0, *range(45, 59)}
     assert {"round 8", "decides A", "▸ Folded: 9"} <= {*texts(diagram)}
     assert any(text.startswith("✗ Vote 19") for text in texts(diagram))
 
@@ -88,7 +89,10 @@ def test_the_round_of_the_current_event_is_always_written():
 def test_five_rounds_are_in_view_even_beside_long_names(width):
     told = story(6, *talk(6, 40), name="proposer")
     grid = drawn(told, viewport=HALL._replace(width=width)).grid
-    assert sum(grid.left < grid.axis.x(column) < width for column in grid.axis.columns) >= 5
+    assert (
+        sum(grid.left < grid.axis.position_to_x(column) < width for column in grid.axis.columns)
+        >= 5
+    )
 
 
 def test_operations_are_bars_that_tell_their_results():
@@ -123,14 +127,16 @@ def test_the_arrows_of_a_broadcast_share_one_label():
 
 def test_a_broadcast_is_one_point_at_which_each_send_can_be_chosen():
     diagram = drawn(story(4, *(("send", to, 0, to, "Hi") for to in (1, 2, 3))))
-    (point,) = set(diagram.spots.values())
-    assert diagram.rows_at(point) == [0, 1, 2]
+    (point,) = set(diagram.points.values())
+    assert diagram.find_rows_at(point) == [0, 1, 2]
 
 
 def test_the_ends_of_an_arrow_mean_its_send_and_its_receipt():
     diagram = drawn(story(2, ("send", 1, 0, 1, "Hi"), ("receive", 1)))
     (line,) = diagram.lines
-    assert [diagram.row_at(line.tail.interpolate(line.tip, share)) for share in (0.3, 0.7)] == [
+    assert [
+        diagram.find_row_at(line.tail.interpolate(line.tip, share)) for share in (0.3, 0.7)
+    ] == [
         0,
         1,
     ]
@@ -147,13 +153,13 @@ def test_an_arrow_from_before_the_left_edge_keeps_its_direction():
     diagram = drawn(told)
     line, grid = diagram.lines[0], diagram.grid
     assert line.tail.x == grid.left
-    assert grid.y(0) < line.tail.y < grid.y(3)
+    assert grid.device_to_y(0) < line.tail.y < grid.device_to_y(3)
 
 
 @pytest.mark.parametrize("step", [10, 14, 18, 80])
 def test_a_message_that_has_been_in_transit_for_long_stays_in_view(step):
     diagram = drawn(HELD, step)
-    assert diagram.in_transit_at(diagram.lines[0].tip) == [1]
+    assert diagram.find_messages_in_transit_at(diagram.lines[0].tip) == [1]
 
 
 def test_a_late_message_from_before_the_left_edge_names_its_sender():
@@ -191,8 +197,8 @@ def test_an_operation_is_filled_only_while_it_is_at_hand():
 )
 def test_a_label_breaks_after_a_comma_or_before_a_bracket(lines):
     text = " ".join(lines)
-    labels = Labels(Box(0, 0, measure_text(text) - 1, 10))
-    labels.add(Label(text, Style("text"), around(Box(5, 5, 0, 0), 0)))
+    labels = LabelPlacer(Box(0, 0, measure_text(text) - 1, 10))
+    labels.add(LabelRequest(text, LabelStyle("text"), place_around(Box(5, 5, 0, 0), 0)))
     assert [shape.text for shape in labels.shapes] == lines
 
 
@@ -207,20 +213,20 @@ def test_aligned_lanes_begin_at_the_left_edge_and_have_no_names():
     viewport = aligned(HALL, 25)
     grid = drawn(CROWD, viewport=viewport).grid
     assert (grid.left, grid.names) == (0, [])
-    assert {device: grid.y(device) for device in grid.lanes} == viewport.lane_ys
+    assert {device: grid.device_to_y(device) for device in grid.lanes} == viewport.lane_ys
 
 
 @pytest.mark.parametrize("told", [TALK, PLAYED, CROWD])
 def test_later_events_change_nothing_in_the_picture_of_a_step(told):
     history = history_of(told)
     for step in told.steps[::3]:
-        knowing = Diagram(history, step, grid_of(history, step, HALL), Choices())
+        knowing = Diagram(history, step, build_grid(history, step, HALL), DiagramChoices())
         assert knowing.shapes == drawn(told, step.number).shapes
 
 
 def test_an_export_without_events_has_only_lanes():
-    assert ">1</text>" in svg_of(LIE, [])
+    assert ">1</text>" in render_story_svg(LIE, [])
 
 
 def test_a_selection_moves_no_event():
-    assert drawn(TALK, 30, causes=True).spots == drawn(TALK, 30).spots
+    assert drawn(TALK, 30, causes=True).points == drawn(TALK, 30).points

@@ -3,11 +3,11 @@
 import pytest
 
 from emulators.course.catalog import current_course
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.visualization.description import is_step_row
 from emulators.visualization.diagram import labels
-from emulators.visualization.diagram.grid import Viewport, grid_of
-from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.diagram.grid import Viewport, build_grid
+from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.history import EventIndex
 from tests.framework.visualization.diagram_defects import defects
 from tests.framework.visualization.diagrams import (
@@ -30,14 +30,18 @@ LECTURES = range(21)
 
 def diagrams_of(lecture, viewport, is_aligned):
     """Yield each step of a captioned run with its history and its diagram."""
-    story = captioned_run(current_course()[lecture])
+    story = load_captioned_run(current_course()[lecture])
     devices = len(story.steps[-1].devices)
     history = EventIndex(devices)
     if is_aligned:
         viewport = aligned(viewport, devices)
     for step in story.steps:
         history.extend(story.rows[len(history) : step.rows])
-        yield step, history, Diagram(history, step, grid_of(history, step, viewport), Choices())
+        yield (
+            step,
+            history,
+            Diagram(history, step, build_grid(history, step, viewport), DiagramChoices()),
+        )
 
 
 def assert_legible_and_clickable(lecture, viewport, is_aligned):
@@ -45,9 +49,9 @@ def assert_legible_and_clickable(lecture, viewport, is_aligned):
         assert defects(diagram.shapes, viewport.width, viewport.height) == [], step.number
         for row in diagram.grid.axis.rows:
             if is_step_row(history.rows[row]):
-                assert row in diagram.rows_at(diagram.spots[row]), step.number
+                assert row in diagram.find_rows_at(diagram.points[row]), step.number
         if step.event >= 0 and history.rows[step.event].message:
-            assert step.event in diagram.spots, step.number
+            assert step.event in diagram.points, step.number
             is_pill = (shape.ink == "on_color" for shape in diagram.labels.shapes)
             assert any(is_pill), f"the message of step {step.number} has no label"
 
@@ -86,7 +90,6 @@ def test_crowds_failures_and_actions_are_legible(story, viewport, causes):
 )
 def test_the_search_for_defects_notices_a_broken_placement(monkeypatch, constant, broken, defect):
     monkeypatch.setattr(labels, constant, broken)
-    monkeypatch.setattr(labels, "_forms", labels._forms.__wrapped__)
     diagrams = (diagram for number in LECTURES for *_, diagram in diagrams_of(number, NARROW, True))
     found = (defects(diagram.shapes, NARROW.width, NARROW.height) for diagram in diagrams)
     assert any(defect in text for texts in found for text in texts)

@@ -6,7 +6,7 @@ import weakref
 from emulators.export.run_data import RunRecorder
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
-from emulators.visualization.lookahead import result_so_far
+from emulators.visualization.lookahead import build_current_result
 
 WAITS_IN_A_LOOP = """
 from emulators.Device import Device
@@ -37,7 +37,9 @@ def tell_and_close(folder):
         emulator = run.emulator
         recorder.watch(emulator, config.declared_lecture.picture)
         emulator.advance(4)
-        recorder.story_so_far(result_so_far(config, emulator), is_idle=False, about="")
+        recorder.build_partial_story(
+            build_current_result(config, emulator), is_idle=False, about=""
+        )
         device_class = type(emulator.devices[0])
         emulator.close()
     return emulator, device_class

@@ -5,11 +5,11 @@ import re
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.runs.run import RunConfig, in_steps
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 RAW_DATA = re.compile(r"\w=|\(\(|\b0x[0-9a-f]+|object at|\w_\w|[a-z]Message\b")
@@ -18,7 +18,7 @@ RAW_DATA = re.compile(r"\w=|\(\(|\b0x[0-9a-f]+|object at|\w_\w|[a-z]Message\b")
 
 def lines_of(step):
     broadcast = step.broadcast.sentence if step.broadcast else ()
-    return plain(step.above), plain(step.sentence), plain(broadcast)
+    return to_plain_text(step.above), to_plain_text(step.sentence), to_plain_text(broadcast)
 
 
 def live_steps(config, *actions):
@@ -31,7 +31,9 @@ def live_steps(config, *actions):
             stepper.do(action)
             stepper.follow()
     lookahead = Lookahead()
-    steps = [lookahead.step(config, stepper, number) for number in range(stepper.position + 1)]
+    steps = [
+        lookahead.describe_step(config, stepper, number) for number in range(stepper.position + 1)
+    ]
     lookahead.close()
     stepper.close()
     return steps
@@ -39,7 +41,7 @@ def live_steps(config, *actions):
 
 @pytest.mark.parametrize("number", BUILTIN_COURSE)
 def test_a_captioned_run_shows_no_raw_data(number):
-    steps = captioned_run(BUILTIN_COURSE[number]).steps
+    steps = load_captioned_run(BUILTIN_COURSE[number]).steps
     assert [line for step in steps for line in lines_of(step) if RAW_DATA.search(line)] == []
 
 
@@ -52,7 +54,9 @@ def test_no_reason_is_taken_for_the_opposite_fact(number):
 
 
 def test_a_sentence_names_the_devices_in_a_mark():
-    headlines = [plain(step.sentence) for step in captioned_run(BUILTIN_COURSE[16]).steps]
+    headlines = [
+        to_plain_text(step.sentence) for step in load_captioned_run(BUILTIN_COURSE[16]).steps
+    ]
     assert "Device 1 queues the request from device 5" in headlines
     assert "Device 3 queues the request from itself" in headlines
 
@@ -60,14 +64,14 @@ def test_a_sentence_names_the_devices_in_a_mark():
 def test_a_send_is_told_with_its_reason_and_a_loop_counter_is_not_mentioned():
     config = RunConfig(16, "Sanders", "async", 4, 1)
     steps = live_steps(config, "request 0 enter", "request 3 enter", 20)
-    headlines = [plain(step.sentence) for step in steps]
+    headlines = [to_plain_text(step.sentence) for step in steps]
     assert any(line.startswith("Device 1 has not voted, so it sends ") for line in headlines)
-    assert not any("it changes current" in plain(step.above) for step in steps)
+    assert not any("it changes current" in to_plain_text(step.above) for step in steps)
 
 
 def paxos_headlines():
     config = RunConfig(6, "PAXOS", "sync", 3, 1, SOLUTIONS)
-    return [plain(step.sentence) for step in live_steps(config, "request 0 propose", 10)]
+    return [to_plain_text(step.sentence) for step in live_steps(config, "request 0 propose", 10)]
 
 
 def test_the_sends_of_a_broadcast_are_told_as_one():

@@ -11,7 +11,7 @@ from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.mark_search import seek_mark
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.step_filter import StepFilter
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
@@ -23,7 +23,7 @@ def story_with(key_moments, config=PAXOS):
     recorder = RunRecorder(most=200)
     with prepared(config, observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator, Picture(key_moments=key_moments))
-        return recorder.story(run.go())
+        return recorder.build_story(run.go())
 
 
 class FirstPromise(KeyMoments):
@@ -39,16 +39,16 @@ def test_a_key_moment_is_the_headline_of_its_step_and_stays_until_the_end():
     story = story_with(FirstPromise)
     moment = story.steps[-1].key_moment
     step = story.steps[moment.step]
-    assert plain(moment.sentence) == "Device 1 goes from -1 to 2"
+    assert to_plain_text(moment.sentence) == "Device 1 goes from -1 to 2"
     assert step.sentence == moment.sentence
-    assert plain(step.above).startswith("Device 1 receives ")
+    assert to_plain_text(step.above).startswith("Device 1 receives ")
     assert {step.key_moment for step in story.steps[: moment.step]} == {None}
     assert {step.key_moment for step in story.steps[moment.step :]} == {moment}
 
 
 def test_a_stored_story_keeps_its_key_moments():
     story = story_with(FirstPromise)
-    restored = stored_story.restored(stored_story.stored(story, story.steps))
+    restored = stored_story.unpack_story(stored_story.pack_story(story, story.steps))
     assert restored.steps[-1].key_moment == story.steps[-1].key_moment
 
 
@@ -65,12 +65,14 @@ def test_a_lecture_that_raises_gets_one_warning_and_no_key_moment(capsys):
 def test_a_jump_shows_the_same_key_moment_as_single_steps(config):
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
-        stepped = {number: lookahead.step(config, stepper, number) for number in range(1, 61)}
+        stepped = {
+            number: lookahead.describe_step(config, stepper, number) for number in range(1, 61)
+        }
         targets = {step.key_moment.step for step in stepped.values() if step.key_moment}
         assert len(targets) > 1
         for number in {*targets, 60}:
             with closing(Lookahead()) as fresh:
-                jumped = fresh.step(config, stepper, number, hurried=True)
+                jumped = fresh.describe_step(config, stepper, number, hurried=True)
             assert jumped.key_moment == stepped[number].key_moment
 
 
@@ -78,6 +80,6 @@ def test_the_next_change_and_until_stop_at_a_key_moment_that_changes_no_mark():
     config, stepper = in_steps(PAXOS)
     with closing(stepper), closing(Lookahead()) as lookahead:
         *_, number = seek_mark(config, stepper, "key moment")
-        step = lookahead.step(config, stepper, number)
-        assert " rejects " in plain(step.sentence)
+        step = lookahead.describe_step(config, stepper, number)
+        assert " rejects " in to_plain_text(step.sentence)
         assert StepFilter(changes=True).stops_at(step, lookahead.rows[step.event])

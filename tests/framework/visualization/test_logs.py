@@ -22,7 +22,7 @@ def test_the_legend_has_the_word_of_the_lecture():
     recorder = RunRecorder()
     with prepared(RunConfig(0, "PingPong", devices=2), observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator, Picture(marks=lambda device: SERVER, final="chosen"))
-        story = recorder.story(run.go())
+        story = recorder.build_story(run.go())
     assert "chosen" in texts(picture_of(story.steps[-1]))
 
 

@@ -58,7 +58,7 @@ def program(tmp_path):
 def steps(config, numbers):
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
-        return [lookahead.step(config, stepper, number) for number in numbers]
+        return [lookahead.describe_step(config, stepper, number) for number in numbers]
 
 
 def words(sentence):
@@ -170,7 +170,7 @@ for _ in range(count):
     config, stepper = in_steps(program(run=counts))
     with closing(stepper), closing(Lookahead()) as lookahead:
         while stepper.step():
-            step = lookahead.step(config, stepper, stepper.position)
+            step = lookahead.describe_step(config, stepper, stepper.position)
             assert (step.number, step.is_end) == (stepper.position, stepper.ended)
             assert step.is_end or step.actor == stepper.last.device
 

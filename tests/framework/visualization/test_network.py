@@ -225,7 +225,7 @@ def test_declared_marks_can_name_the_devices():
     recorder = RunRecorder()
     with prepared(RunConfig(0, "PingPong", devices=2), observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator, Picture(marks=lambda device: {"name": f"bat {device.index}"}))
-        story = recorder.story(run.go())
+        story = recorder.build_story(run.go())
     assert [view.name for view in story.steps[-1].devices] == ["bat 0", "bat 1"]
 
 
@@ -234,7 +234,7 @@ def test_devices_that_begin_with_logs_stand_in_a_column():
     config = RunConfig(NO_LECTURE, "Raft", devices=5, exercises=DATA / "raft.py", max_messages=2)
     with prepared(config, observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator)
-        steps = recorder.story(run.go()).steps
+        steps = recorder.build_story(run.go()).steps
     assert {x for step in steps for x, _ in step.network.places} == {0.5}
 
 

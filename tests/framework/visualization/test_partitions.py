@@ -7,7 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from emulators.visualization.description import EventRow, RunningTimer
-from emulators.visualization.history import EventIndex, lanes_at
+from emulators.visualization.history import EventIndex, find_lane_order
 from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.partitions import combine_splits
 from emulators.visualization.shapes import Box, Point, distance_to_line
@@ -110,7 +110,7 @@ def test_the_diagram_has_one_line_between_groups_at_which_lost_messages_end():
     grid = diagram.grid
     (line,) = (shape for shape in diagram.shapes if (shape.ink, shape.dash) == ("bad", "dashed"))
     assert grid.lanes == [1, 2, 0, 3, 4]
-    assert grid.y(2) < line.at[1] == line.at[3] < grid.y(0)
+    assert grid.device_to_y(2) < line.at[1] == line.at[3] < grid.device_to_y(0)
     assert [arrow.tip.y for arrow in diagram.lines] == [line.at[1]] * 2
     assert [shape.text for shape in diagram.shapes].count("partition 1 2 | 0 3 4") == 1
 
@@ -132,7 +132,7 @@ def test_a_partition_that_has_healed_is_named_only_while_its_line_is_seen():
 
 
 def test_a_table_keeps_the_order_of_the_lanes_after_healing():
-    lanes = lanes_at(history_of(PLAYED).partitions, 8)
+    lanes = find_lane_order(history_of(PLAYED).partitions, 8)
     board = BoardBuilder().build(step_of([LOG] * 5, "column"), (), 0, lanes)
     assert [*board.stage.order] == drawn(PLAYED, 8).grid.lanes == [1, 2, 0, 3, 4]
 

@@ -71,7 +71,7 @@ def captions(config, most=100, **reasons):
     recorder = RunRecorder(most=most, explains=True)
     with prepared(config, observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator, Picture(reasons=reasons))
-        steps = recorder.story(run.go()).steps
+        steps = recorder.build_story(run.go()).steps
     return words(steps[2].sentence), words(steps[3].above)
 
 
@@ -235,10 +235,10 @@ def test_finding_a_reason_leaves_the_run_alone(program, condition):
 def test_a_reason_is_that_of_the_program_as_it_ran_although_its_file_was_edited(program):
     config, stepper = in_steps(program(answers_if("self.seats")))
     with closing(stepper), closing(Lookahead()) as lookahead:
-        before = lookahead.step(config, stepper, 2)
+        before = lookahead.describe_step(config, stepper, 2)
         program(answers_if("self.token"))
         lookahead.close()
-        assert lookahead.step(config, stepper, 2).sentence == before.sentence
+        assert lookahead.describe_step(config, stepper, 2).sentence == before.sentence
     assert words(before.sentence).endswith("seats is 0")
 
 
@@ -248,7 +248,7 @@ def test_after_a_jump_only_the_last_steps_are_traced(program, monkeypatch):
     config, stepper = in_steps(program(answers_if("self.seats"), messages=15))
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.go_to(28)
-        step = lookahead.step(config, stepper, 28, hurried=True)
+        step = lookahead.describe_step(config, stepper, 28, hurried=True)
     assert words(step.sentence) == f"{NO_ANSWER}: seats is 0"
     assert len(heard) < 10
 
@@ -257,7 +257,10 @@ def test_reasons_go_on_after_the_history_was_discarded(program, monkeypatch):
     monkeypatch.setattr(step_tracer, "_MAX_HISTORY", 5)
     config, stepper = in_steps(program(answers_if("self.seats"), messages=5))
     with closing(stepper), closing(Lookahead()) as lookahead:
-        said = {words(lookahead.step(config, stepper, step).sentence) for step in (2, 4, 6, 8, 10)}
+        said = {
+            words(lookahead.describe_step(config, stepper, step).sentence)
+            for step in (2, 4, 6, 8, 10)
+        }
     assert said == {f"{NO_ANSWER}: seats is 0"}
 
 
@@ -278,7 +281,7 @@ def test_a_condition_of_a_reference_solution_is_never_quoted(tmp_path, is_refere
     data, _ = run_again(config, for_text=False, with_code=False)
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
-        steps = [lookahead.step(config, stepper, number) for number in range(30)]
+        steps = [lookahead.describe_step(config, stepper, number) for number in range(30)]
     texts = [words(step.sentence) + words(step.above) for step in steps]
     assert any("reports == " in text for text in texts) != is_reference
     assert ("Because reports == " in str(data)) != is_reference

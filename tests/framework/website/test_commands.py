@@ -6,7 +6,7 @@ import pytest
 
 from emulators.visualization.description import Part, Step
 from emulators.visualization.packing import unpack_description
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.story import Story
 from emulators.website import answer
 from tests.framework.command_line import ROOT
@@ -183,6 +183,6 @@ def test_the_step_of_a_failure_does_not_repeat_it_with_what_its_device_logs(tmp_
     options = "--lecture 19 --algorithm TwoPhaseCommit --type async --devices 4 --seed 1"
     told = data_of(do(f"--exercises '{tmp_path}' {options} --check validity"))["story"]
     headed = unpack_description(told, [Story, Step, Part]).headed
-    assert "commits, but" in plain(headed.sentence)
-    assert "receives Commit" in plain(headed.above)
-    assert "committed" not in plain(headed.above)
+    assert "commits, but" in to_plain_text(headed.sentence)
+    assert "receives Commit" in to_plain_text(headed.above)
+    assert "committed" not in to_plain_text(headed.above)

@@ -6,7 +6,7 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
 from emulators.runs.run import RunConfig
-from emulators.visualization.device_menu import offers
+from emulators.visualization.device_menu import list_offers
 from emulators.visualization.network.layout import LAYOUTS
 from emulators.window.views.action_forms import PartitionForm, RequestForm
 from tests.framework.window.acting import (
@@ -47,7 +47,7 @@ def type_in(shown, form, text):
 @pytest.mark.slow
 def test_the_menu_has_the_offers_under_the_name_of_the_device(counter):
     menu = right_click(counter.network, device(counter, 1))
-    titles = [offer.title for offer in offers(counter.session.snapshot.step, 1)]
+    titles = [offer.title for offer in list_offers(counter.session.snapshot.step, 1)]
     assert menu.actions()[0].defaultWidget().text() == "Device 1"
     shown = [text.partition("  (")[0] for text in entries(menu) if "…" not in text]
     assert shown == [*titles, "Why", "Stop only at its messages"]
@@ -68,7 +68,7 @@ def test_the_menu_opens_by_a_button_a_second_click_a_key_and_in_the_diagram(show
     shown.actions_table["device"].trigger()
     assert opened_menu() == "device 2"
     diagram = shown.spacetime
-    right_click(diagram.surface, QPoint(10, round(diagram.em * diagram.grid().y(3))))
+    right_click(diagram.surface, QPoint(10, round(diagram.em * diagram.grid().device_to_y(3))))
     assert opened_menu() == "device 3"
 
 

@@ -4,7 +4,7 @@ import pytest
 from PyQt6.QtCore import Qt
 from PyQt6.QtTest import QTest
 
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from tests.framework.explore.race import A_COMES_FIRST, FAILS, HANGS, HARMLESS
 from tests.framework.window.walking import Heard, go_to, settled, wait
 
@@ -72,7 +72,7 @@ def test_escape_cancels_a_search(opened):
 def test_the_first_step_of_the_search_is_marked(explored):
     session = explored(FAILS)
     do(session, "go_to", 3)
-    assert "a search has chosen what happens" in plain(session.snapshot.step.above)
+    assert "a search has chosen what happens" in to_plain_text(session.snapshot.step.above)
     assert (2, "search from here") in [
         (mark.step, mark.label) for mark in session.snapshot.landmarks
     ]

@@ -6,7 +6,7 @@ from PyQt6.QtCore import Qt, QUrl
 from PyQt6.QtTest import QTest
 
 from emulators.runs.run import EXERCISES, RunConfig
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from tests.framework.window.walking import TALK, go_to, press, settled, window
 
 NESTED = TALK.replace(
@@ -80,11 +80,14 @@ def failing(opened, tmp_path):
 @pytest.mark.slow
 def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(failing):
     session, failure = failing.session, failing.session.snapshot.step.failure
-    assert failing.failure.text == f"✗ {plain(failure.sentence)}"
+    assert failing.failure.text == f"✗ {to_plain_text(failure.sentence)}"
     QTest.mouseClick(failing.failure, Qt.MouseButton.LeftButton)
     settled(session)
     assert session.snapshot.position == failure.step < failing.footer.slider.maximum()
-    assert (failing.headline.text, failing.failure.text) == (f"✗ {plain(failure.sentence)}", "")
+    assert (failing.headline.text, failing.failure.text) == (
+        f"✗ {to_plain_text(failure.sentence)}",
+        "",
+    )
     assert not failing.inspector.isVisible()
     press(failing, Qt.Key.Key_F7)
     assert failing.inspector.isVisible()

@@ -8,7 +8,7 @@ from PyQt6.QtCore import Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QLabel, QPlainTextEdit, QTextEdit, QWidget
 
-from emulators.export.saved_run import story_of_file
+from emulators.export.saved_run import load_story
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.window.views.code_view import CodeView
@@ -96,7 +96,7 @@ def test_an_exported_page_has_the_code_only_while_it_is_shown(solution, tmp_path
 def test_a_recording_of_a_solution_is_watched_without_code(solution, tmp_path):
     solution.session.request("save", str(tmp_path / "run.jsonl"))
     settled(solution.session)
-    story = story_of_file(tmp_path / "run.jsonl", solution.session.config.exercises)
+    story = load_story(tmp_path / "run.jsonl", solution.session.config.exercises)
     watched = window(story)
     press(watched, Qt.Key.Key_Return)
     assert (story.sources, watched.session.is_reference) == ((), True)

@@ -9,7 +9,7 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
 from emulators.course.catalog import current_course
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.properties import subjects
 from emulators.runs.run import RunConfig
 from emulators.visualization.story import Caption
@@ -49,7 +49,7 @@ def assert_lanes_continue_rows(view, diagram, top_level):
     grid = diagram.grid()
     for index, center in enumerate(view.picture.centers):
         row_end = view.mapTo(top_level, QPoint(view.width(), round(view.em * center.y)))
-        lane_y = round(diagram.em * grid.y(index))
+        lane_y = round(diagram.em * grid.device_to_y(index))
         lane_start = diagram.surface.mapTo(top_level, QPoint(0, lane_y))
         assert (row_end - lane_start).manhattanLength() <= 1
 
@@ -172,7 +172,7 @@ def test_an_open_pane_is_readable_and_leaves_all_servers_their_terms(raft, pane,
 @pytest.mark.slow
 def test_slides_have_the_table_and_keep_an_answer_for_its_own_page(app):
     captions = (Caption(2, "Guess", "The answer"), Caption(2, "Besides"), Caption(5, "Later"))
-    story = replace(captioned_run(current_course()[19]), captions=captions)
+    story = replace(load_captioned_run(current_course()[19]), captions=captions)
     with closing(Slide(story, "light")) as slide:
         pages = ["The answer" in words for words in slide.each()]
         assert pages == [False, True, False, False]

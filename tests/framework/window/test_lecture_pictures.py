@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 
 from emulators.course.catalog import current_course
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.visualization.network.lane_table import LaneTable
 from tests.framework.visualization.networks import crossed_marks, defects_of
 from tests.framework.window.walking import go_to, window
@@ -17,7 +17,7 @@ SIZES = {"1280x720": (1280, 720), "scale 2": (960, 540)}
 
 def each_step(lecture, size, is_lecture_view):
     """Go through a captioned run, and yield the window at each step."""
-    story = captioned_run(current_course()[lecture])
+    story = load_captioned_run(current_course()[lecture])
     with closing(window(story)) as shown:
         shown.resize(*SIZES[size])
         shown.show_lecture_view(is_lecture_view)

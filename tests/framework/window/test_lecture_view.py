@@ -7,7 +7,7 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QInputDialog, QMenu, QPushButton
 
 from emulators.course.catalog import current_course
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
 from emulators.visualization.description import KeyMoment, Part
@@ -67,7 +67,7 @@ def test_any_other_run_of_a_program_opens_in_the_full_view(opened):
 
 
 def test_a_captioned_run_opens_in_the_lecture_view_without_undo(app):
-    shown = window(captioned_run(current_course()[0]))
+    shown = window(load_captioned_run(current_course()[0]))
     assert shown.area.is_lecture_view
     assert buttons(shown) == {"◀ Back", "Next ▶", "Play", "More ▾"}
 

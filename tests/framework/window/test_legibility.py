@@ -7,7 +7,7 @@ from PyQt6.QtCore import QCoreApplication, QPoint, QRect, QSize
 from PyQt6.QtWidgets import QLabel, QPushButton
 
 from emulators.course.catalog import current_course
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.window.widgets.basic import TextTabs
 from emulators.window.widgets.text_block import TextRow
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN
@@ -80,7 +80,7 @@ def each_moment(shown):
 @pytest.mark.parametrize("is_full_screen", [False, True], ids=["window", "full screen"])
 @pytest.mark.parametrize("lecture", range(21))
 def test_a_captioned_run_is_legible_and_its_pictures_stay_in_place(app, lecture, is_full_screen):
-    shown = window(captioned_run(current_course()[lecture]))
+    shown = window(load_captioned_run(current_course()[lecture]))
     shown.network.animate(False)
     shown.actions_table["present"].setChecked(is_full_screen)
     shown.setUpdatesEnabled(False)  # it is the layout that is checked, and painting takes longest

@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 
 from emulators.runs.run import RunConfig
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from tests.framework.command_line import ROOT
 from tests.framework.window.walking import settled, started
 
@@ -42,7 +42,7 @@ def test_the_pauses_of_given_code_have_no_ring():
 def test_links_that_a_person_cuts_make_the_headline_under_one_name():
     with begun(18, "Election", 3, synchronous=False) as session:
         step = step_after(session, 2, "cut 0 1", "cut 0 2")
-        assert plain(step.sentence) == "A partition separates server 0 from servers 1 and 2"
+        assert to_plain_text(step.sentence) == "A partition separates server 0 from servers 1 and 2"
 
 
 @pytest.mark.slow

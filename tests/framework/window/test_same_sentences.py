@@ -13,7 +13,7 @@ import pytest
 from emulators.course.catalog import using_course
 from emulators.explanation.answer import Why
 from emulators.runs.run import RunConfig
-from emulators.visualization.sentences import plain
+from emulators.visualization.sentences import to_plain_text
 from emulators.website import answer
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
@@ -67,7 +67,7 @@ def in_window(exercises, recording):
     session.start()
     wait(lambda: problems.values or window.why.steps.toPlainText())
     assert not problems.values
-    headline = plain(session.snapshot.step.failure.sentence)
+    headline = to_plain_text(session.snapshot.step.failure.sentence)
     explanation = f"{headline} {window.why.steps.toPlainText()}"
     events = " ".join(window.spacetime.event_text(row.row) for row in session.events)
     window.close()

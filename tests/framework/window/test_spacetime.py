@@ -52,7 +52,7 @@ def painted(shown):
 
 def relations(shown):
     relation = relation_to(shown.session.history, shown.session.selected_row)
-    return {row: relation(row) if relation else "" for row in painted(shown).spots}
+    return {row: relation(row) if relation else "" for row in painted(shown).points}
 
 
 def pixel(shown, x, y):
@@ -60,7 +60,7 @@ def pixel(shown, x, y):
 
 
 def place_of(shown, row):
-    return pixel(shown, *painted(shown).spots[row])
+    return pixel(shown, *painted(shown).points[row])
 
 
 def labels(shown):
@@ -78,10 +78,12 @@ def test_messages_are_arrows_with_their_fates(at):
     fates = {line.arrow.message: line.fate for line in picture.lines}
     assert fates == {1: "received", 2: "lost", 3: "flying"}
     lines = {line.arrow.message: line for line in picture.lines}
-    assert (lines[1].tail.y, lines[1].tip.y) == (view.y(0), view.y(1))
-    assert view.y(1) < lines[2].tip.y < view.y(2)  # a lost one ends between the lanes
+    assert (lines[1].tail.y, lines[1].tip.y) == (view.device_to_y(0), view.device_to_y(1))
+    assert (
+        view.device_to_y(1) < lines[2].tip.y < view.device_to_y(2)
+    )  # a lost one ends between the lanes
     changed = [event.row for event in shown.session.events if event.kind == "corrupt"]
-    assert [view.device(picture.spots[row].y) for row in changed] == [0, 1, 2]
+    assert [view.y_to_device(picture.points[row].y) for row in changed] == [0, 1, 2]
 
 
 @pytest.mark.slow
@@ -92,8 +94,8 @@ def test_clocks_past_and_future_are_those_of_the_trace(at):
     rows = shown.session.events
     trace = list(run.trace)[: len(rows)]
     clocks = list(vector_clocks(trace))
-    assert [shown.session.history.clock("vector", row.row) for row in rows] == clocks
-    lamport = [shown.session.history.clock("lamport", row.row) for row in rows]
+    assert [shown.session.history.compute_clock("vector", row.row) for row in rows] == clocks
+    lamport = [shown.session.history.compute_clock("lamport", row.row) for row in rows]
     assert lamport == list(lamport_clocks(trace))
     shown.spacetime.show_all()
     for selected in (70, 30, 80):
@@ -117,7 +119,10 @@ def test_what_a_person_does_is_in_nobodys_past(at):
     settled(shown.session)
     last = len(shown.session.events) - 1
     shown.session.select(last)
-    assert [shown.session.history.clock("lamport", row) for row in (last - 1, last)] == [0, 0]
+    assert [shown.session.history.compute_clock("lamport", row) for row in (last - 1, last)] == [
+        0,
+        0,
+    ]
     assert set(relations(shown).values()) == {""}
 
 
@@ -128,7 +133,7 @@ def test_wherever_one_goes_the_diagram_is_the_same_as_when_one_came_by(at):
     for place in places:
         go(shown, place)
         history, rows = shown.session.history, range(len(shown.session.events))
-        clocks = [history.clock("vector", row) for row in rows]
+        clocks = [history.compute_clock("vector", row) for row in rows]
         now = repr((history.rows, history.arrows, clocks, history.spans, painted(shown).shapes))
         assert seen.setdefault(place, now) == now
         assert len(rows) - 5 <= max(relations(shown))
@@ -145,7 +150,7 @@ def test_all_arrows_in_sight_are_there(at):
         found = {line.arrow.message for line in painted(shown).lines}
         for arrow in shown.session.history.arrows:
             end = arrow.start if arrow.end is None else arrow.end
-            is_outside = grid.x(arrow.start) >= grid.width or grid.x(end) <= grid.left
+            is_outside = grid.row_to_x(arrow.start) >= grid.width or grid.row_to_x(end) <= grid.left
             assert arrow.message in found or is_outside
 
 
@@ -153,13 +158,13 @@ def test_all_arrows_in_sight_are_there(at):
 def test_a_click_selects_an_event_or_a_device_and_nothing_deselects(at):
     shown = at(60)
     session, view = shown.session, shown.spacetime
-    row = painted(shown).row_at(list(painted(shown).spots.values())[-4])
+    row = painted(shown).find_row_at(list(painted(shown).points.values())[-4])
     QTest.mouseClick(view.viewport(), LEFT, pos=place_of(shown, row))
     assert session.selected_row == row
     beside = QPoint(view.viewport().width() - 2, 2)
     QTest.mouseClick(view.viewport(), LEFT, pos=beside)
     assert (session.selected_row, set(relations(shown).values())) == (-1, {""})
-    QTest.mouseClick(view.viewport(), LEFT, pos=pixel(shown, 0.5, view.grid().y(3)))
+    QTest.mouseClick(view.viewport(), LEFT, pos=pixel(shown, 0.5, view.grid().device_to_y(3)))
     assert session.selected_device == 3
 
 
@@ -178,7 +183,7 @@ def test_selecting_elsewhere_brings_an_event_into_sight(at):
 def test_selecting_an_old_event_scrolls_back_to_it(at):
     shown = at(110)
     shown.session.select(2)
-    assert 2 in painted(shown).spots
+    assert 2 in painted(shown).points
     assert not shown.spacetime.follow
 
 
@@ -236,14 +241,14 @@ def test_the_keyboard_goes_from_event_to_event(at):
 def test_zooming_keeps_what_is_under_the_mouse(at):
     view = at(110).spacetime
     view.horizontalScrollBar().setValue(300)
-    before, place = view.grid().axis.position(400 / view.em), QPointF(400, 100)
+    before, place = view.grid().axis.x_to_position(400 / view.em), QPointF(400, 100)
     for turned in (120, 240, -120, -240):
         event = QWheelEvent(
             place, view.mapToGlobal(place), QPoint(), QPoint(0, turned), Qt.MouseButton.NoButton,
             Qt.KeyboardModifier.ControlModifier, Qt.ScrollPhase.NoScrollPhase, False,
         )  # fmt: skip
         QApplication.sendEvent(view.viewport(), event)
-        assert view.grid().axis.position(400 / view.em) == pytest.approx(before, abs=0.05)
+        assert view.grid().axis.x_to_position(400 / view.em) == pytest.approx(before, abs=0.05)
 
 
 @pytest.mark.slow
@@ -253,7 +258,7 @@ def test_zooming_out_shows_everything_and_too_many_arrows_as_densities(at):
     assert painted(shown).is_dense
     assert shown.spacetime.horizontalScrollBar().maximum() <= 1
     shown.session.select(40)
-    assert [*painted(shown).spots] == [40]
+    assert [*painted(shown).points] == [40]
     press(shown.spacetime, *[Key.Key_Plus] * 20)
     assert not painted(shown).is_dense
 
@@ -276,7 +281,7 @@ def test_dragging_pans_and_who_looks_elsewhere_is_left_alone(at):
 @pytest.mark.slow
 def test_a_double_click_goes_to_the_event(at):
     shown = at(80)
-    row = next(row for row in painted(shown).spots if shown.session.events[row].kind == "receive")
+    row = next(row for row in painted(shown).points if shown.session.events[row].kind == "receive")
     shown.session.select(row)
     QTest.mouseDClick(shown.spacetime.viewport(), LEFT, pos=place_of(shown, row))
     settled(shown.session)
@@ -310,9 +315,9 @@ def test_clocks_cover_neither_each_other_nor_what_messages_say(at):
 @pytest.mark.slow
 def test_a_larger_window_shows_more_events(at):
     shown = at(100)
-    before = len(painted(shown).spots)
+    before = len(painted(shown).points)
     shown.resize(2560, 1080)
-    assert len(painted(shown).spots) > before
+    assert len(painted(shown).points) > before
 
 
 @pytest.mark.slow
@@ -331,7 +336,7 @@ def test_a_failure_unfolds_at_its_place_by_a_click_or_a_key_and_folds_again(at):
         assert painted(shown).grid.is_fitted
         unfold()
         assert not painted(shown).grid.is_fitted
-        assert 58 in painted(shown).spots
+        assert 58 in painted(shown).points
         QTest.mouseClick(view.viewport(), LEFT, pos=strip)
 
 

@@ -13,7 +13,7 @@ from PyQt6.QtWidgets import QApplication
 
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, using_course
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start.markdown_html import plain
@@ -161,7 +161,7 @@ def test_stepping_prints_results_and_returns_the_status(
 @pytest.mark.slow
 def test_a_story_plays_until_its_window_is_closed(app, capsys):
     when_shown(app, MainWindow, finish)
-    assert play_story(captioned_run(current_course()[0])) == 0
+    assert play_story(load_captioned_run(current_course()[0])) == 0
     assert capsys.readouterr() == ("", "")
 
 

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from PyQt6.QtCore import Qt
 
 from emulators.course.catalog import current_course
-from emulators.export.captioned_run import captioned_run
+from emulators.export.captioned_run import load_captioned_run
 from emulators.visualization.story import Caption
 from tests.framework.window.walking import press, settled, wait, window
 
@@ -16,7 +16,7 @@ CAPTIONS = (Caption(2, "It <b>begins</b>."), Caption(5, "Who is next?", "Device 
 
 @pytest.fixture
 def shown():
-    shown = window(replace(captioned_run(current_course()[1]), captions=CAPTIONS))
+    shown = window(replace(load_captioned_run(current_course()[1]), captions=CAPTIONS))
     yield shown
     assert shown.session.close()
 

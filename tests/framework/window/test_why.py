@@ -63,7 +63,9 @@ def arrow(shown, serial):
     places = (line.tail.interpolate(line.tip, share / 10) for share in range(3, 9))
     is_on_it = (serial, line.arrow.start)
     found = (
-        at for at in places if (view.picture.message_at(at), view.picture.row_at(at)) == is_on_it
+        at
+        for at in places
+        if (view.picture.find_message_at(at), view.picture.find_row_at(at)) == is_on_it
     )
     return pixel(view, next(found))
 

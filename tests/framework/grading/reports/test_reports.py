@@ -10,7 +10,7 @@ from unittest.mock import ANY
 import pytest
 
 from emulators.base.errors import UsageError
-from emulators.export.html_page import in_html
+from emulators.export.html_page import encode_json_for_html
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.course_platforms import FORMS, write
 from tests.framework.command_line import ROOT, command
@@ -69,7 +69,7 @@ UNUSUAL = {
 @pytest.mark.parametrize("says", UNUSUAL.values(), ids=UNUSUAL)
 def test_whatever_a_device_prints_can_be_written_and_read_in_every_form(says, tmp_path):
     made = report(handed_in(tmp_path, says=says))
-    embedded_player = in_html(PLAYER.read_text(encoding="utf-8"))
+    embedded_player = encode_json_for_html(PLAYER.read_text(encoding="utf-8"))
     for form in FORMS:
         write(made, form, tmp_path / "report")
         text = (tmp_path / "report").read_text(encoding="utf-8")

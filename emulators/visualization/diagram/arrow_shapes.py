@@ -1,0 +1,222 @@
+"""Draws the arrows that `arrows` has laid out, and tells the label placer where they are.
+
+player/src/diagram_arrows.ts does the same for the HTML page.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from operator import attrgetter
+from typing import NamedTuple
+
+from emulators.visualization.causes import CONCURRENT, FUTURE, PAST
+from emulators.visualization.diagram.arrows import (
+    CURRENT,
+    DECISIVE,
+    LOSS_CROSS_HALF_SIZE,
+    MAX_UNCROWDED_ARROWS,
+    OFFENDING,
+    OLDEST_OPACITY,
+    ORDINARY,
+    ArrowLine,
+)
+from emulators.visualization.diagram.geometry import draw_cross
+from emulators.visualization.diagram.labels import LabelPlacer, Obstacle
+from emulators.visualization.diagram.visible import VisibleEvents, get_device_color
+from emulators.visualization.drawing import Shape
+from emulators.visualization.history import IN_TRANSIT, LOST, RECEIVED, UNDELIVERABLE
+from emulators.visualization.shapes import Box, Point
+
+_LINE_WIDTH_BY_WEIGHT = {ORDINARY: 0.1, OFFENDING: 0.17, CURRENT: 0.26, DECISIVE: 0.3}
+_HAIRLINE_WIDTH = 0.05
+_MAX_ARROWS_WITH_HEADS = 110
+"""Among more arrows than this, the heads of the received ones would only merge into blots."""
+_UNDELIVERED_FATES = (LOST, UNDELIVERABLE)
+
+_HEAD_LENGTH_PER_MARKER_RADIUS = 1.4
+_HEAD_LENGTH_PER_LINE_WIDTH = 1.8
+_HEAD_HALF_WIDTH_PER_LENGTH = 0.4
+_DECISIVE_EXTRA_GAP = 0.3
+"""The event that completes a failure has a larger marker, so its arrow stops earlier."""
+
+_SELECTION_RING_RADIUS = 0.75
+_SELECTION_RING_BOX_SIZE = 1.6
+_SELECTION_RING_SHARE = 0.6
+"""How far from the tip of an arrowhead toward its base the ring around it is centered."""
+
+_COST_OF_COVERING_BOLD_ARROW = 3.0
+_ROOT_LENGTH = 3.5
+"""Covering this first part of an arrow costs extra, because it hides who has sent the message."""
+_COST_OF_COVERING_ROOT = 1.0
+
+
+class _Pen(NamedTuple):
+    """How the lines of an arrow are stroked."""
+
+    color: str
+    width: float
+    dash: str
+    opacity: float
+
+
+def draw_arrows(
+    visible: VisibleEvents, lines: Sequence[ArrowLine], labels: LabelPlacer
+) -> tuple[list[Shape], list[Shape]]:
+    """Return the shapes of the mesh and those of the arrows in front of it.
+
+    In a crowded diagram, ordinary arrows are hairlines, which are calmer and quicker to paint. The
+    mesh consists of the received ones among them. Heavier arrows are in front of lighter ones.
+    """
+    # Of arrows that coincide only one is drawn, because together they would look darker.
+    distinct_lines = {
+        (line.tail, line.tip, line.fate, line.relation, line.weight): line for line in lines
+    }
+    is_crowded = len(distinct_lines) > MAX_UNCROWDED_ARROWS and not visible.grid.is_fitted
+    mesh_lines = []
+    foreground = []
+    for line in sorted(distinct_lines.values(), key=attrgetter("weight")):
+        is_hairline = is_crowded and line.weight == ORDINARY and line.relation not in (PAST, FUTURE)
+        if is_hairline and line.fate == RECEIVED:
+            mesh_lines.append(line)
+        else:
+            foreground += _draw_arrow(visible, line, labels, is_hairline)
+
+    with_heads = len(distinct_lines) <= _MAX_ARROWS_WITH_HEADS
+    mesh = _draw_mesh(visible, mesh_lines, labels, with_heads)
+    return mesh, foreground
+
+
+def _draw_mesh(
+    visible: VisibleEvents, lines: Sequence[ArrowLine], labels: LabelPlacer, with_heads: bool
+) -> list[Shape]:
+    """Return hairlines for received messages, in the order of their receipts.
+
+    In that order, a step mostly just appends shapes, so a painter can reuse what it has painted.
+    """
+    shapes = []
+    for line in sorted(lines, key=attrgetter("arrow.end")):
+        if with_heads or line.rise:
+            shapes += _draw_arrow(visible, line, labels, is_hairline=True)
+        else:
+            color = get_device_color(line.arrow.source)
+            ends = (*line.tail, *line.tip)
+            shapes.append(Shape("line", ends, color, width=_HAIRLINE_WIDTH, opacity=line.opacity))
+            labels.obstacles.append(Obstacle(line.tail, line.tip, cost=line.opacity / 2))
+    return shapes
+
+
+def _draw_arrow(
+    visible: VisibleEvents, line: ArrowLine, labels: LabelPlacer, is_hairline: bool
+) -> list[Shape]:
+    """Return the shaft of an arrow and what is at its tip: a head, or a cross if it is lost."""
+    pen = _choose_pen(line, is_hairline)
+    tip_shapes = []
+    shaft_end = line.tip
+    if line.has_tip and line.fate in _UNDELIVERED_FATES:
+        tip_shapes = draw_cross(line.tip, LOSS_CROSS_HALF_SIZE, pen.color, pen.opacity)
+        cross_size = 2 * LOSS_CROSS_HALF_SIZE
+        labels.occupied_boxes.append(Box.around(line.tip, cross_size, cross_size))
+    elif line.has_tip:
+        is_in_transit = line.fate == IN_TRANSIT
+        apex, shaft_end = _locate_head(line, visible.marker_radius, pen.width)
+        tip_shapes.append(_draw_head(apex, shaft_end, pen, labels, is_hollow=is_in_transit))
+        if is_in_transit and line.arrow.message == visible.choices.message:
+            tip_shapes.append(_draw_selection_ring(line.tip, shaft_end, labels))
+
+    _add_obstacles(line, pen, labels, is_hairline)
+    return _draw_shaft(line, shaft_end, pen) + tip_shapes
+
+
+def _choose_pen(line: ArrowLine, is_hairline: bool) -> _Pen:
+    """Return how an arrow is stroked. A message in transit is dashed, or faint as a hairline."""
+    is_wrong = line.fate in _UNDELIVERED_FATES or line.weight == DECISIVE
+    color = "bad" if is_wrong else get_device_color(line.arrow.source)
+    is_in_transit = line.fate == IN_TRANSIT
+    if is_hairline:
+        opacity = min(line.opacity, OLDEST_OPACITY) if is_in_transit else line.opacity
+        return _Pen(color, _HAIRLINE_WIDTH, dash="", opacity=opacity)
+
+    weight = line.weight
+    if line.relation in (PAST, FUTURE):
+        weight = max(weight, OFFENDING)
+    dash = "dashed" if is_in_transit else ""
+    return _Pen(color, _LINE_WIDTH_BY_WEIGHT[weight], dash, line.opacity)
+
+
+def _find_control_point(line: ArrowLine) -> Point:
+    """Return the control point of the quadratic curve for an arrow that is an arc."""
+    top = line.middle
+    return Point(top.x, top.y - line.rise)
+
+
+def _locate_head(line: ArrowLine, marker_radius: float, line_width: float) -> tuple[Point, Point]:
+    """Return the apex of an arrowhead and the middle of its base. It stops at the marker."""
+    approach = _find_control_point(line) if line.rise else line.tail
+    gap = 0.0 if line.fate == IN_TRANSIT else marker_radius
+    if line.weight == DECISIVE:
+        gap += _DECISIVE_EXTRA_GAP
+    length = (
+        _HEAD_LENGTH_PER_MARKER_RADIUS * marker_radius + _HEAD_LENGTH_PER_LINE_WIDTH * line_width
+    )
+    apex = line.tip.move_towards(approach, gap)
+    base = apex.move_towards(approach, length)
+    return apex, base
+
+
+def _draw_head(apex: Point, base: Point, pen: _Pen, labels: LabelPlacer, is_hollow: bool) -> Shape:
+    """Return the triangle of an arrowhead, and keep labels away from it."""
+    # This vector is perpendicular to the arrow, and leads from `base` to a corner.
+    side_x = _HEAD_HALF_WIDTH_PER_LENGTH * (apex.y - base.y)
+    side_y = _HEAD_HALF_WIDTH_PER_LENGTH * (base.x - apex.x)
+    corners = (apex.x, apex.y, base.x + side_x, base.y + side_y, base.x - side_x, base.y - side_y)
+    labels.occupied_boxes.append(_compute_bounding_box(corners))
+    if not is_hollow:
+        return Shape("polygon", corners, fill=pen.color, opacity=pen.opacity)
+    outline_width = min(pen.width, _LINE_WIDTH_BY_WEIGHT[ORDINARY])
+    return Shape(
+        "polygon", corners, ink=pen.color, fill="surface", width=outline_width, opacity=pen.opacity
+    )
+
+
+def _compute_bounding_box(coordinates: Sequence[float]) -> Box:
+    """Return the smallest box around some points, which are given as alternating x and y."""
+    xs = coordinates[::2]
+    ys = coordinates[1::2]
+    left = min(xs)
+    top = min(ys)
+    return Box(left, top, max(xs) - left, max(ys) - top)
+
+
+def _draw_selection_ring(tip: Point, head_base: Point, labels: LabelPlacer) -> Shape:
+    """Return a ring around the head of the selected message, and keep labels away from it."""
+    center = tip.interpolate(head_base, _SELECTION_RING_SHARE)
+    box = Box.around(center, _SELECTION_RING_BOX_SIZE, _SELECTION_RING_BOX_SIZE)
+    labels.occupied_boxes.append(box)
+    return Shape("disc", (*center, _SELECTION_RING_RADIUS), ink="text", width=0.13)
+
+
+def _draw_shaft(line: ArrowLine, end: Point, pen: _Pen) -> list[Shape]:
+    """Return the shaft of an arrow up to `end`, or nothing if the head leaves no room for it."""
+    if line.rise:
+        curve = (*line.tail, *_find_control_point(line), *end)
+        return [Shape("curve", curve, pen.color, width=pen.width, opacity=pen.opacity)]
+    if end.x <= line.tail.x:
+        return []
+    ends = (*line.tail, *end)
+    return [Shape("line", ends, pen.color, width=pen.width, dash=pen.dash, opacity=pen.opacity)]
+
+
+def _add_obstacles(line: ArrowLine, pen: _Pen, labels: LabelPlacer, is_hairline: bool) -> None:
+    """Make it costly for a label to cover an arrow. The fainter the arrow, the lower the cost."""
+    tail = line.tail
+    tip = line.tip
+    cost = pen.opacity if line.weight == ORDINARY else _COST_OF_COVERING_BOLD_ARROW
+    if line.rise:
+        labels.obstacles.append(Obstacle(tail, line.middle, cost / 2))
+        labels.obstacles.append(Obstacle(line.middle, tip, cost / 2))
+        return
+    labels.obstacles.append(Obstacle(tail, tip, cost))
+    if line.has_tail and not is_hairline and line.relation != CONCURRENT:
+        root_end = tail.move_towards(tip, min(_ROOT_LENGTH, math.dist(tail, tip)))
+        labels.obstacles.append(Obstacle(tail, root_end, _COST_OF_COVERING_ROOT))
