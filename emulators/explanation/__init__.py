@@ -6,5 +6,5 @@ It uses `replay` to repeat the run, and the package `tracing` to record the hist
 `chain` turns the history into a `Why`. `slicing_criteria` finds the starting points for each
 subject, and `dependences` and `slicing` follow them back. `omissions` adds what did not happen,
 `selection` picks the few lines to show, and `faults` picks the faults that matter. `timeline`
-arranges all of them in order of time.
+arranges all of them in order of time, and `assembly` makes the result fit on a screen.
 """

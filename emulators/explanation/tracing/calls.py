@@ -166,7 +166,7 @@ class TracedCall:
             return
 
         for write in self._pending_writes:
-            write.new = write.current_value()
+            write.new = write.take_snapshot()
         self._pending_writes = ()
         execution = self.current_execution
         if self.check_watched_values and execution is not None and execution.statement.may_write:
@@ -507,7 +507,7 @@ def _find_write_of_item(last_write: Write, key: Any) -> Write | None:
     # The index ignores later writes to the whole dictionary, so check that the value still holds.
     if last_write.earlier_writes is not None:
         indexed_write = last_write.earlier_writes.by_key.get(key)
-        if indexed_write is not None and indexed_write.new == indexed_write.current_value():
+        if indexed_write is not None and indexed_write.new == indexed_write.take_snapshot():
             return indexed_write
     return write
 

@@ -160,7 +160,7 @@ class Write(msgspec.Struct, eq=False):
     earlier_writes: WriteIndex | None = None
     """An index that is shared by all the writes that `previous` links."""
 
-    def current_value(self) -> Any:
+    def take_snapshot(self) -> Any:
         """Return a snapshot of what the written attribute, item or collection holds now."""
         return snapshot_target(self.owner, self.key, self.is_attribute)
 

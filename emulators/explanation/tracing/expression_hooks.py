@@ -78,7 +78,9 @@ class ExpressionRewriter:
         The body of a class has no `TracedCall` of its own. It uses that of the code around it.
         """
         outer_function = self._function
-        outer_state = (self._function_depth, self._class_name, self._loop_lines)
+        outer_depth = self._function_depth
+        outer_class_name = self._class_name
+        outer_loop_lines = self._loop_lines
         if isinstance(node, ast.ClassDef):
             self._class_name = node.name
         else:
@@ -99,7 +101,9 @@ class ExpressionRewriter:
         yield len(self.functions) - 1
 
         self._function = outer_function
-        self._function_depth, self._class_name, self._loop_lines = outer_state
+        self._function_depth = outer_depth
+        self._class_name = outer_class_name
+        self._loop_lines = outer_loop_lines
 
     def _add_statement(
         self,

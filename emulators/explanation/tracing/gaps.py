@@ -59,7 +59,7 @@ class Gaps:
 
         `key` is the attribute or the item that is read, or None for a whole collection.
         """
-        if write.current_value() != write.new:
+        if write.take_snapshot() != write.new:
             return False
         if key == write.key and is_whole(write.new):
             return True

@@ -329,6 +329,8 @@ class SparseTracer(Tracer):
             )
             receipt.is_merged = True  # its handling is not traced, so it must not count as ignored
 
+        if kind == "send":
+            self._last_serial_sent_to[subject[DESTINATION]] = get_original_serial(subject)
         traced_event = self._make_traced_event(event, receipt)
         for key in self._list_retention_keys(event):
             self._gap_events[key] = traced_event
@@ -350,8 +352,6 @@ class SparseTracer(Tracer):
         if kind in MESSAGE_KINDS and kind != "undeliverable":
             destination = subject[DESTINATION]
             serial = get_original_serial(subject)
-            if kind == "send":
-                self._last_serial_sent_to[destination] = serial
             if serial in self.sends:
                 keys.append((kind, "of a known message", serial))
             elif serial == self._last_serial_sent_to.get(destination):

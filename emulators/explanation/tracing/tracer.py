@@ -192,14 +192,14 @@ class Tracer(TraceHistory, Observer):
         self._pinned_objects.clear()
         self._origins.clear()
 
-        unhandled: set[Cause] = set()
+        unhandled_receipts: set[Cause] = set()
         for key, thread in list(self._threads.items()):
             if isinstance(key, Task) and not key.alive:
                 del self._threads[key]
             else:
-                unhandled.update(thread.batch)
-        self.receipts = _filter_receipts(self.receipts, unhandled)
-        self.receipts_by_object = _filter_receipts(self.receipts_by_object, unhandled)
+                unhandled_receipts.update(thread.batch)
+        self.receipts = _filter_receipts(self.receipts, unhandled_receipts)
+        self.receipts_by_object = _filter_receipts(self.receipts_by_object, unhandled_receipts)
 
     # -- hooks of the program
 
@@ -579,5 +579,6 @@ def is_in_receive_all(task: object) -> bool:
     return any(frame.f_code is Medium.receive_all.__code__ for frame in task.coroutine.frames())
 
 
-def _filter_receipts(receipts: dict[int, Cause], wanted: set[Cause]) -> dict[int, Cause]:
-    return {key: receipt for key, receipt in receipts.items() if receipt in wanted}
+def _filter_receipts(receipts: dict[int, Cause], causes: set[Cause]) -> dict[int, Cause]:
+    """Return the entries of a table of receipts that are among `causes`."""
+    return {key: receipt for key, receipt in receipts.items() if receipt in causes}
