@@ -1,10 +1,16 @@
-"""What a web site shows of the students' files: lectures, their pictures, and a run of each."""
+"""Collects the content of a course's web site from the files of its handout.
+
+Each lecture becomes a JSON file with its text, template and tasks, and a page with an example run.
+The pages of the manual and the pictures that the texts refer to are included too. The browser's
+side is in site/src/course.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import inspect
 import re
+from collections import deque
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -34,12 +40,12 @@ from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
 from emulators.stand_ins.output_capture import suppress_output
 
-_MOST_DEVICES = 12
-"""Of an example."""
-_TEXT_OF_A_LECTURE = re.compile(r"docs/lectures/\d+\.md")
+_MAX_EXAMPLE_DEVICES = 12
+_EXAMPLE_SEED = 7
+_LECTURE_TEXT_PATH = re.compile(r"docs/lectures/\d+\.md")
 
 
-class _Field(msgspec.Struct, forbid_unknown_fields=True):
+class _NumberField(msgspec.Struct, forbid_unknown_fields=True):
     """A number that students choose: the value of a `constant`, a number of `devices`, or both."""
 
     label: str
@@ -48,29 +54,33 @@ class _Field(msgspec.Struct, forbid_unknown_fields=True):
     constant: str = ""
     devices: bool = False
     names: tuple[str, ...] = ()
-    """What the numbers of the range are called, if they are chosen from a list."""
+    """A name for each number of the range. With names, the field is shown as a list."""
 
     def __post_init__(self) -> None:
-        if self.names and len(self.names) != self.range[1] - self.range[0] + 1:
+        first, last = self.range
+        if self.names and len(self.names) != last - first + 1:
             raise ValueError("names needs one name for each number of the range")
 
 
-class _Button(msgspec.Struct, forbid_unknown_fields=True):
+class _CommandButton(msgspec.Struct, forbid_unknown_fields=True):
+    """An item that a lecture adds to the menu beside Run."""
+
     label: str
     command: str
     purpose: str = ""
 
 
-class _Controls(msgspec.Struct, forbid_unknown_fields=True):
-    """What site.toml beside a declaration says."""
+class _LectureControls(msgspec.Struct, forbid_unknown_fields=True):
+    """The content of `site.toml`, in which a lecture declares fields and buttons of its own."""
 
-    field: list[_Field] = []
-    button: list[_Button] = []
+    field: list[_NumberField] = []
+    button: list[_CommandButton] = []
     other_devices: int = 0
+    """How many devices a run has besides those that the fields count."""
 
 
 class _SiteLecture(msgspec.Struct):
-    """A lecture, as `Lecture` in site/src/course/course.ts."""
+    """A lecture for the browser. `Lecture` in site/src/course/course.ts explains the fields."""
 
     number: int
     title: str
@@ -78,7 +88,7 @@ class _SiteLecture(msgspec.Struct):
     file: str
     source: str
     algorithm: str
-    controls: _Controls
+    controls: _LectureControls
     algorithms: list[str]
     parts: list[str]
     in_rounds: list[str]
@@ -92,162 +102,216 @@ class _SiteLecture(msgspec.Struct):
 def collect_site_content(
     numbers: Sequence[int], given: Mapping[str, bytes]
 ) -> tuple[dict[str, Any], dict[str, bytes]]:
-    """Return what course.json says of some lectures of a handout, and further files by their paths.
+    """Return the data for `course.json`, and the site's other content files by their paths.
 
-    Raises `UsageError`.
+    `numbers` are the lectures to include, and `given` are the files of their handout. Raises
+    `UsageError` if a lecture's `site.toml` is invalid.
     """
-    files = _pages_and_pictures(numbers, given)
+    files = _collect_pages_and_pictures(numbers, given)
     entries = []
     for number in numbers:
-        watch = ""
-        if run := _run_to_watch(number):
-            watch = f"lectures/{number}.html"
-            files[watch] = render_page(run).encode()
-        lecture = _lecture(number, given, watch)
+        example_path = ""
+        if example := _record_example(number):
+            example_path = f"lectures/{number}.html"
+            files[example_path] = render_page(example).encode()
+        lecture = _build_lecture(number, given, example_path)
         files[f"lectures/{number}.json"] = msgspec.json.encode(lecture)
-        entries.append(
-            build_entry(number, lecture.title, lecture.file, lecture.text, lecture.tasks)
-        )
-    title = current_course().title or USUAL_TITLE
-    return {"title": title, "lectures": entries, "names": _names()}, files
+        entry = build_entry(number, lecture.title, lecture.file, lecture.text, lecture.tasks)
+        entries.append(entry)
+    course_data = {
+        "title": current_course().title or USUAL_TITLE,
+        "lectures": entries,
+        "names": {"self": _list_completions(Device), "self.medium": _list_completions(Medium)},
+    }
+    return course_data, files
 
 
-def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLecture:
+def _build_lecture(number: int, handout: Mapping[str, bytes], example_path: str) -> _SiteLecture:
+    """Gather everything that the page needs to show one lecture."""
     course = current_course()
     lecture = course[number]
-    template = f"exercises/{lecture.file}.py"
-    source = decode_source_leniently(files.get(template, b""))
+    template_path = f"exercises/{lecture.file}.py"
+    source = decode_source_leniently(handout.get(template_path, b""))
     tree = parse_source(source)
-    text = _decoded(files.get(_text(number), b""))
-    cases, hidden = _cases(number)
+    text_path = _format_text_path(number)
+    text = handout.get(text_path, b"").decode("utf-8-sig", "replace")
+    cases, hidden_cases = _load_cases(number)
     algorithms, parts = algorithms_and_parts(course, number)
-    first_and_all = [*filter(None, [first_algorithm(course, number)]), *algorithms]
+    default_first = list(algorithms)
+    if default_algorithm := first_algorithm(course, number):
+        default_first.insert(0, default_algorithm)
     return _SiteLecture(
         number=number,
         title=lecture.title,
         text=get_lecture_text(lecture, text, tree),
-        file=f"{lecture.file}.py" if template in files else "",
+        file=f"{lecture.file}.py" if template_path in handout else "",
         source=source,
         algorithm=next(iter(lecture.fixed_size_algorithms), ""),
-        controls=_controls(course.declaration_path(number)),
+        controls=_read_controls(course.declaration_path(number)),
         algorithms=algorithms,
         parts=parts,
-        in_rounds=[name for name, declared in lecture.algorithms.items() if declared.in_rounds],
-        tasks=build_lecture_tasks(lecture, text, cases, tree, first_and_all),
-        given=_given_code(template, _text(number), files),
-        watch=watch,
-        hidden=str(hidden) if hidden.cases else "",
+        in_rounds=[name for name, algorithm in lecture.algorithms.items() if algorithm.in_rounds],
+        tasks=build_lecture_tasks(lecture, text, cases, tree, default_first),
+        given=_collect_given_code(template_path, text_path, handout),
+        watch=example_path,
+        hidden=str(hidden_cases) if hidden_cases.cases else "",
         locate=course.allows_locate,
     )
 
 
-def _text(number: int) -> str:
-    return f"docs/lectures/{number:02}.md"
+def _format_text_path(lecture_number: int) -> str:
+    return f"docs/lectures/{lecture_number:02}.md"
 
 
-def _decoded(content: bytes) -> str:
-    return content.decode("utf-8-sig", "replace")
+def _load_cases(lecture_number: int) -> tuple[list[Case], HiddenCases]:
+    """Return the cases that students get, and a summary of those that are hidden from them."""
+    suite_path = current_course().suite_path(lecture_number)
+    cases = cases_in(load_suite(suite_path)) if suite_path.is_file() else []
+    hidden_cases = HiddenCases.among(cases)
+    if not hidden_cases.cases:
+        # The course may itself be a handout, from which the hidden cases have been removed.
+        hidden_cases = left_out_of(lecture_number)
+    visible_cases = [case for case in cases if not case.hidden]
+    return visible_cases, hidden_cases
 
 
-def _cases(number: int) -> tuple[list[Case], HiddenCases]:
-    """Return the cases that students get, and what they are told of the others."""
-    suite = current_course().suite_path(number)
-    cases = cases_in(load_suite(suite)) if suite.is_file() else []
-    hidden = HiddenCases.among(cases)
-    shown = [case for case in cases if not case.hidden]
-    return shown, hidden if hidden.cases else left_out_of(number)
-
-
-def _controls(declaration: Path | None) -> _Controls:
-    if declaration is None or not (file := declaration / "site.toml").is_file():
-        return _Controls()
+def _read_controls(declaration_path: Path | None) -> _LectureControls:
+    """Read a lecture's `site.toml`. A lecture without that file has no controls of its own."""
+    if declaration_path is None:
+        return _LectureControls()
+    path = declaration_path / "site.toml"
+    if not path.is_file():
+        return _LectureControls()
     try:
-        return msgspec.convert(read_toml(file, "controls of a site"), _Controls)
+        return msgspec.convert(read_toml(path, "controls of a site"), _LectureControls)
     except msgspec.ValidationError as error:
-        raise UsageError(f"{display_path(str(file))}: {error}") from None
+        raise UsageError(f"{display_path(str(path))}: {error}") from None
 
 
-def _given_code(template: str, text: str, files: Mapping[str, bytes]) -> dict[str, str]:
-    """Return the files of the course that a template imports or a text links to, by their paths."""
-    homes = [Path(home) for home in current_course().roots]
-    names = [template] if template in files else []
-    for name in names:
-        for imported in imports_of(name, files[name], Path(name), homes):
-            is_of_course = not imported.name.startswith("emulators/") and imported.name in files
-            if is_of_course and not imported.is_parent_package and imported.name not in names:
-                names.append(imported.name)
-    for path, is_shown in links.targets(text, files.get(text, b"")):
-        if path in files and not is_shown and not path.endswith(".md"):
-            names.append(path)
-    given = {}
-    for name in names:
-        with contextlib.suppress(UnicodeDecodeError):  # nothing to read in an editor
-            given[name] = files[name].decode("utf-8-sig")
-    given.pop(template, None)
-    return given
+def _collect_given_code(
+    template_path: str, text_path: str, handout: Mapping[str, bytes]
+) -> dict[str, str]:
+    """Return the files that students can read beside their program, by their paths.
+
+    These are the files that the lecture's template imports, and those that its text links to.
+    """
+    paths = _find_imported_files(template_path, handout)
+    for path, is_picture in links.targets(text_path, handout.get(text_path, b"")):
+        if path in handout and not is_picture and not path.endswith(".md"):
+            paths.append(path)
+    sources = {}
+    for path in paths:
+        if path != template_path:
+            with contextlib.suppress(UnicodeDecodeError):  # an editor cannot show a binary file
+                sources[path] = handout[path].decode("utf-8-sig")
+    return sources
 
 
-def _pages_and_pictures(numbers: Sequence[int], files: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return the help, every page that links lead to, and the pictures that all these show."""
-    texts = [name for name in map(_text, numbers) if name in files]
-    reached = [*texts, manual.BROWSER_HELP_PAGE]
-    for name in reached:
-        for path, _ in links.targets(name, files[name]):
-            is_page = path.endswith(".md") and not _TEXT_OF_A_LECTURE.fullmatch(path)
-            if is_page and path in files and path not in reached:
-                reached.append(path)
-    pages = sorted(reached[len(texts) :])
-    readable = {name: files[name] for name in (*texts, *pages)}
-    pictures = {
-        path: files[path]
-        for name, content in readable.items()
-        for path, is_shown in links.targets(name, content)
-        if is_shown and path in files
-    }
-    return {
-        **{f"texts/{name}": links.without_dead_links(name, readable | pictures) for name in pages},
-        **{f"pictures/{name}": content for name, content in pictures.items()},
-    }
+def _find_imported_files(template_path: str, handout: Mapping[str, bytes]) -> list[str]:
+    """Return the template and the course's files that it imports, directly or indirectly."""
+    if template_path not in handout:
+        return []
+    roots = [Path(root) for root in current_course().roots]
+    paths = [template_path]
+    pending = deque(paths)
+    while pending:
+        path = pending.popleft()
+        for module in imports_of(path, handout[path], Path(path), roots):
+            is_course_file = module.name in handout and not module.name.startswith("emulators/")
+            if is_course_file and not module.is_parent_package and module.name not in paths:
+                paths.append(module.name)
+                pending.append(module.name)
+    return paths
 
 
-def _run_to_watch(number: int) -> dict[str, Any] | None:
-    """Return the data of the captioned run, or else of a run of the template without a failure."""
-    if story := load_captioned_run(current_course()[number]):
+def _collect_pages_and_pictures(
+    lecture_numbers: Sequence[int], handout: Mapping[str, bytes]
+) -> dict[str, bytes]:
+    """Return the manual's pages that the site links to, and all pictures, by their site paths."""
+    text_paths = [_format_text_path(number) for number in lecture_numbers]
+    text_paths = [path for path in text_paths if path in handout]
+    page_paths = _find_linked_pages(text_paths, handout)
+    documents = {path: handout[path] for path in text_paths + page_paths}
+    pictures = _collect_pictures(documents, handout)
+
+    link_targets = documents | pictures
+    files = {f"texts/{path}": links.without_dead_links(path, link_targets) for path in page_paths}
+    for path, content in pictures.items():
+        files[f"pictures/{path}"] = content
+    return files
+
+
+def _find_linked_pages(text_paths: Sequence[str], handout: Mapping[str, bytes]) -> list[str]:
+    """Return the help page, and each page of the manual that it or a lecture's text leads to."""
+    page_paths = {manual.BROWSER_HELP_PAGE}
+    pending = [*text_paths, manual.BROWSER_HELP_PAGE]
+    while pending:
+        document = pending.pop()
+        for path, _ in links.targets(document, handout[document]):
+            is_page = path.endswith(".md") and not _LECTURE_TEXT_PATH.fullmatch(path)
+            if is_page and path in handout and path not in page_paths:
+                page_paths.add(path)
+                pending.append(path)
+    return sorted(page_paths)
+
+
+def _collect_pictures(
+    documents: Mapping[str, bytes], handout: Mapping[str, bytes]
+) -> dict[str, bytes]:
+    """Return the files of the handout that some Markdown documents show as pictures."""
+    pictures = {}
+    for document, content in documents.items():
+        for path, is_picture in links.targets(document, content):
+            if is_picture and path in handout:
+                pictures[path] = handout[path]
+    return pictures
+
+
+def _record_example(lecture_number: int) -> dict[str, Any] | None:
+    """Return the player's data for the run that a lecture opens with, or None if it has none.
+
+    That is the lecture's captioned run, or else a run of its template in which nothing fails.
+    """
+    if story := load_captioned_run(current_course()[lecture_number]):
         return story_to_data(story)
-    for config in _first_runs(number):
-        with contextlib.suppress(UsageError):  # it needs more devices, or does not load
+    for config in _propose_example_configs(lecture_number):
+        # The algorithm may need more devices, or the template may not load.
+        with contextlib.suppress(UsageError):
             with suppress_output(), prepared(config, quiet=True) as run:
                 failures = run.go().failures
             if not failures:
-                return run_again(config, for_text=False)[0]
+                run_data, _ = run_again(config, for_text=False)
+                return run_data
     return None
 
 
-def _first_runs(number: int) -> Iterator[RunConfig]:
+def _propose_example_configs(lecture_number: int) -> Iterator[RunConfig]:
+    """Yield runs of a lecture's first algorithm to try as its example, the smallest first."""
     course = current_course()
-    if name := first_algorithm(course, number):
-        declared = course[number].algorithm([name])
-        least, most = declared.devices or (DEFAULT_DEVICES, _MOST_DEVICES)
-        fewest = min(max(least, DEFAULT_DEVICES), most)
-        kind = "sync" if declared.in_rounds else "async"
-        for devices in range(fewest, _MOST_DEVICES + 1) if declared.requires else [fewest]:
-            yield RunConfig(number, name, kind, devices, seed=7)
+    name = first_algorithm(course, lecture_number)
+    if not name:
+        return
+    algorithm = course[lecture_number].algorithm([name])
+    min_devices, max_devices = algorithm.devices or (DEFAULT_DEVICES, _MAX_EXAMPLE_DEVICES)
+    first_size = min(max(min_devices, DEFAULT_DEVICES), max_devices)
+    # An algorithm that has requirements may refuse a small network, so try larger ones too.
+    last_size = _MAX_EXAMPLE_DEVICES if algorithm.requires else first_size
+    network_type = "sync" if algorithm.in_rounds else "async"
+    for size in range(first_size, last_size + 1):
+        yield RunConfig(lecture_number, name, network_type, size, seed=_EXAMPLE_SEED)
 
 
-def _names() -> dict[str, list[dict[str, str]]]:
-    """Return the public names of `Device` and `Medium`, for code completion in the editor."""
-
-    def names(owner: type[Any]) -> list[dict[str, str]]:
-        found = []
-        for name, value in inspect.getmembers(owner):
-            if name.startswith("_"):
-                continue
-            sentence = (inspect.getdoc(value) or "").partition("\n\n")[0].replace("\n", " ")
-            arguments = ""
-            if inspect.isfunction(value):
-                given = list(inspect.signature(value).parameters)[1:]
-                arguments = f"({', '.join(given)})"
-            found.append({"label": name, "detail": arguments, "info": sentence})
-        return found
-
-    return {"self": names(Device), "self.medium": names(Medium)}
+def _list_completions(cls: type[Any]) -> list[dict[str, str]]:
+    """Describe the public members of a class, for code completion in the editor."""
+    completions = []
+    for name, member in inspect.getmembers(cls):
+        if name.startswith("_"):
+            continue
+        docstring = inspect.getdoc(member) or ""
+        first_paragraph = docstring.partition("\n\n")[0].replace("\n", " ")
+        signature = ""
+        if inspect.isfunction(member):
+            parameters = list(inspect.signature(member).parameters)[1:]  # without `self`
+            signature = f"({', '.join(parameters)})"
+        completions.append({"label": name, "detail": signature, "info": first_paragraph})
+    return completions

@@ -1,7 +1,8 @@
-"""An edition of a web site: its files, which know each other by digests, and their folder.
+"""Versions the files of a web site as an edition, and writes them to a folder.
 
-A browser takes a file only with the digest that its page has for it, and asks for it at an address
-with that digest. So no cache can mix two editions. The browser's side is in site/src/offline.
+An edition is one consistent set of files. Its page lists a digest for each file. The browser puts
+that digest into the file's URL, and rejects content that does not match it, so no cache can mix two
+editions. The browser's side is in site/src/offline.
 """
 
 from __future__ import annotations
@@ -20,108 +21,143 @@ from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 
 PAGE_FOLDER = "emulators/export/site/"
-"""Where the framework has the page and its code."""
-_INDEX = "index.html"
-_WORKER = "worker.js"
-_MARK = "course.json"
-_LIST = "files.json"
-_NAMING = (_WORKER, _INDEX, _MARK)
-"""The files that have the name of the edition in them, and so no digest. They are written last."""
-_PLACE = '<script id="edition"></script>'
-_ADDRESS = re.compile(r'(?:(?<= src=")|(?<= href="))[^"]+')
-_LENGTH = 16
-"""How much of a digest is in an address or a name."""
-_OF_RELEASE = {"example.html", "pyodide.mjs", "pyodide.asm.mjs", "pictures/draw_runs.py"}
+"""The folder of the framework that holds the built page, with its scripts and its style sheet."""
+_INDEX_FILE = "index.html"
+_WORKER_FILE = "worker.js"
+_COURSE_FILE = "course.json"
+"""Its presence also marks a folder as a site."""
+_MANIFEST_FILE = "files.json"
+_FILES_WITH_EDITION_NAME = (_WORKER_FILE, _INDEX_FILE, _COURSE_FILE)
+"""These contain the edition's name, which depends on all digests, so they cannot have a digest.
+They are written last, so that an edition is complete by the time that they announce it."""
+_EDITION_PLACEHOLDER = '<script id="edition"></script>'
+_URL_IN_ATTRIBUTE = re.compile(r'(?:(?<= src=")|(?<= href="))[^"]+')
+_SHORT_DIGEST_LENGTH = 16
+"""How many characters of a digest go into a URL, or into the name of an edition."""
+_FIRST_RELEASE_FILES = {"example.html", "pyodide.mjs", "pyodide.asm.mjs", "pictures/draw_runs.py"}
+"""Files that only a site of the first release has."""
 
 
 def select_page_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return the page and its code from the files of a handout."""
+    """Pick the page and its code from the `given` files of a handout, by their site paths."""
     return {
-        name.removeprefix(PAGE_FOLDER): given[name]
-        for name in given
-        if name.startswith(PAGE_FOLDER)
+        path.removeprefix(PAGE_FOLDER): content
+        for path, content in given.items()
+        if path.startswith(PAGE_FOLDER)
     }
 
 
 def build_edition(course: Mapping[str, object], files: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return some files as an edition, with the data of the course in one more."""
-    digests = {name: _digest(files[name]) for name in sorted(files)}
-    name = hashlib.sha256(msgspec.json.encode([course, digests])).hexdigest()[:_LENGTH]
-    digests |= dict.fromkeys(_NAMING, "")
-    script = f"self.EDITION={_in_script({'name': name, 'files': digests})};"
-    addresses = {file: f"{file}?{(digests[file] or name)[:_LENGTH]}" for file in digests}
-    return {
-        **{file: _marked(file, files[file]) for file in files if file not in _NAMING},
-        _WORKER: script.encode() + files[_WORKER],
-        _INDEX: _page(files[_INDEX].decode(), script, addresses).encode(),
-        _MARK: msgspec.json.encode({"version": name, "edition": name, **course}),
+    """Stamp the files of a site with their digests, and add `course.json` with the `course` data.
+
+    The result is in the order in which the files must be written.
+    """
+    digests = {path: _compute_digest(files[path]) for path in sorted(files)}
+    overall_digest = hashlib.sha256(msgspec.json.encode([course, digests])).hexdigest()
+    name = overall_digest[:_SHORT_DIGEST_LENGTH]
+    for path in _FILES_WITH_EDITION_NAME:
+        digests[path] = ""
+    script = f"self.EDITION={_encode_for_script({'name': name, 'files': digests})};"
+    urls = {path: _format_url(path, digest or name) for path, digest in digests.items()}
+
+    edition = {
+        path: _stamp_if_html(path, content)
+        for path, content in files.items()
+        if path not in _FILES_WITH_EDITION_NAME
     }
+    edition[_WORKER_FILE] = script.encode() + files[_WORKER_FILE]
+    edition[_INDEX_FILE] = _fill_in_index(files[_INDEX_FILE].decode(), script, urls).encode()
+    edition[_COURSE_FILE] = msgspec.json.encode({"version": name, "edition": name, **course})
+    return edition
 
 
-def _digest(content: bytes) -> str:
+def _compute_digest(content: bytes) -> str:
     return base64.urlsafe_b64encode(hashlib.sha256(content).digest()).decode()
 
 
-def _marked(file: str, content: bytes) -> bytes:
-    """Return a file; a page gets its digest as a comment, which stays if a server adds to it."""
-    return content + f"<!--{_digest(content)}-->".encode() if file.endswith(".html") else content
+def _format_url(path: str, digest: str) -> str:
+    return f"{path}?{digest[:_SHORT_DIGEST_LENGTH]}"
 
 
-def _in_script(value: object) -> str:
-    """Return a value as JSON in which nothing ends a script or a statement."""
-    return json.dumps(value, separators=(",", ":")).replace("<", "\\u003c").replace(";", "\\u003b")
+def _stamp_if_html(path: str, content: bytes) -> bytes:
+    """Append the digest of an HTML file to it as a comment. Other files are returned unchanged.
+
+    Some servers inject code into HTML, so a browser looks for the comment instead of hashing it.
+    """
+    if not path.endswith(".html"):
+        return content
+    return content + f"<!--{_compute_digest(content)}-->".encode()
 
 
-def _page(page: str, script: str, addresses: Mapping[str, str]) -> str:
-    """Return the page with its edition, and with the addresses of this for all that it loads."""
-    page = _ADDRESS.sub(lambda found: addresses.get(found[0], found[0]), page)
-    modules = {f"./{file}": f"./{addresses[file]}" for file in addresses if file.endswith(".js")}
-    imports = f'<script type="importmap">{_in_script({"imports": modules})}</script>'
-    return page.replace(_PLACE, f"<script>{script}</script>\n{imports}")
+def _encode_for_script(value: object) -> str:
+    """Encode a value as JSON without the characters that end a script element or a statement."""
+    text = json.dumps(value, separators=(",", ":"))
+    return text.replace("<", "\\u003c").replace(";", "\\u003b")
+
+
+def _fill_in_index(html: str, script: str, urls: Mapping[str, str]) -> str:
+    """Insert the edition's `script` into the page, and make it load each file from its URL."""
+    html = _URL_IN_ATTRIBUTE.sub(lambda match: urls.get(match[0], match[0]), html)
+    modules = {f"./{path}": f"./{url}" for path, url in urls.items() if path.endswith(".js")}
+    import_map = f'<script type="importmap">{_encode_for_script({"imports": modules})}</script>'
+    return html.replace(_EDITION_PLACEHOLDER, f"<script>{script}</script>\n{import_map}")
 
 
 def check_folder(folder: Path) -> None:
-    """Refuse a folder that is neither empty nor a site."""
-    if folder.exists() and not folder.is_dir():
+    """Raise `UsageError` unless the folder is new, has only hidden files, or holds a site."""
+    if not folder.exists():
+        return
+    if not folder.is_dir():
         raise UsageError(f"{folder} is a file; the site needs a folder")
-    is_taken = folder.is_dir() and any(file.name[0] != "." for file in folder.iterdir())
-    if is_taken and not (folder / _MARK).is_file():
+    has_visible_files = any(not path.name.startswith(".") for path in folder.iterdir())
+    if has_visible_files and not (folder / _COURSE_FILE).is_file():
         raise UsageError(f"{folder} contains other files; name a new folder")
 
 
 def write_edition(folder: Path, files: Mapping[str, bytes]) -> None:
-    """Write the files and their list, and remove those that only an earlier edition had."""
+    """Write an edition's files and their manifest, and remove what only the previous one had."""
     folder.mkdir(parents=True, exist_ok=True)
-    if not (folder / _MARK).exists():
-        (folder / _MARK).touch()  # so that the folder is known again if this is interrupted
-    for name in _earlier_files(folder) - set(files):
-        _remove(folder, name)
-    for name, content in {_LIST: json.dumps(["./", *sorted(files)]).encode(), **files}.items():
-        file = folder / name
-        file.parent.mkdir(parents=True, exist_ok=True)
-        if not file.is_file() or file.read_bytes() != content:  # an upload can skip the others
-            write_atomically(file, content)
+    course_file = folder / _COURSE_FILE
+    if not course_file.exists():
+        course_file.touch()  # so that `check_folder` accepts the folder after an interruption
+    for name in _list_previous_files(folder) - set(files):
+        _remove_file(folder, name)
+    manifest = json.dumps(["./", *sorted(files)])
+    _write_if_changed(folder / _MANIFEST_FILE, manifest.encode())
+    for name, content in files.items():
+        _write_if_changed(folder / name, content)
 
 
-def _earlier_files(folder: Path) -> set[str]:
-    """Return the files that the edition in a folder has brought there."""
+def _write_if_changed(path: Path, content: bytes) -> None:
+    """Write a file. An unchanged one keeps its modification time, so an upload can skip it."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    if not path.is_file() or path.read_bytes() != content:
+        write_atomically(path, content)
+
+
+def _list_previous_files(folder: Path) -> set[str]:
+    """Return the names of the files that belong to the edition that a folder holds now."""
     try:
-        listed = msgspec.json.decode((folder / _LIST).read_bytes(), type=set[str])
+        manifest = msgspec.json.decode((folder / _MANIFEST_FILE).read_bytes(), type=set[str])
     except (OSError, msgspec.DecodeError):
         return set()
-    if not listed & _OF_RELEASE:
-        return listed
-    # The first release listed all that it found in the folder, also the teacher's own files.
-    texts = (folder / _MARK).read_text("utf-8", "replace")
-    pictures = {name for name in listed if name.startswith("pictures/")}
-    return _OF_RELEASE | {name for name in pictures if f"/{PurePosixPath(name).name}" in texts}
+    if manifest.isdisjoint(_FIRST_RELEASE_FILES):
+        return manifest
+    # A manifest of the first release lists the whole folder, including the instructor's own files.
+    # Count only what is certain to be ours: its known files, and the pictures that its texts show.
+    texts = (folder / _COURSE_FILE).read_text("utf-8", "replace")
+    pictures = {name for name in manifest if name.startswith("pictures/")}
+    used_pictures = {name for name in pictures if f"/{PurePosixPath(name).name}" in texts}
+    return _FIRST_RELEASE_FILES | used_pictures
 
 
-def _remove(folder: Path, name: str) -> None:
-    """Remove a file that is in the folder, and the folders that it leaves empty."""
-    file = folder / name
-    if file.is_file() and file.resolve().is_relative_to(folder.resolve()):
-        file.unlink()
-        with contextlib.suppress(OSError):  # one has other files, at last the folder of the site
-            for parent in file.parents:
-                parent.rmdir()
+def _remove_file(folder: Path, name: str) -> None:
+    """Remove a file and the folders that it leaves empty, unless it lies outside `folder`."""
+    path = folder / name
+    if not path.is_file() or not path.resolve().is_relative_to(folder.resolve()):
+        return
+    path.unlink()
+    # `rmdir` fails at the first folder that is not empty, which is the site's own at the latest.
+    with contextlib.suppress(OSError):
+        for parent in path.parents:
+            parent.rmdir()

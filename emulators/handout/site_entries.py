@@ -1,7 +1,8 @@
-"""The entries of a site's front page: what it needs to list a lecture and to count its progress."""
+"""Builds the entries of a site's front page, which list the lectures without loading them."""
 
 from __future__ import annotations
 
+import itertools
 import re
 from collections.abc import Sequence
 from typing import Any
@@ -9,37 +10,42 @@ from typing import Any
 from emulators.handout.markdown import opening_paragraph
 from emulators.handout.site_tasks import SiteTask
 
-_SUMMARY_LENGTH = 150
-"""The characters up to which a summary takes further sentences."""
-_MAX_FIRST_SENTENCE = 250
-_BETWEEN_SENTENCES = re.compile(r"(?<=[.?!])\s+(?=[\"“]?[A-Z])")
+_TARGET_SUMMARY_LENGTH = 150
+"""A summary takes further sentences as long as it stays within this many characters."""
+_MAX_SUMMARY_LENGTH = 250
+"""A lecture whose first sentence is longer than this gets no summary."""
+_SENTENCE_BOUNDARY = re.compile(r"(?<=[.?!])\s+(?=[\"“]?[A-Z])")
 
 
 def build_entry(
     number: int, title: str, file: str, text: str, tasks: Sequence[SiteTask]
 ) -> dict[str, Any]:
-    """Return a lecture as `Entry` in site/src/course/course.ts."""
+    """Return a lecture's entry on the front page: `LectureEntry` in site/src/course/course.ts."""
+    cases = itertools.chain.from_iterable(task.cases for task in tasks)
     return {
         "number": number,
         "title": title,
         "file": file,
         "summary": summarize(text),
-        "points": sum(case.points for task in tasks for case in task.cases if not case.bonus),
-        "tasks": [_outline_of(task) for task in tasks],
+        "points": sum(case.points for case in cases if not case.bonus),
+        "tasks": [_outline_task(task) for task in tasks],
     }
 
 
 def summarize(text: str) -> str:
-    """Return the first sentences of a lecture's text, or nothing if it does not open with any."""
-    summary, *others = _BETWEEN_SENTENCES.split(opening_paragraph(text))
-    for sentence in others:
-        # A sentence that ends in a colon announces something that the summary does not have.
-        if len(summary) + len(sentence) >= _SUMMARY_LENGTH or sentence.endswith(":"):
+    """Return the first sentences of a lecture's text, or "" if it has no usable introduction."""
+    summary, *further_sentences = _SENTENCE_BOUNDARY.split(opening_paragraph(text))
+    # A sentence that ends in a colon announces something that the summary would lack.
+    if len(summary) > _MAX_SUMMARY_LENGTH or summary.endswith(":"):
+        return ""
+    for sentence in further_sentences:
+        if len(summary) + len(sentence) >= _TARGET_SUMMARY_LENGTH or sentence.endswith(":"):
             break
         summary += f" {sentence}"
-    return "" if len(summary) > _MAX_FIRST_SENTENCE or summary.endswith(":") else summary
+    return summary
 
 
-def _outline_of(task: SiteTask) -> dict[str, Any]:
+def _outline_task(task: SiteTask) -> dict[str, Any]:
+    """Return the fields of a task that the front page needs to count a student's progress."""
     cases = [{"name": case.name, "points": case.points, "bonus": case.bonus} for case in task.cases]
     return {"label": task.label, "title": task.title, "bonus": task.bonus, "cases": cases}

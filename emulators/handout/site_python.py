@@ -1,4 +1,8 @@
-"""Python for a web site: fetched, and packed with the files of the course that it needs."""
+"""Fetches Pyodide, which is Python for browsers, and packs it with the course for a web site.
+
+The large files are compressed with xz and unpacked by the page, so the web server needs no setup.
+The browser's side is site/src/python/loading.ts.
+"""
 
 from __future__ import annotations
 
@@ -21,68 +25,110 @@ from emulators.bootstrap.virtualenv import pip_install_into
 from emulators.handout.site_edition import PAGE_FOLDER
 
 PYODIDE = "pyodide@314.0.8"
-"""The npm package with Python for browsers …"""
+"""The npm package with Python for browsers."""
 MSGSPEC = ("msgspec==0.23.0", "pyemscripten_2026_0_wasm32", "3.14")
-"""… and the one package that the framework needs there, made for that Python."""
-_MODULES = ("pyodide", "pyodide.asm")
-_RARELY_NEEDED = (
-    *(f"{name}/" for name in ("_pyrepl", "idlelib", "sqlite3", "wsgiref", "xmlrpc")),
-    *(f"encodings/{name}" for name in ("cp1", "cp7", "cp8", "cp9", "iso", "koi8", "mac_")),
-    *("doctest", "ftplib", "imaplib", "mailbox", "poplib", "pydoc", "smtplib"),
+"""The only package that the framework needs there: its requirement, and the platform and the
+Python version of its wheel. Both must match `PYODIDE`."""
+_JAVASCRIPT_MODULES = ("pyodide", "pyodide.asm")
+_OMITTED_LIBRARY_PREFIXES = (
+    "_pyrepl/",
+    "doctest",
+    "encodings/cp1",
+    "encodings/cp7",
+    "encodings/cp8",
+    "encodings/cp9",
+    "encodings/iso",
+    "encodings/koi8",
+    "encodings/mac_",
+    "ftplib",
+    "idlelib/",
+    "imaplib",
+    "mailbox",
+    "poplib",
+    "pydoc",
+    "smtplib",
+    "sqlite3/",
+    "wsgiref/",
+    "xmlrpc/",
 )
-"""Parts of the standard library that are left out, so that the first visit is short."""
+"""Rarely used parts of the standard library, which are left out to speed up the first visit."""
 
 
 def build_python_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return the files of Python for browsers, with the students' files that it needs."""
-    with temporary_folder() as temporary:
+    """Return the site's files that run Python, with what it needs of the `given` handout files."""
+    with temporary_folder() as folder:
         with Progress("Fetching Python for browsers"):
-            python = _fetch_python(temporary)
+            pyodide_folder = _fetch_python(folder)
         with Progress("Compressing Python and the course"):
-            return _packed(given, python)
+            return _pack_python(given, pyodide_folder)
 
 
-def _packed(given: Mapping[str, bytes], python: Path) -> dict[str, bytes]:
-    lock = json.loads((python / "pyodide-lock.json").read_text("utf-8"))
-    lock["packages"] = {}  # none is fetched later
-    packages = python / "packages"
-    inside = {name: content for name, content in given.items() if _is_needed(name)}
-    for file in sorted(packages.rglob("*")):
-        if file.is_file() and "__pycache__" not in file.parts:
-            inside[file.relative_to(packages).as_posix()] = file.read_bytes()
-    framework = io.BytesIO()
-    with zipfile.ZipFile(framework, "w") as archive:  # compressed as a whole
-        for name, content in inside.items():
-            is_archive = zipfile.is_zipfile(io.BytesIO(content)) and name.endswith(".zip")
-            archive.writestr(zipfile.ZipInfo(name), _stored(content) if is_archive else content)
-    library = _stored((python / "python_stdlib.zip").read_bytes(), _RARELY_NEEDED)
-    return {
-        **{
-            f"{name}.js.xz": _compressed((python / f"{name}.mjs").read_bytes()) for name in _MODULES
-        },
-        "pyodide-lock.json": json.dumps(lock).encode(),
-        "pyodide.asm.wasm.xz": _compressed((python / "pyodide.asm.wasm").read_bytes()),
-        "python_stdlib.zip.xz": _compressed(library),
-        "framework.zip.xz": _compressed(framework.getvalue()),
-    }
+def _pack_python(handout: Mapping[str, bytes], pyodide_folder: Path) -> dict[str, bytes]:
+    """Compress Pyodide, its standard library and the course into the files that a browser loads."""
+    lock = json.loads((pyodide_folder / "pyodide-lock.json").read_text("utf-8"))
+    lock["packages"] = {}  # so that Pyodide never tries to fetch one
+    interpreter = (pyodide_folder / "pyodide.asm.wasm").read_bytes()
+    full_library = (pyodide_folder / "python_stdlib.zip").read_bytes()
+    library = _repack_uncompressed(full_library, _OMITTED_LIBRARY_PREFIXES)
+    framework = _zip_framework(handout, pyodide_folder / "packages")
+
+    files = {}
+    for module in _JAVASCRIPT_MODULES:
+        files[f"{module}.js.xz"] = _compress((pyodide_folder / f"{module}.mjs").read_bytes())
+    files["pyodide-lock.json"] = json.dumps(lock).encode()
+    files["pyodide.asm.wasm.xz"] = _compress(interpreter)
+    files["python_stdlib.zip.xz"] = _compress(library)
+    files["framework.zip.xz"] = _compress(framework)
+    return files
 
 
-def _is_needed(name: str) -> bool:
-    """Return whether a run in the browser can need a file of a handout."""
-    is_to_read = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
-    is_to_watch = name.endswith(("watch.toml", "watch.json"))
-    is_to_update = posixpath.dirname(name) == "lectures/released"
-    return not (is_to_read or is_to_watch or is_to_update or name.startswith(PAGE_FOLDER))
+def _zip_framework(handout: Mapping[str, bytes], packages_folder: Path) -> bytes:
+    """Return an uncompressed zip archive of the installed packages and the handout's code."""
+    members = {name: content for name, content in handout.items() if _is_needed_to_run(name)}
+    for path in sorted(packages_folder.rglob("*")):
+        if path.is_file() and "__pycache__" not in path.parts:
+            members[path.relative_to(packages_folder).as_posix()] = path.read_bytes()
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
+        for name, content in members.items():
+            is_zip = name.endswith(".zip") and zipfile.is_zipfile(io.BytesIO(content))
+            raw_content = _repack_uncompressed(content) if is_zip else content
+            archive.writestr(zipfile.ZipInfo(name), raw_content)
+    return buffer.getvalue()
+
+
+def _is_needed_to_run(name: str) -> bool:
+    """Return whether Python in the browser may need this file of a handout."""
+    is_documentation = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
+    is_captioned_run = name.endswith(("watch.toml", "watch.json"))
+    is_released_template = posixpath.dirname(name) == "lectures/released"
+    is_page_file = name.startswith(PAGE_FOLDER)
+    return not (is_documentation or is_captioned_run or is_released_template or is_page_file)
 
 
 def _fetch_python(folder: Path) -> Path:
-    """Fetch Python for browsers and its packages; return the folder with them."""
+    """Put Pyodide into a folder, and msgspec into its subfolder `packages`. Return the folder."""
+    with tarfile.open(_download_pyodide(folder)) as archive:
+        for member in archive:
+            if member.isfile() and (stream := archive.extractfile(member)):
+                (folder / Path(member.name).name).write_bytes(stream.read())
+    requirement, platform, python_version = MSGSPEC
+    options = ("--platform", platform, "--python-version", python_version, "--only-binary=:all:")
+    try:
+        pip_install_into(folder / "packages", requirement, *options)
+    except SetupError as error:
+        raise UsageError(str(error)) from None
+    return folder
+
+
+def _download_pyodide(folder: Path) -> Path:
+    """Download Pyodide's npm package into an empty folder, and return the path of the archive."""
     npm = shutil.which("npm")
     if npm is None:
         raise UsageError(
             "site needs npm to fetch Python for browsers: install Node.js, then try again"
         )
-    fetched = subprocess.run(
+    process = subprocess.run(
         [npm, "pack", PYODIDE, "--silent", "--prefer-offline"],
         cwd=folder,
         capture_output=True,
@@ -90,31 +136,25 @@ def _fetch_python(folder: Path) -> Path:
         check=False,
     )
     archive = next(folder.glob("*.tgz"), None)
-    if fetched.returncode or archive is None:
-        reason = (fetched.stderr or fetched.stdout).strip().splitlines() or ["no reason given"]
-        raise UsageError(f"npm cannot fetch {PYODIDE}: {reason[-1]}")
-    with tarfile.open(archive) as packed:
-        for member in packed:
-            if member.isfile() and (content := packed.extractfile(member)):
-                (folder / Path(member.name).name).write_bytes(content.read())
-    package, platform, version = MSGSPEC
-    options = ("--platform", platform, "--python-version", version, "--only-binary=:all:")
-    try:
-        pip_install_into(folder / "packages", package, *options)
-    except SetupError as error:
-        raise UsageError(str(error)) from None
-    return folder
+    if process.returncode != 0 or archive is None:
+        output = (process.stderr or process.stdout).strip()
+        reason = output.splitlines()[-1] if output else "no reason given"
+        raise UsageError(f"npm cannot fetch {PYODIDE}: {reason}")
+    return archive
 
 
-def _stored(archive: bytes, left_out: tuple[str, ...] = ()) -> bytes:
-    """Return a zip archive with its files uncompressed: as a whole they become smaller."""
-    stored = io.BytesIO()
-    with zipfile.ZipFile(io.BytesIO(archive)) as source, zipfile.ZipFile(stored, "w") as target:
+def _repack_uncompressed(archive: bytes, omitted_prefixes: tuple[str, ...] = ()) -> bytes:
+    """Rewrite a zip archive without compression, and without the files that have certain prefixes.
+
+    Compressing the archive as a whole afterward saves more than compressing each file does.
+    """
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(io.BytesIO(archive)) as source, zipfile.ZipFile(buffer, "w") as target:
         for name in source.namelist():
-            if not name.startswith(left_out):
+            if not name.startswith(omitted_prefixes):
                 target.writestr(zipfile.ZipInfo(name), source.read(name))
-    return stored.getvalue()
+    return buffer.getvalue()
 
 
-def _compressed(content: bytes) -> bytes:
+def _compress(content: bytes) -> bytes:
     return lzma.compress(content, check=lzma.CHECK_CRC32, preset=9)

@@ -1,4 +1,8 @@
-"""Tasks of a lecture, for site and start window: each with its words, its cases and its line."""
+"""Pairs the tasks in a lecture's text with the cases of its suite.
+
+The web site and the start window both show the result: each task with its text, its checklist, the
+algorithm to run for it, and the line of the template at which its work begins.
+"""
 
 from __future__ import annotations
 
@@ -15,12 +19,13 @@ from emulators.grading.suites import Case
 from emulators.handout.task_texts import TaskText, capitalized, tasks_in
 from emulators.handout.template_lines import TemplateLines
 
-_IN_CODE = re.compile(r"`(?:\w+\.)*(\w+)(?:\([^`]*\))?`")
-_TITLE = re.compile(r"\A\s*# .*")
-_WITHOUT_WORDS = "Read the program, change it, and run it."
-_GIVEN = TaskText(
-    "",
-    "The given code still works",
+_NAME_IN_BACKTICKS = re.compile(r"`(?:\w+\.)*(\w+)(?:\([^`]*\))?`")
+"""Matches code such as `Gossip` or `self.medium.send(message)`, and captures its last name."""
+_TITLE_LINE = re.compile(r"\A\s*# .*")
+_DEFAULT_INSTRUCTIONS = "Read the program, change it, and run it."
+_GIVEN_CODE_TASK = TaskText(
+    label="",
+    title="The given code still works",
     text="There is nothing to write here, and no points. But your changes must not break this.",
 )
 
@@ -35,7 +40,7 @@ class SiteCase(msgspec.Struct):
 
 
 class SiteTask(msgspec.Struct):
-    """A task, as `Task` in site/src/course/course.ts."""
+    """A task as students see it. `Task` in site/src/course/course.ts explains the fields."""
 
     label: str
     title: str
@@ -48,14 +53,29 @@ class SiteTask(msgspec.Struct):
     line: int
 
 
-class _Task(NamedTuple):
-    text: TaskText
+class _TaskWithCases(NamedTuple):
+    """The text of a task, and the cases that check it."""
+
+    wording: TaskText
     cases: list[Case]
 
     @property
-    def names(self) -> list[str]:
-        """The names of Python in its title and its text."""
-        return _IN_CODE.findall(f"{self.text.title}\n{self.text.text}")
+    def mentioned_names(self) -> list[str]:
+        """The Python names that the task's title and text have in backticks."""
+        return _NAME_IN_BACKTICKS.findall(f"{self.wording.title}\n{self.wording.text}")
+
+    @property
+    def main_cases(self) -> list[Case]:
+        """The cases that earn points, or all cases if none does."""
+        scoring_cases = [case for case in self.cases if case.points]
+        return scoring_cases or self.cases
+
+    @property
+    def is_bonus(self) -> bool:
+        """Whether the task is optional. Its cases decide that; without any, its text does."""
+        if not self.cases:
+            return self.wording.bonus
+        return all(case.bonus for case in self.main_cases)
 
 
 def build_lecture_tasks(
@@ -65,25 +85,35 @@ def build_lecture_tasks(
     template: ast.Module,
     algorithms: Sequence[str],
 ) -> list[SiteTask]:
-    """Return the tasks of a lecture, which may lack a `text` or `cases`: at least one."""
-    apart = text.replace("](#", f"]({lecture.number:02}.md#")  # a task is shown without the rest
-    description = _TITLE.sub("", apart).strip() or _description(template)
-    texts = tasks_in(apart)
-    if not texts and not cases:
-        words = description or (_WITHOUT_WORDS if template.body else "")
-        texts = [TaskText("1", lecture.title, text=words)]
-    return [*build_site_tasks(lecture.number, texts, cases, template, algorithms, description)]
+    """Return the tasks of a lecture. There is at least one, even without a `text` or `cases`.
+
+    `algorithms` are the classes of the template that can be run, with the default one first.
+    """
+    # A task is shown without the rest of the text, so its links to sections must name the file.
+    text = text.replace("](#", f"]({lecture.number:02}.md#")
+    description = _TITLE_LINE.sub("", text).strip() or _format_docstring(template)
+    task_texts = tasks_in(text)
+    if not task_texts and not cases:
+        instructions = description
+        if not instructions and template.body:
+            instructions = _DEFAULT_INSTRUCTIONS
+        task_texts = [TaskText("1", lecture.title, text=instructions)]
+    tasks = build_site_tasks(lecture.number, task_texts, cases, template, algorithms, description)
+    return list(tasks)
 
 
 def get_lecture_text(lecture: Lecture, text: str, template: ast.Module) -> str:
-    """Return the `text` of a lecture, or else one that is made of the docstring of its template."""
-    return text or f"# Lecture {lecture.number}: {lecture.title}\n\n{_description(template)}"
+    """Return a lecture's `text`. If that is empty, make one from the docstring of its template."""
+    if text:
+        return text
+    return f"# Lecture {lecture.number}: {lecture.title}\n\n{_format_docstring(template)}"
 
 
-def _description(template: ast.Module) -> str:
-    """Return the docstring of a template without its title, as a block of Markdown."""
-    lines = (ast.get_docstring(template) or "").partition("\n")[2].strip("\n").splitlines()
-    return "\n".join(f"    {line}" for line in lines)
+def _format_docstring(template: ast.Module) -> str:
+    """Return the docstring of a template without its first line, as a Markdown code block."""
+    docstring = ast.get_docstring(template) or ""
+    _, _, body = docstring.partition("\n")
+    return "\n".join(f"    {line}" for line in body.strip("\n").splitlines())
 
 
 def build_site_tasks(
@@ -94,79 +124,119 @@ def build_site_tasks(
     algorithms: Sequence[str],
     description: str,
 ) -> Iterator[SiteTask]:
-    """Return the tasks of a text with their cases, and further tasks for all other cases.
+    """Yield a task for each of the `texts`, and further tasks for the cases that belong to none.
 
-    A task that names none of the `algorithms` runs the first. Without `texts`, the `description`
-    of the lecture stands in each task.
+    A task that names none of the `algorithms` runs the first. If there are no `texts`, each task
+    shows the `description` of the whole lecture.
     """
-    lines = TemplateLines(template)
-    for task in _with_cases(texts, cases, "" if texts else description):
-        text = task.text
-        counted = [case for case in task.cases if case.points] or task.cases
-        named = (
-            *(case.algorithm for case in counted),
-            *_in_commands(text.text, lecture),
-            *(name for name in task.names if name in algorithms),
-            *algorithms,
-        )
-        algorithm = next(iter(named), "")
+    template_lines = TemplateLines(template)
+    fallback_text = "" if texts else description
+    for task in _assign_cases(texts, cases, fallback_text):
+        algorithm = _choose_algorithm(task, lecture, algorithms)
         yield SiteTask(
-            label=text.label,
-            title=text.title,
-            level=text.level,
-            bonus=all(case.bonus for case in counted) if counted else text.bonus,
-            text=text.text,
-            hints=text.hints,
-            cases=[*_rows(task.cases)],
+            label=task.wording.label,
+            title=task.wording.title,
+            level=task.wording.level,
+            bonus=task.is_bonus,
+            text=task.wording.text,
+            hints=task.wording.hints,
+            cases=_build_checklist(task.cases),
             algorithm=algorithm,
-            line=lines.of_next_task(algorithm, counted, task.names),
+            line=template_lines.of_next_task(algorithm, task.main_cases, task.mentioned_names),
         )
 
 
-def _with_cases(texts: Sequence[TaskText], cases: Sequence[Case], description: str) -> list[_Task]:
-    """Return tasks with their cases, so that each case is in exactly one.
+def _choose_algorithm(task: _TaskWithCases, lecture_number: int, algorithms: Sequence[str]) -> str:
+    """Return the class that Run uses for a task, or "" if there is none.
 
-    A case without a label goes to the first task about its algorithm.
+    The task's cases are the best clue, then the commands in its text, then the names it mentions.
     """
-    tasks = [_Task(text, []) for text in texts]
+    candidates = [case.algorithm for case in task.main_cases]
+    candidates += _find_algorithms_in_commands(task.wording.text, lecture_number)
+    candidates += [name for name in task.mentioned_names if name in algorithms]
+    candidates += algorithms
+    return candidates[0] if candidates else ""
+
+
+def _find_algorithms_in_commands(text: str, lecture_number: int) -> list[str]:
+    """Return the algorithms that a text's example commands run for this lecture."""
+    algorithms = []
+    for line in text.splitlines():
+        if re.search(rf"--lecture[ =]{lecture_number}\b", line):
+            algorithms += re.findall(r"--algorithm[ =](\w+)", line)
+    return algorithms
+
+
+def _assign_cases(
+    texts: Sequence[TaskText], cases: Sequence[Case], fallback_text: str
+) -> list[_TaskWithCases]:
+    """Put each case into exactly one task. A case that fits none of the `texts` gets a new task."""
+    tasks = [_TaskWithCases(text, []) for text in texts]
+    # Cases that name their task go first, so that others of the same algorithm can join them.
+    # Cases of given code go last, so that they get a task of their own only if nothing else fits.
     for case in sorted(cases, key=lambda case: (not case.task, case.given)):
-        label = case.task.partition(".")[0]
-        if label:
-            fitting = [task for task in tasks if task.text.label == label]
-        else:
-            fitting = [task for task in tasks if _is_about(task, case)]
-        if not fitting:
-            name = f"`{case.algorithm}`"
-            own = TaskText(label, name, text=description or f"Make {name} pass these checks.")
-            fitting = [_Task(_GIVEN if case.given and not label else own, [])]
-            tasks += fitting
-        fitting[0].cases.append(case)
-    labels = {task.text.label for task in tasks}
-    free = (label for label in map(str, itertools.count(1)) if label not in labels)
-    return [
-        _Task(text._replace(label=text.label or next(free)), sorted(own, key=cases.index))
-        for text, own in tasks
-    ]
+        task = _find_task(case, tasks)
+        if task is None:
+            task = _TaskWithCases(_make_task_text(case, fallback_text), [])
+            tasks.append(task)
+        task.cases.append(case)
+    for task in tasks:
+        task.cases.sort(key=cases.index)
+    return _fill_in_labels(tasks)
 
 
-def _is_about(task: _Task, case: Case) -> bool:
+def _get_task_label(case: Case) -> str:
+    """Return the label of the task that a case names, such as "2b" for "2b.1", or else ""."""
+    return case.task.partition(".")[0]
+
+
+def _find_task(case: Case, tasks: Sequence[_TaskWithCases]) -> _TaskWithCases | None:
+    """Return the task that a case names. If it names none, return the first about its algorithm."""
+    label = _get_task_label(case)
+    for task in tasks:
+        is_match = task.wording.label == label if label else _is_about_same_algorithm(task, case)
+        if is_match:
+            return task
+    return None
+
+
+def _is_about_same_algorithm(task: _TaskWithCases, case: Case) -> bool:
+    """Return whether a task is the place for a case that does not name its task."""
     if any(other.algorithm == case.algorithm for other in task.cases):
         return True
-    return (
-        task.text is _GIVEN if case.given else case.algorithm in _IN_CODE.findall(task.text.title)
-    )
+    if case.given:
+        return task.wording is _GIVEN_CODE_TASK
+    return case.algorithm in _NAME_IN_BACKTICKS.findall(task.wording.title)
 
 
-def _in_commands(text: str, lecture: int) -> list[str]:
-    """Return the algorithms of a lecture that the commands in a text run."""
-    commands = (line for line in text.splitlines() if re.search(rf"--lecture[ =]{lecture}\b", line))
-    return re.findall(r"--algorithm[ =](\w+)", "\n".join(commands))
+def _make_task_text(case: Case, fallback_text: str) -> TaskText:
+    """Word a task for a case that the lecture's text has no task for."""
+    label = _get_task_label(case)
+    if case.given and not label:
+        return _GIVEN_CODE_TASK
+    title = f"`{case.algorithm}`"
+    return TaskText(label, title, text=fallback_text or f"Make {title} pass these checks.")
 
 
-def _rows(cases: Sequence[Case]) -> Iterator[SiteCase]:
-    has_one_class = len({case.algorithm for case in cases}) == 1
+def _fill_in_labels(tasks: Sequence[_TaskWithCases]) -> list[_TaskWithCases]:
+    """Give each task that has no label the lowest number that is still free."""
+    used_labels = {task.wording.label for task in tasks}
+    free_labels = (str(number) for number in itertools.count(1) if str(number) not in used_labels)
+    labelled_tasks = []
+    for wording, cases in tasks:
+        label = wording.label or next(free_labels)
+        labelled_tasks.append(_TaskWithCases(wording._replace(label=label), cases))
+    return labelled_tasks
+
+
+def _build_checklist(cases: Sequence[Case]) -> list[SiteCase]:
+    """Return a row for each case. If all test the same class, the rows do not repeat its name."""
+    has_one_algorithm = len({case.algorithm for case in cases}) == 1
+    rows = []
     for case in cases:
         sentence = " ".join(case.sentence.split())
-        if has_one_class and sentence.startswith(name := f"{case.algorithm}: "):
-            sentence = capitalized(sentence.removeprefix(name))
-        yield SiteCase(case.name, sentence, case.points, case.bonus)
+        prefix = f"{case.algorithm}: "
+        if has_one_algorithm and sentence.startswith(prefix):
+            sentence = capitalized(sentence.removeprefix(prefix))
+        rows.append(SiteCase(case.name, sentence, case.points, case.bonus))
+    return rows

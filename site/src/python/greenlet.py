@@ -1,8 +1,9 @@
-"""The part of `greenlet` that the framework uses, made of promises: for Python in a browser.
+"""The part of `greenlet` that the framework uses, implemented with promises for the browser.
 
-WebAssembly can suspend a stack until a promise is resolved (`run_sync`). Each greenlet that has
-begun has a stack of its own. Who switches waits for the turn of the next one, which JavaScript
-takes for a promise: it keeps what resolves it as the way back, and continues the next.
+Pyodide's `run_sync` suspends the current WebAssembly stack until a promise resolves. Each started
+greenlet has a stack of its own, and each stack has a *turn*: a JavaScript object that looks like a
+promise. To switch, a greenlet waits for the target's turn. JavaScript then calls the turn's `then`,
+which saves the callback that will resume the waiting stack, and resumes the target's stack.
 """
 
 import asyncio
@@ -13,11 +14,16 @@ import sys
 from pyodide.code import run_js
 from pyodide.ffi import JsProxy, create_proxy, run_sync
 
-_MOST_NEW_OBJECTS = 50_000
-_COLLECTIONS_OF_NEW_OBJECTS = 20
+_MAX_YOUNG_OBJECTS = 50_000
+_FULL_COLLECTION_INTERVAL = 20
+"""One in this many garbage collections covers all generations."""
+_YOUNGEST_GENERATION = 0
+_OLDEST_GENERATION = 2
+
+# `create` wraps the new turn in an object, because Pyodide would convert a bare one to a future.
 _turns = run_js("""
 (() => {
-  const turn = (resume) => ({
+  const createTurn = (resume) => ({
     resume,
     then(resolve) {
       running.resume = resolve;
@@ -25,11 +31,16 @@ _turns = run_js("""
       this.resume();
     },
   });
-  let running = turn();
-  return { first: running, of: (begin) => ({ turn: turn(() => { begin.callPromising(); }) }) };
+  let running = createTurn();
+  return {
+    main: running,
+    create: (start) => ({ turn: createTurn(() => { start.callPromising(); }) }),
+  };
 })()
 """)
-_idle = []  # turns of stacks whose greenlet is over: a new stack costs a hundred switches
+_idle_turns = []
+"""The turns of stacks whose greenlet has finished. They are reused, because a new stack costs as
+much as a hundred switches."""
 
 
 class GreenletExit(BaseException):
@@ -37,7 +48,7 @@ class GreenletExit(BaseException):
 
 
 class greenlet:  # noqa: N801 - its name in the library
-    """A function that can be suspended in the middle, and continued by `switch`."""
+    """A function that can be suspended in the middle, and resumed by `switch`."""
 
     def __init__(self, run=None, parent=None):
         self._run = run
@@ -45,57 +56,69 @@ class greenlet:  # noqa: N801 - its name in the library
         self.gr_frame = None
         self.dead = False
         self._turn = None
-        self._error = None
-        self._asked = None
+        self._pending_error = None
+        self._frames_requester = None  # the greenlet that is waiting in `frames`
 
     def __bool__(self):
+        """Return whether the greenlet has started and has not finished."""
         return self._turn is not None
 
     def switch(self, error=None):
-        """Suspend the running greenlet, and continue this one."""
+        """Suspend the running greenlet, and resume this one, raising `error` in it if given.
+
+        If this greenlet has finished, its nearest living ancestor is resumed instead.
+        """
+        # This is the hot path.
         global _current
-        me, to = _current, _alive(self)
-        if to is not me:
-            if gc.get_count()[0] > _MOST_NEW_OBJECTS:
-                _collect()
-            if to._turn is None:
-                to._turn = _idle.pop() if _idle else _turns.of(_begin).turn
-            to._error = error
-            me.gr_frame = sys._getframe(1)  # where it is suspended, as seen from the program
-            _current = to
-            run_sync(to._turn)
-            while me._asked is not None:
-                run_sync(me._tell_frames())
-            me.gr_frame = None
-            error, me._error = me._error, None
+        caller = _current
+        target = _find_living(self)
+        if target is not caller:
+            if gc.get_count()[_YOUNGEST_GENERATION] > _MAX_YOUNG_OBJECTS:
+                _collect_garbage()
+            if target._turn is None:
+                target._turn = _acquire_turn()
+            target._pending_error = error
+            caller.gr_frame = sys._getframe(1)  # where it is suspended, as seen from the program
+            _current = target
+            run_sync(target._turn)
+            # The caller is awake again, but perhaps only because `frames` has asked for its stack.
+            while caller._frames_requester is not None:
+                run_sync(caller._report_frames())
+            caller.gr_frame = None
+            error = caller._pending_error
+            caller._pending_error = None
         if error is not None:
             raise error
 
     def throw(self, error=GreenletExit):
-        """Continue this greenlet with an exception."""
+        """Resume this greenlet by raising an exception in it."""
         self.switch(error)
 
     def frames(self):
         """Return all frames of this suspended greenlet, the innermost first.
 
-        It looks for them itself: where code in C calls a function in Python, the way from one to
-        the other lies in memory that is the stack of whoever runs.
+        The greenlet is woken briefly to collect them itself. Where C code has called a Python
+        function, the link between the frames lies in stack memory, which is valid only while that
+        greenlet runs.
         """
         if self._turn is None or self is _current:
             return []
-        self._asked = _current
+        self._frames_requester = _current
         run_sync(self._turn)
-        found, self._found = self._found, []
-        return found
+        frames = self._reported_frames
+        self._reported_frames = []
+        return frames
 
-    def _tell_frames(self):
-        """Find the frames; return the turn of who has asked for them."""
-        self._found, frame = [], self.gr_frame
+    def _report_frames(self):
+        """Collect this greenlet's frames, and return the turn of the greenlet that asked."""
+        self._reported_frames = []
+        frame = self.gr_frame
         while frame is not None:
-            self._found.append(frame)
+            self._reported_frames.append(frame)
             frame = frame.f_back
-        asked, self._asked = self._asked, None
-        return asked._turn
+        requester = self._frames_requester
+        self._frames_requester = None
+        return requester._turn
 
 
 def getcurrent():
@@ -103,66 +126,92 @@ def getcurrent():
     return _current
 
 
-def _alive(one):
-    while one.dead:
-        one = one.parent
-    return one
+def _find_living(candidate):
+    """Return a greenlet itself, or its nearest living ancestor if it has finished."""
+    while candidate.dead:
+        candidate = candidate.parent
+    return candidate
 
 
-def _run_one_after_another():
-    """Run each greenlet that this stack is given. It does not return."""
-    _end_frames_at(sys._getframe())
+def _acquire_turn():
+    """Return the turn of a stack on which a greenlet can start: an idle stack, or a new one."""
+    if _idle_turns:
+        return _idle_turns.pop()
+    return _turns.create(_stack_entry_point).turn
+
+
+def _serve_greenlets():
+    """Run one greenlet after another on this stack, which is idle in between. Never returns."""
+    _cut_frame_chain(sys._getframe())
     while True:
-        _run(_current)
+        _run_to_completion(_current)
         run_sync(_current._turn)
 
 
-def _end_frames_at(frame):
-    """Let no other frame follow, as `f_back`: that one is where another stack has its own data."""
-    word = ctypes.sizeof(ctypes.c_void_p)
-    in_interpreter = ctypes.c_size_t.from_address(id(frame) + 3 * word).value
-    ctypes.c_size_t.from_address(in_interpreter + word).value = 0  # `previous`, in Python 3.14
+def _cut_frame_chain(frame):
+    """Make `frame.f_back` None. It would point to memory that another stack uses for its own data.
+
+    Python has no API for this, so it relies on the layout of CPython 3.14's structures.
+    """
+    word_size = ctypes.sizeof(ctypes.c_void_p)
+    f_frame_address = id(frame) + 3 * word_size  # `PyFrameObject.f_frame`
+    interpreter_frame = ctypes.c_size_t.from_address(f_frame_address).value
+    previous_address = interpreter_frame + word_size  # `_PyInterpreterFrame.previous`
+    ctypes.c_size_t.from_address(previous_address).value = 0
 
 
-def _run(me):
-    """Run a greenlet to its end; its parent is the next."""
+def _run_to_completion(child):
+    """Run a greenlet's function, then make its parent current and hand it any exception."""
     global _current
     error = None
     try:
-        if me._error is not None:
-            raise me._error
-        me._run()
+        if child._pending_error is not None:
+            raise child._pending_error
+        child._run()
     except GreenletExit:
         pass
-    except BaseException as raised:
-        error = raised
-    me.dead = True
-    _idle.append(me._turn)
-    me._run = me._turn = None
-    _current = _alive(me)
-    _current._error = error
+    except BaseException as exception:
+        error = exception
+    child.dead = True
+    _idle_turns.append(child._turn)
+    child._run = None
+    child._turn = None
+    _current = _find_living(child)
+    _current._pending_error = error
 
 
-def _collect():
-    """Collect new garbage, and seldom all.
+def _collect_garbage():
+    """Collect the youngest generation, and now and then all of them.
 
-    Python's own collections would hang while stacks are suspended: those of the middle generation.
+    This replaces automatic collection, which hangs in the middle generation while stacks are
+    suspended.
     """
-    global _collections
-    _collections += 1
-    gc.collect(0 if _collections % _COLLECTIONS_OF_NEW_OBJECTS else 2)
+    global _collection_count
+    _collection_count += 1
+    if _collection_count % _FULL_COLLECTION_INTERVAL == 0:
+        gc.collect(_OLDEST_GENERATION)
+    else:
+        gc.collect(_YOUNGEST_GENERATION)
 
 
-def _ensure_future(one, **options):
-    """Leave a promise as it is: `run_sync` makes a task of it, which costs a hundred switches."""
-    return one if isinstance(one, JsProxy) else _ensure_any_future(one, **options)
+def _ensure_future(awaitable, **options):
+    """Replace `asyncio.ensure_future` with a version that leaves JavaScript's promises alone.
+
+    `run_sync` would otherwise wrap each turn in a task, which costs as much as a hundred switches.
+    """
+    if isinstance(awaitable, JsProxy):
+        return awaitable
+    return _original_ensure_future(awaitable, **options)
 
 
-_ensure_any_future, asyncio.ensure_future = asyncio.ensure_future, _ensure_future
-_begin = create_proxy(_run_one_after_another)
-_collections = 0
+_original_ensure_future = asyncio.ensure_future
+asyncio.ensure_future = _ensure_future
+_stack_entry_point = create_proxy(_serve_greenlets)
+
+_collection_count = 0
 gc.disable()
-gc.enable = lambda: None
-_current = None
+gc.enable = lambda: None  # see `_collect_garbage`
+
+_current = None  # the main greenlet has no parent
 _current = greenlet()
-_current._turn = _turns.first
+_current._turn = _turns.main

@@ -1,4 +1,8 @@
-"""The start of Python in the worker of the page, which gives it the text of `GREENLET`."""
+"""Prepares Python in the page's worker: installs the browser's greenlet, and loads the framework.
+
+`worker.ts` sets the global `GREENLET_SOURCE` before it runs this file. Afterward it calls `work`
+for each job, and `preload_next_module` while it is idle.
+"""
 
 import gc
 import importlib
@@ -7,15 +11,17 @@ import signal
 import sys
 import types
 
-gc.disable()  # imports make no garbage, and looking for it takes long
+gc.disable()  # imports create no garbage, and looking for it is slow
 os.chdir("/course")
 sys.path.insert(0, "/course")
-signal.signal(signal.SIGALRM, lambda number, frame: None)  # a heartbeat just before or after a job
+# Ignore a heartbeat that arrives just before or after a job, when no job handles it.
+signal.signal(signal.SIGALRM, lambda number, frame: None)
 
-# Its frames lie under those of every device: with this name they count as the framework's.
-greenlet = sys.modules["greenlet"] = types.ModuleType("greenlet")
+greenlet = types.ModuleType("greenlet")
+sys.modules["greenlet"] = greenlet
+# The module's frames lie under those of every device. This path marks them as the framework's.
 greenlet.__file__ = "/course/emulators/website/greenlet.py"
-exec(compile(globals()["GREENLET"], greenlet.__file__, "exec"), vars(greenlet))
+exec(compile(globals()["GREENLET_SOURCE"], greenlet.__file__, "exec"), vars(greenlet))
 
 from emulators.kernel.coroutines import GreenletCoroutine  # noqa: E402
 from emulators.website import work as work  # noqa: E402, PLC0414  (the worker calls it)
@@ -26,14 +32,22 @@ adapt_library()
 importlib.import_module("emulators.cli.handlers.run")
 gc.enable()
 
-_LATER = [
-    *("export.run_data", "export.html_page", "website.commands", "grading.suites", "grading.runs"),
-    *("grading.grader", "website.checklist", "website.interactive_runs", "website.why_requests"),
+_MODULES_TO_PRELOAD = [
+    "emulators.export.run_data",
+    "emulators.export.html_page",
+    "emulators.website.commands",
+    "emulators.grading.suites",
+    "emulators.grading.runs",
+    "emulators.grading.grader",
+    "emulators.website.checklist",
+    "emulators.website.interactive_runs",
+    "emulators.website.why_requests",
 ]
-"""Modules that the first run and the first check need, in steps that keep no job waiting."""
+"""Modules that the first run and the first grading need. They are imported one at a time, so that
+a job never waits for all of them."""
 
 
-def import_more():
-    """Import one of the modules that will be needed; return whether there are more."""
-    importlib.import_module(f"emulators.{_LATER.pop(0)}")
-    return bool(_LATER)
+def preload_next_module():
+    """Import the next module that a job will need, and return whether any are left."""
+    importlib.import_module(_MODULES_TO_PRELOAD.pop(0))
+    return bool(_MODULES_TO_PRELOAD)

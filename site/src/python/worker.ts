@@ -71,9 +71,9 @@ async function load(): Promise<(job: Job) => Promise<void>> {
   const python = await loadPython({ stdin: () => null, env: { HOME: COURSE, PYTHONHASHSEED: "0" } });
   python.setStdout(stream());
   python.setStderr(stream());
-  python.globals.set("GREENLET", greenlet);
+  python.globals.set("GREENLET_SOURCE", greenlet);
   await python.runPythonAsync(start);
-  const [work, importMore] = ["work", "import_more"].map((name) => python.globals.get(name));
+  const [work, importMore] = ["work", "preload_next_module"].map((name) => python.globals.get(name));
   python.setInterruptBuffer(signals);
   // Pyodide reports a fatal error on the console, then writes the call stack, then calls this. No promise may ever tell.
   const complain = console.error;

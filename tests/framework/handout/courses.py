@@ -100,7 +100,7 @@ def without_python(folder, monkeypatch):
     (folder / "pyodide-lock.json").write_text("{}")
     zipfile.ZipFile(folder / "python_stdlib.zip", "w").close()
     monkeypatch.setattr("emulators.handout.site_python._fetch_python", lambda _: folder)
-    monkeypatch.setattr("emulators.handout.site_python._compressed", bytes)
+    monkeypatch.setattr("emulators.handout.site_python._compress", bytes)
 
 
 def files_of_site(folder):
