@@ -1,55 +1,137 @@
-/** Builds the site's own files into the Python package; with --tests, the tests into build/. */
+/**
+ * Builds the site's page and scripts into the Python package, from where `site` copies them.
+ * With --tests, it builds the tests into build/ instead.
+ */
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
-const here = new URL(".", import.meta.url).pathname;
-const source = `${here}src/`;
+const ROOT = fileURLToPath(new URL(".", import.meta.url));
+const OUTPUT_FOLDER = join(ROOT, "../emulators/export/site");
+
+/** Matches the name of an output file, and leaves out the hash that esbuild gives to a chunk. */
+const OUTPUT_NAME = /^(?<stem>.*?)(?:-[A-Z0-9]{8})?(?<extension>\.\w+)$/;
+/** Matches the file name in an import such as "./editor-ABCD1234.js". */
+const IMPORTED_NAME = /(?<="\.\/)[\w.-]+(?=")/g;
+const PACKAGE_IN_PATH = /node_modules\/(?<name>(?:@[^/]+\/)?[^/]+)/;
+
+async function buildTests() {
+  const folder = join(ROOT, "tests");
+  const testFiles = readdirSync(folder).filter((name) => name.endsWith(".test.ts"));
+  await build({
+    entryPoints: testFiles.map((name) => join(folder, name)),
+    outdir: join(ROOT, "build"),
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    outExtension: { ".js": ".mjs" },
+    external: ["playwright-core", "axe-core"],
+  });
+}
+
+async function buildSite() {
+  const bundles = await Promise.all([
+    bundle({ entryPoints: { site: "src/main.ts" }, splitting: true }),
+    bundle({ entryPoints: { worker: "src/python/worker.ts" } }),
+    // These two run as classic scripts, which have no `import.meta`.
+    bundle({
+      entryPoints: {
+        offline: "src/offline/service_worker.ts",
+        early: "src/offline/early_script.ts",
+      },
+      format: "iife",
+      define: { "import.meta.url": "location.href" },
+    }),
+  ]);
+  const outputFiles = bundles.flatMap((result) => result.outputFiles);
+  const sourcePaths = bundles.flatMap((result) => Object.keys(result.metafile.inputs));
+
+  const { "early.js": earlyScript, ...files } = removeHashes(outputFiles);
+  const chunks = Object.keys(files).filter((name) => name.startsWith("chunk"));
+  files["index.html"] = buildIndex(earlyScript, chunks);
+  files["licences.txt"] = collectLicences(sourcePaths);
+
+  rmSync(OUTPUT_FOLDER, { recursive: true, force: true });
+  mkdirSync(OUTPUT_FOLDER, { recursive: true });
+  for (const [name, text] of Object.entries(files)) {
+    writeFileSync(join(OUTPUT_FOLDER, name), text);
+  }
+}
+
+/** Bundle some entry points in memory. `options` override the defaults for esbuild. */
+function bundle(options) {
+  return build({
+    absWorkingDir: ROOT,
+    outdir: OUTPUT_FOLDER,
+    bundle: true,
+    loader: { ".py": "text" },
+    minify: true,
+    target: "es2022",
+    format: "esm",
+    legalComments: "none",
+    metafile: true,
+    write: false,
+    logLevel: "warning",
+    ...options,
+  });
+}
+
+/**
+ * Return the text of each of esbuild's output files by its name, with the hashes removed from all
+ * names and imports. An edition adds digests of its own, and stable names are easier on Git.
+ */
+function removeHashes(outputFiles) {
+  const stableNames = new Map();
+  for (const { path } of outputFiles) {
+    const hashedName = basename(path);
+    const { stem, extension } = OUTPUT_NAME.exec(hashedName).groups;
+    const isTaken = Array.from(stableNames.values()).includes(stem + extension);
+    const suffix = isTaken ? stableNames.size : "";
+    stableNames.set(hashedName, `${stem}${suffix}${extension}`);
+  }
+  const files = {};
+  for (const { path, text } of outputFiles) {
+    const stableName = stableNames.get(basename(path));
+    files[stableName] = text.replace(IMPORTED_NAME, (name) => stableNames.get(name) ?? name);
+  }
+  return files;
+}
+
+/** Return index.html with the early script inlined, and with a preload link for each chunk. */
+function buildIndex(earlyScript, chunks) {
+  const tags = [
+    '<script id="edition"></script>', // filled in by emulators/handout/site_edition.py
+    `<script>${earlyScript.trim()}</script>`,
+    ...chunks.map((name) => `<link rel="modulepreload" href="${name}">`),
+  ];
+  const html = readFileSync(join(ROOT, "src/index.html"), "utf8");
+  // A script that came after the style sheet would have to wait for it.
+  const position = html.indexOf('<link rel="stylesheet"');
+  return `${html.slice(0, position)}${tags.join("\n")}\n${html.slice(position)}`;
+}
+
+/** Return the licence notices of the npm packages that some source files belong to. */
+function collectLicences(sourcePaths) {
+  const packages = new Set();
+  for (const path of sourcePaths) {
+    const match = PACKAGE_IN_PATH.exec(path);
+    if (match) packages.add(match.groups.name);
+  }
+  const sortedPackages = Array.from(packages).sort();
+  return sortedPackages.map((name) => `${name}\n\n${readLicence(name)}\n`).join("\n\n");
+}
+
+/** Return the licence text of an npm package. Those of ours that have no such file are MIT. */
+function readLicence(packageName) {
+  const folder = join(ROOT, "node_modules", packageName);
+  const file = readdirSync(folder).find((name) => /^licen[cs]e/i.test(name));
+  return file ? readFileSync(join(folder, file), "utf8").trim() : "MIT License";
+}
 
 if (process.argv.includes("--tests")) {
-  const tests = readdirSync(`${here}tests`).filter((name) => name.endsWith(".test.ts"));
-  await build({ entryPoints: tests.map((name) => `${here}tests/${name}`), outdir: `${here}build`, bundle: true,
-    platform: "node", format: "esm", outExtension: { ".js": ".mjs" }, external: ["playwright-core", "axe-core"] });
+  await buildTests();
 } else {
-  const target = `${here}../emulators/export/site/`;
-  const classic = { format: "iife", define: { "import.meta.url": "location.href" } };
-  const bundles = await Promise.all([
-    { entryPoints: { site: `${source}main.ts` }, splitting: true },
-    { entryPoints: { worker: `${source}python/worker.ts` } },
-    { entryPoints: { offline: `${source}offline/offline.ts`, arrival: `${source}offline/arrival.ts` }, ...classic },
-  ].map((own) => build({ outdir: target, bundle: true, loader: { ".py": "text" }, minify: true, target: "es2022", format: "esm",
-    legalComments: "none", metafile: true, write: false, logLevel: "warning", absWorkingDir: here, ...own })));
-  const { "arrival.js": arrival, ...files } = withStableNames(bundles.flatMap(({ outputFiles }) => outputFiles));
-  const preloads = Object.keys(files).filter((name) => name.startsWith("chunk")).map((name) => `<link rel="modulepreload" href="${name}">\n`);
-  // The edition is filled in when a site is written. The scripts come before the style sheet, for which they would wait.
-  files["index.html"] = readFileSync(`${source}index.html`, "utf8")
-    .replace(/(?=<link rel="stylesheet")/, () => `<script id="edition"></script>\n<script>${arrival.trim()}</script>\n${preloads.join("")}`);
-  files["licences.txt"] = licences(bundles.flatMap(({ metafile }) => Object.keys(metafile.inputs)));
-  rmSync(target, { recursive: true, force: true });
-  mkdirSync(target, { recursive: true });
-  for (const [name, text] of Object.entries(files)) writeFileSync(target + name, text);
-}
-
-/** Return the texts of files by names without esbuild's hashes: an edition adds digests of its own, and Git sees a change. */
-function withStableNames(outputs) {
-  const names = new Map();
-  for (const { path } of outputs) {
-    const [, stem, ending] = /^(.*?)(?:-[A-Z0-9]{8})?(\.\w+)$/.exec(basename(path));
-    if (ending === ".css" && stem !== "site") continue; // site.css has the style of all parts
-    names.set(basename(path), [...names.values()].includes(stem + ending) ? `${stem}${names.size}${ending}` : stem + ending);
-  }
-  return Object.fromEntries(outputs.filter(({ path }) => names.has(basename(path))).map(({ path, text }) =>
-    [names.get(basename(path)), text.replace(/(?<="\.\/)[\w.-]+(?=")/g, (name) => names.get(name) ?? name)]));
-}
-
-/** Return the licences of the packages that some source files belong to. */
-function licences(inputs) {
-  const packages = new Set(inputs.map((name) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(name)?.[1]));
-  const notices = [...packages].filter(Boolean).sort().map((name) => {
-    const licence = readdirSync(`${here}node_modules/${name}`).find((file) => /^licen[cs]e/i.test(file));
-    const text = licence ? readFileSync(`${here}node_modules/${name}/${licence}`, "utf8").trim() : "MIT License";
-    return `${name}\n\n${text}\n`;
-  });
-  return notices.join("\n\n");
+  await buildSite();
 }

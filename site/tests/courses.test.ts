@@ -1,11 +1,14 @@
-/** Courses on the site: lectures of all kinds run as they do outside, and so does a course of one's own. */
+/**
+ * Courses on the site: lectures of all kinds run as they do outside, and so does a course of one's
+ * own.
+ */
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { after, before, describe, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { launch, OWN_SITE, PROJECT, serve, SITE, type Server } from "./browser.js";
-import { inProject, LAPTOP, solved, Student } from "./student.js";
+import { readProjectFile, LAPTOP, buildSolution, Student } from "./student.js";
 
 let browser: Browser, server: Server, student: Student, page: Page;
 
@@ -17,9 +20,13 @@ after(async () => {
   server?.close();
 });
 
-function visiting(folder: string): void {
+function visitForSuite(folder: string): void {
   before(async () => {
-    ({ page } = student = await Student.visit(await browser.newContext({ viewport: LAPTOP }), `${server.address}${folder}/`));
+    student = await Student.visit(
+      await browser.newContext({ viewport: LAPTOP }),
+      `${server.address}${folder}/`,
+    );
+    page = student.page;
   });
   after(async () => {
     await page.context().close();
@@ -27,10 +34,14 @@ function visiting(folder: string): void {
   });
 }
 
-const outside = (command: string) => execFileSync("python3", ["exercise_runner.py", ...command.split(" ")], { cwd: PROJECT, encoding: "utf8" });
+const runOutsideBrowser = (command: string) =>
+  execFileSync("python3", ["exercise_runner.py", ...command.split(" ")], {
+    cwd: PROJECT,
+    encoding: "utf8",
+  });
 
 describe("our course", () => {
-  visiting("ours");
+  visitForSuite("ours");
 
   test("begins with a program that runs", async () => {
     await page.click("#continue");
@@ -41,15 +52,21 @@ describe("our course", () => {
   test("has the same run as outside, for the same seed", async () => {
     const command = "--lecture 4 --algorithm SuzukiKasami --type async --seed 7";
     await student.type(command);
-    const events = (log: string) => log.split("\n").filter((line) => /\d+ -> \d+/.test(line));
-    assert.ok(events(outside(command)).length > 10);
-    assert.deepEqual(events(await student.text("#output")), events(outside(command)));
+    const selectEvents = (log: string) => log.split("\n").filter((line) => /\d+ -> \d+/.test(line));
+    assert.ok(selectEvents(runOutsideBrowser(command)).length > 10);
+    assert.deepEqual(
+      selectEvents(await student.text("#output")),
+      selectEvents(runOutsideBrowser(command)),
+    );
   });
 
   test("has the same search as outside", async () => {
     const command = "explore --lecture 4 --algorithm TokenRing --devices 3";
     const states = /[\d,]+ states/;
-    assert.equal(states.exec(await student.type(command))?.[0], states.exec(outside(command))![0]);
+    assert.equal(
+      states.exec(await student.type(command))?.[0],
+      states.exec(runOutsideBrowser(command))![0],
+    );
   });
 
   test("lets a device wait in the middle of a generator", async () => {
@@ -68,21 +85,31 @@ class Waiting(Device):
 
   test("offers the systems of a lecture with given code and servers, and runs one", async () => {
     await student.goTo(17);
-    assert.deepEqual(await page.locator("#algorithm option").allTextContents(), ["AtLeastOnce", "Retrying", "ExactlyOnce", "Forgetful", "PrimaryBackup"]);
-    await student.write(solved(17));
+    assert.deepEqual(await page.locator("#algorithm option").allTextContents(), [
+      "AtLeastOnce",
+      "Retrying",
+      "ExactlyOnce",
+      "Forgetful",
+      "PrimaryBackup",
+    ]);
+    await student.write(buildSolution(17));
     await student.press("#go");
     assert.match(await student.text("#verdict"), /^Finished/);
   });
 });
 
 describe("a course of one's own", () => {
-  visiting("own");
-  const solution = (lecture: number) => inProject(`tests/contract/own_course/tests/solutions/exercise${lecture}.py`);
+  visitForSuite("own");
+  const readSolution = (lecture: number) =>
+    readProjectFile(`tests/contract/own_course/tests/solutions/exercise${lecture}.py`);
 
   test("has a front page with its own title and lectures", async () => {
     assert.equal(await student.text("#front h1"), "Rings and numbers");
     assert.equal(await page.locator("#lectures li").count(), 3);
-    assert.match(await student.text("#lectures li"), /^42 The largest numberEvery device draws a number/);
+    assert.match(
+      await student.text("#lectures li"),
+      /^42 The largest numberEvery device draws a number/,
+    );
   });
 
   test("has its own title, and an example", async () => {
@@ -94,14 +121,14 @@ describe("a course of one's own", () => {
   test("is checked by its own suite", async () => {
     await student.press("#points");
     assert.match(await student.text("#points"), /^0 of 3 points/);
-    await student.write(solution(42));
+    await student.write(readSolution(42));
     await student.press("#points");
     assert.match(await student.text("#points"), /^3 of 3 points/);
   });
 
   test("has its data and its given modules", async () => {
     await student.goTo(43);
-    await student.write(solution(43));
+    await student.write(readSolution(43));
     await student.press("#points");
     assert.match(await student.text("#points"), /^1 of 1 points/);
   });

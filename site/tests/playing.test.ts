@@ -1,4 +1,7 @@
-/** Playing the network, as far as only a browser can show it; the rest is in tests/framework/website/test_playing.py. */
+/**
+ * Playing the network, as far as only a browser can show it; the rest is in
+ * tests/framework/website/test_playing.py.
+ */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,9 +11,15 @@ import { LAPTOP, Student } from "./student.js";
 test("a run that a search has found goes on with its own program, although that was edited", async (context) => {
   const [browser, server] = [await launch(), await serve({ course: SITE })];
   context.after(() => browser.close().finally(server.close));
-  const student = await Student.visit(await browser.newContext({ viewport: LAPTOP, reducedMotion: "reduce" }), `${server.address}course/#lecture=0`);
+  const student = await Student.visit(
+    await browser.newContext({ viewport: LAPTOP, reducedMotion: "reduce" }),
+    `${server.address}course/#lecture=0`,
+  );
   await student.waitForPython();
-  assert.match(await student.type("explore --lecture 0 --algorithm PingPong --losses 1"), /termination is violated/);
+  assert.match(
+    await student.type("explore --lecture 0 --algorithm PingPong --losses 1"),
+    /termination is violated/,
+  );
 
   await student.page.focus("#editor .cm-content");
   await student.page.keyboard.type("no Python ");
@@ -19,7 +28,12 @@ test("a run that a search has found goes on with its own program, although that 
   await student.chooseInPlayer("#first");
   await student.chooseInPlayer("#act");
   await student.player.locator('#choices [aria-label="Crash: device 2"]').click();
-  await student.page.locator("#verdict", { hasText: "You crashed device 2" }).waitFor({ timeout: 300_000 });
-  assert.match(await student.text("#said"), /Deadlock: .* forever.*your action violated an assumption of PingPong/i);
+  await student.page
+    .locator("#verdict", { hasText: "You crashed device 2" })
+    .waitFor({ timeout: 300_000 });
+  assert.match(
+    await student.text("#said"),
+    /Deadlock: .* forever.*your action violated an assumption of PingPong/i,
+  );
   assert.deepEqual(student.errors, []);
 });

@@ -3,20 +3,34 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import type { Browser, BrowserContext, Locator, Page } from "playwright-core";
-import { barriersIn } from "./accessibility.js";
+import { findBarriers } from "./accessibility.js";
 import { isFirefox, launch, serve, SITE, type Server } from "./browser.js";
-import { cutIn } from "./clipping.js";
-import { ENLARGED, inProject, LAPTOP, PHONE, PROJECTOR, solved, Student } from "./student.js";
+import { findClipped } from "./clipping.js";
+import {
+  ENLARGED,
+  readProjectFile,
+  LAPTOP,
+  PHONE,
+  PROJECTOR,
+  buildSolution,
+  Student,
+} from "./student.js";
 
-const TEMPLATE = inProject("exercises/exercise1.py");
+const TEMPLATE = readProjectFile("exercises/exercise1.py");
 /** A device that knows all secrets ends without passing them on. */
-const ENDS_EARLY = TEMPLATE.replace(/todo\(".*/, `while len(self._secrets) < self.number_of_devices:
+const ENDS_EARLY = TEMPLATE.replace(
+  /todo\(".*/,
+  `while len(self._secrets) < self.number_of_devices:
             self.medium.send(GossipMessage(self.index, right, self._secrets))
-            self._secrets.update(self.medium.wait_for_message().secrets)`);
+            self._secrets.update(self.medium.wait_for_message().secrets)`,
+);
 /** A device stops waiting one secret too early. */
-const OFF_BY_ONE = TEMPLATE.replace(/todo\(".*/, `self.medium.broadcast(GossipMessage(self.index, None, self._secrets))
+const OFF_BY_ONE = TEMPLATE.replace(
+  /todo\(".*/,
+  `self.medium.broadcast(GossipMessage(self.index, None, self._secrets))
         while len(self._secrets) < self.number_of_devices - 1:
-            self._secrets.update(self.medium.wait_for_message().secrets)`);
+            self._secrets.update(self.medium.wait_for_message().secrets)`,
+);
 
 let browser: Browser, context: BrowserContext, server: Server, student: Student, page: Page;
 let hasStopped = false;
@@ -29,14 +43,16 @@ after(async () => {
   server?.close();
 });
 
-function visiting(python: boolean): void {
+function visitForSuite({ python }: { python: boolean }): void {
   before(async () => {
     context = await browser.newContext({ viewport: LAPTOP });
-    ({ page } = student = await Student.visit(context, `${server.address}course/#lecture=1`, { python }));
+    student = await Student.visit(context, `${server.address}course/#lecture=1`, { python });
+    page = student.page;
   });
   after(async () => {
     await context.close();
-    // Stop ends a busy worker, which Firefox reports at some later time as an exception without a value.
+    // Stop ends a busy worker, which Firefox reports at some later time as an exception without a
+    // value.
     const index = student.errors.indexOf("undefined");
     if (isFirefox && hasStopped && index >= 0) student.errors.splice(index, 1);
     hasStopped = false;
@@ -44,52 +60,70 @@ function visiting(python: boolean): void {
   });
 }
 
-const states = () => page.locator("#checklist button").evaluateAll((rows) => rows.map((row) => row.dataset.state));
-const tone = (id: string) => page.getAttribute(id, "data-tone");
+const readCaseStates = () =>
+  page.locator("#checklist button").evaluateAll((rows) => rows.map((row) => row.dataset.state));
+const readTone = (id: string) => page.getAttribute(id, "data-tone");
 
 /** Return the parts of the screen that are not wholly in sight, or too small to be of use. */
-async function outOfSight(task: Record<string, number>): Promise<string[]> {
+async function findOutOfSight(task: Record<string, number>): Promise<string[]> {
   const parts: [Locator, number][] = [
     ...Object.entries({ ...task, "#editor": 250, "#main": 30, "#verdict": 15 }).map(
-      ([id, least]): [Locator, number] => [page.locator(id), least]),
-    ...Object.entries({ "#network": 250, "#spacetime": 250, "#next": 24 }).map(([id, least]): [Locator, number] => [student.player.locator(id), least]),
+      ([id, minHeight]): [Locator, number] => [page.locator(id), minHeight],
+    ),
+    ...Object.entries({ "#network": 250, "#spacetime": 250, "#next": 24 }).map(
+      ([id, minHeight]): [Locator, number] => [student.player.locator(id), minHeight],
+    ),
   ];
   const missing = [];
-  for (const [part, least] of parts) {
+  for (const [part, minHeight] of parts) {
     const box = await part.boundingBox();
-    if (!box || box.height < least || box.y < 0 || box.y + box.height > LAPTOP.height || box.x + box.width > LAPTOP.width) missing.push(String(part));
+    if (
+      !box ||
+      box.height < minHeight ||
+      box.y < 0 ||
+      box.y + box.height > LAPTOP.height ||
+      box.x + box.width > LAPTOP.width
+    )
+      missing.push(String(part));
   }
   return missing;
 }
 
 /** Wait until the editor has scrolled to a marked line with some text. */
 async function waitForMarkInSight(text: string): Promise<void> {
-  await page.waitForFunction((wanted) => {
+  await page.waitForFunction((expected) => {
     const editor = document.querySelector("#editor .cm-scroller")!.getBoundingClientRect();
-    const line = [...document.querySelectorAll(".marked-line")].find((marked) => marked.textContent!.includes(wanted))?.getBoundingClientRect();
+    const line = [...document.querySelectorAll(".marked-line")]
+      .find((marked) => marked.textContent!.includes(expected))
+      ?.getBoundingClientRect();
     return line && line.top >= editor.top - 1 && line.top < editor.bottom;
   }, text);
 }
 
 /** Press Tab until an element has the focus, and then Enter. */
-async function reach(selector: string): Promise<void> {
+async function tabToAndPress(selector: string): Promise<void> {
   for (let presses = 0; presses < 80; presses++) {
-    if (await page.evaluate((wanted) => document.activeElement!.matches(wanted), selector)) return page.keyboard.press("Enter");
-    if (await page.evaluate(() => document.activeElement!.matches(".cm-content"))) await page.keyboard.press("Escape");
+    if (await page.evaluate((expected) => document.activeElement!.matches(expected), selector))
+      return page.keyboard.press("Enter");
+    if (await page.evaluate(() => document.activeElement!.matches(".cm-content")))
+      await page.keyboard.press("Escape");
     await page.keyboard.press("Tab");
   }
   assert.fail(`Tab does not reach ${selector}`);
 }
 
 describe("without Python", () => {
-  visiting(false);
+  visitForSuite({ python: false });
 
   test("task, code, network, diagram and controls are in sight on a laptop", async () => {
-    assert.deepEqual(await outOfSight({ "#task-text": 60, "#checklist": 100 }), []);
+    assert.deepEqual(await findOutOfSight({ "#task-text": 60, "#checklist": 100 }), []);
   });
 
   test("options, log and command line are folded away", async () => {
-    assert.deepEqual(await Promise.all(["#options", "#output", "#command"].map((id) => page.isVisible(id))), [false, false, false]);
+    assert.deepEqual(
+      await Promise.all(["#options", "#output", "#command"].map((id) => page.isVisible(id))),
+      [false, false, false],
+    );
   });
 
   test("hints come one by one", async () => {
@@ -125,7 +159,9 @@ describe("without Python", () => {
 
   test("long lines wrap", async () => {
     await student.write(`x = "${"long ".repeat(80)}"\n`);
-    assert.ok(await page.$eval("#editor .cm-scroller", (lines) => lines.scrollWidth <= lines.clientWidth));
+    assert.ok(
+      await page.$eval("#editor .cm-scroller", (lines) => lines.scrollWidth <= lines.clientWidth),
+    );
   });
 
   test("the help is at the end of each lecture's text", async () => {
@@ -140,8 +176,15 @@ describe("without Python", () => {
     await page.click("#editor .cm-content");
     await page.keyboard.press("Control+End");
     await page.keyboard.insertText("a = 1\n\nb = 2\n");
-    assert.ok(await page.evaluate((text) => Object.values(localStorage).some((kept) => kept.includes(JSON.stringify(text).slice(1, -1)) || kept === text),
-      `${TEMPLATE}a = 1\n\nb = 2\n`));
+    assert.ok(
+      await page.evaluate(
+        (text) =>
+          Object.values(localStorage).some(
+            (value) => value.includes(JSON.stringify(text).slice(1, -1)) || value === text,
+          ),
+        `${TEMPLATE}a = 1\n\nb = 2\n`,
+      ),
+    );
   });
 
   test("the text of the lecture takes the place of the picture, and gives it back", async () => {
@@ -153,7 +196,7 @@ describe("without Python", () => {
 });
 
 describe("a student of lecture 1", () => {
-  visiting(true);
+  visitForSuite({ python: true });
 
   test("who presses the main button while Python loads is told to wait, and then what is still to do", async () => {
     await page.click("#main");
@@ -165,17 +208,19 @@ describe("a student of lecture 1", () => {
 
   test("sees no green for 0 points", async () => {
     assert.match(await student.text("#points"), /^0 of 11 points/);
-    assert.deepEqual([await tone("#points"), await tone("#verdict")], ["", "open"]);
+    assert.deepEqual([await readTone("#points"), await readTone("#verdict")], ["", "open"]);
   });
 
   test("sees the run of a failed check at its failure, with its lines marked and everything in sight", async () => {
     await student.write(ENDS_EARLY);
     await student.press("#main");
-    assert.deepEqual(await states(), ["failed", "blocked", "blocked", "blocked"]);
-    await student.player.locator("#answer ol ul", { hasText: "while len(self._secrets)" }).waitFor();
+    assert.deepEqual(await readCaseStates(), ["failed", "blocked", "blocked", "blocked"]);
+    await student.player
+      .locator("#answer ol ul", { hasText: "while len(self._secrets)" })
+      .waitFor();
     await page.locator(".marked-line.faint", { hasText: "while len(self._secrets)" }).waitFor();
     await student.player.locator("#show-why").click();
-    assert.deepEqual(await outOfSight({ "#checklist": 100 }), []);
+    assert.deepEqual(await findOutOfSight({ "#checklist": 100 }), []);
   });
 
   test("reads the names in a hint as code, without their backticks", async () => {
@@ -187,8 +232,16 @@ describe("a student of lecture 1", () => {
     for (const size of [PROJECTOR, ENLARGED, LAPTOP]) {
       await page.setViewportSize(size);
       const player = await student.playerFrame();
-      for (const part of [page, player]) await part.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
-      assert.deepEqual([...await cutIn(page), ...await cutIn(player)], [], `${size.width} px`);
+      for (const part of [page, player])
+        await part.evaluate(
+          () =>
+            new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))),
+        );
+      assert.deepEqual(
+        [...(await findClipped(page)), ...(await findClipped(player))],
+        [],
+        `${size.width} px`,
+      );
     }
   });
 
@@ -197,25 +250,41 @@ describe("a student of lecture 1", () => {
     await student.chooseInPlayer("#first");
     for (let step = 0; step < 5; step++) {
       await student.player.locator("#next").click();
-      await page.waitForFunction((seen) => !seen.includes(document.querySelector(".line-note")?.textContent ?? seen[0] ?? ""), [...notes, ""].slice(-2));
+      await page.waitForFunction(
+        (seen) =>
+          !seen.includes(document.querySelector(".line-note")?.textContent ?? seen[0] ?? ""),
+        [...notes, ""].slice(-2),
+      );
       notes.add(await page.innerText(".line-note"));
     }
-    assert.ok([...notes].some((note) => /sends/.test(note)) && [...notes].some((note) => /receives|gets/.test(note)), [...notes].join());
+    assert.ok(
+      [...notes].some((note) => /sends/.test(note)) &&
+        [...notes].some((note) => /receives|gets/.test(note)),
+      [...notes].join(),
+    );
   });
 
   test("gets back to the failure by its row, with the keyboard alone", async () => {
     await page.focus("#home");
-    await reach("#checklist [data-state=failed]");
+    await tabToAndPress("#checklist [data-state=failed]");
     await student.player.locator("#why").waitFor();
   });
 
   test("meets no barrier that axe knows, in light and dark, on laptop and phone", async () => {
     await student.chooseToRun("#show-options");
-    for (const [colorScheme, size] of [["dark", PHONE], ["light", PHONE], ["dark", LAPTOP], ["light", LAPTOP]] as const) {
+    for (const [colorScheme, size] of [
+      ["dark", PHONE],
+      ["light", PHONE],
+      ["dark", LAPTOP],
+      ["light", LAPTOP],
+    ] as const) {
       await page.emulateMedia({ colorScheme });
       await page.setViewportSize(size);
-      assert.deepEqual(await barriersIn(page), [], `${colorScheme}, ${size.width} px`);
-      assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${size.width} px are too few`);
+      assert.deepEqual(await findBarriers(page), [], `${colorScheme}, ${size.width} px`);
+      assert.ok(
+        await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth),
+        `${size.width} px are too few`,
+      );
     }
     await page.click("#close-options");
   });
@@ -223,8 +292,11 @@ describe("a student of lecture 1", () => {
   test("can stop the search for the faulty line, and is offered it again", async () => {
     await student.write(OFF_BY_ONE);
     await student.press("#main");
-    // Both clicks come at once, since the search may be over before a second one from outside arrives.
-    await page.evaluate(() => ["next-task", "stop"].forEach((id) => document.getElementById(id)!.click()));
+    // Both clicks come at once, since the search may be over before a second one from outside
+    // arrives.
+    await page.evaluate(() =>
+      ["next-task", "stop"].forEach((id) => document.getElementById(id)!.click()),
+    );
     await student.waitForEnd();
     assert.match(await student.text("#located"), /the search was stopped/);
     assert.equal(await page.innerText("#next-task"), "Find the line");
@@ -235,14 +307,19 @@ describe("a student of lecture 1", () => {
   test("is shown the faulty line by a search that goes to its end", async () => {
     await student.press("#main");
     await student.press("#next-task");
-    assert.match(await student.text("#located"), /^With one small change to line \d+, and nothing else.*number_of_devices - 1:$/);
+    assert.match(
+      await student.text("#located"),
+      /^With one small change to line \d+, and nothing else.*number_of_devices - 1:$/,
+    );
     await page.locator(".marked-line", { hasText: "number_of_devices - 1" }).waitFor();
-    assert.equal((await states())[0], "failed");
+    assert.equal((await readCaseStates())[0], "failed");
   });
 
   test("is taken from the located line to the line of each step", async () => {
     const gap = "        # far away\n".repeat(80);
-    await student.write(OFF_BY_ONE.replace(/^.*number_of_devices - 1:\n/m, (line) => gap + line + gap));
+    await student.write(
+      OFF_BY_ONE.replace(/^.*number_of_devices - 1:\n/m, (line) => gap + line + gap),
+    );
     await student.press("#main");
     await student.press("#next-task");
     await page.waitForFunction(() => document.querySelectorAll("#stage iframe").length === 1);
@@ -251,41 +328,51 @@ describe("a student of lecture 1", () => {
     await student.player.locator("#next").click();
     await waitForMarkInSight("message = self.medium.receive()");
     await student.chooseInPlayer("#first"); // the start has no line of its own
-    await page.locator(".marked-line", { hasText: "message = self.medium.receive()" }).waitFor({ state: "detached" });
-    await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+    await page
+      .locator(".marked-line", { hasText: "message = self.medium.receive()" })
+      .waitFor({ state: "detached" });
+    await page.evaluate(
+      () => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))),
+    );
     assert.ok(await page.locator(".cm-line", { hasText: "Replace this example" }).isVisible());
   });
 
   test("is shown the line of a syntax error", async () => {
     await student.write(TEMPLATE.replace("def run(self) -> None:", "def run(self) -> None"));
     await student.press("#main");
-    assert.equal(await tone("#verdict"), "bad");
+    assert.equal(await readTone("#verdict"), "bad");
     assert.match(await page.innerText(".marked-line"), /def run/);
   });
 
   test("sees each check as soon as it is known, and gets to the next task with the keyboard alone", async () => {
-    await student.write(solved(1));
-    await page.evaluate(() => new MutationObserver(() => {
-      if (document.querySelector("#checklist [data-state=passed]") && document.querySelector("#checklist [data-state=testing]")) document.body.dataset.half = "";
-    }).observe(document.getElementById("checklist")!, { attributes: true, subtree: true }));
+    await student.write(buildSolution(1));
+    await page.evaluate(() =>
+      new MutationObserver(() => {
+        if (
+          document.querySelector("#checklist [data-state=passed]") &&
+          document.querySelector("#checklist [data-state=testing]")
+        )
+          document.body.dataset.half = "";
+      }).observe(document.getElementById("checklist")!, { attributes: true, subtree: true }),
+    );
     await page.focus("#home");
-    await reach("#main");
+    await tabToAndPress("#main");
     await student.waitForEnd();
-    assert.deepEqual(await states(), ["passed", "passed", "passed", "passed"]);
+    assert.deepEqual(await readCaseStates(), ["passed", "passed", "passed", "passed"]);
     assert.equal(await page.getAttribute("body", "data-half"), "");
-    await reach("#next-task");
+    await tabToAndPress("#next-task");
     assert.match(await student.text("#task-title"), /^1b\./);
   });
 
   test("has left the verdict and the algorithm of the last task behind", async () => {
-    assert.equal(await tone("#verdict"), "");
+    assert.equal(await readTone("#verdict"), "");
     assert.match(await student.text("#chosen-options"), /^RingGossip/);
   });
 
   test("gets full points", async () => {
     await student.press("#points");
     assert.match(await student.text("#points"), /^11 of 11 points/);
-    assert.deepEqual([await tone("#points"), await tone("#verdict")], ["good", "good"]);
+    assert.deepEqual([await readTone("#points"), await readTone("#verdict")], ["good", "good"]);
   });
 
   test("has the chosen trouble in a search", async () => {
@@ -294,11 +381,14 @@ describe("a student of lecture 1", () => {
     await page.selectOption("#trouble", "lost messages");
     await student.chooseToRun("#explore");
     await student.waitForEnd();
-    assert.equal(await tone("#verdict"), "bad");
+    assert.equal(await readTone("#verdict"), "bad");
   });
 
   test("is told whose verdict it is after going to another task during a check", async () => {
-    await page.evaluate(() => { for (const button of ["#main", "#tasks [data-task='2']"]) document.querySelector<HTMLElement>(button)!.click(); });
+    await page.evaluate(() => {
+      for (const button of ["#main", "#tasks [data-task='2']"])
+        document.querySelector<HTMLElement>(button)!.click();
+    });
     await student.waitForEnd();
     assert.match(await student.text("#verdict"), /^Task 1b: All 2 cases pass/);
     assert.equal(await page.isVisible("#next-task"), false);
@@ -316,7 +406,7 @@ describe("a student of lecture 1", () => {
     await page.bringToFront();
     await page.click("#editor .cm-content");
     await page.keyboard.type("#");
-    assert.equal(await tone("#points"), "");
+    assert.equal(await readTone("#points"), "");
     assert.match(await student.text("#checklist"), /passed before your edit/);
   });
 });

@@ -1,4 +1,4 @@
-/** A student at the site: what the tests do again and again. */
+/** Drives the site as a student would. All browser tests share these steps. */
 
 import { readFileSync } from "node:fs";
 import { mkdtemp, writeFile } from "node:fs/promises";
@@ -12,20 +12,30 @@ export const PROJECTOR = { width: 1280, height: 720 };
 /** A screen of 1920 × 1080 at scale 2. */
 export const ENLARGED = { width: 960, height: 540 };
 export const PHONE = { width: 390, height: 844 };
-const PATIENCE = { timeout: 900_000 };
+const LONG_TIMEOUT = { timeout: 900_000 };
 
-export const inProject = (path: string): string => readFileSync(join(PROJECT, path), "utf8");
+export function readProjectFile(path: string): string {
+  return readFileSync(join(PROJECT, path), "utf8");
+}
 
-/** Return the given file with the reference solution behind it: one file, as a student has it. */
-export function solved(lecture: number): string {
-  const names = (_: string, list: string) => Array.from(list.matchAll(/(\w+) as (\w+)/g), (found) => `${found[2]} = ${found[1]}`).join("\n");
-  return `${inProject(`exercises/exercise${lecture}.py`)}\nimport types\ngiven = types.SimpleNamespace(**globals())\n` +
-    inProject(`tests/solutions/exercise${lecture}.py`).replace(/^import exercises\.\w+ as given$/m, "")
-      .replace(/^from exercises\.\w+ import (\([^)]*\)|.*)$/gm, names);
+/** Return a lecture's template followed by its reference solution, as one file like a student's. */
+export function buildSolution(lecture: number): string {
+  const template = readProjectFile(`exercises/exercise${lecture}.py`);
+  // The solution imports from the template, which is now in the same file.
+  const solution = readProjectFile(`tests/solutions/exercise${lecture}.py`)
+    .replace(/^import exercises\.\w+ as given$/m, "")
+    .replace(/^from exercises\.\w+ import (\([^)]*\)|.*)$/gm, (_, names) => assignAliases(names));
+  return `${template}\nimport types\ngiven = types.SimpleNamespace(**globals())\n${solution}`;
+}
+
+/** Turn each `name as alias` of a Python import into the statement `alias = name`. */
+function assignAliases(importedNames: string): string {
+  const matches = importedNames.matchAll(/(\w+) as (\w+)/g);
+  return Array.from(matches, ([, name, alias]) => `${alias} = ${name}`).join("\n");
 }
 
 export class Student {
-  /** The exceptions of the page. */
+  /** The messages of the page's uncaught exceptions. */
   readonly errors: string[] = [];
 
   private constructor(readonly page: Page) {
@@ -33,8 +43,14 @@ export class Student {
     page.on("dialog", (dialog) => dialog.accept());
   }
 
-  /** Open an address in a new tab. Without `python` the browser is one that cannot run it, which is much quicker. */
-  static async visit(context: BrowserContext, address: string, { python = true } = {}): Promise<Student> {
+  /**
+   * Open a URL in a new tab. With `python: false`, the page cannot load Python, which saves time.
+   */
+  static async visit(
+    context: BrowserContext,
+    address: string,
+    { python = true } = {},
+  ): Promise<Student> {
     const student = new Student(await context.newPage());
     if (!python) await student.page.addInitScript("delete WebAssembly.Suspending");
     await student.page.goto(address);
@@ -51,11 +67,11 @@ export class Student {
   }
 
   async waitForPython(): Promise<void> {
-    await this.page.waitForSelector("body[data-python=ready]", PATIENCE);
+    await this.page.waitForSelector("body[data-python=ready]", LONG_TIMEOUT);
   }
 
   async waitForEnd(): Promise<void> {
-    await this.page.waitForSelector("#stop", { state: "hidden", ...PATIENCE });
+    await this.page.waitForSelector("#stop", { state: "hidden", ...LONG_TIMEOUT });
   }
 
   async goTo(lecture: number): Promise<void> {
@@ -78,16 +94,22 @@ export class Student {
 
   /** The frame of the player, once it is the only one. */
   async playerFrame(): Promise<Frame> {
-    await this.page.waitForFunction(() => document.querySelectorAll("#stage iframe").length === 1 && document.getElementById("player"));
+    await this.page.waitForFunction(
+      () =>
+        document.querySelectorAll("#stage iframe").length === 1 &&
+        document.getElementById("player"),
+    );
     return (await (await this.page.$("#player"))!.contentFrame())!;
   }
 
-  /** Open a file with a program. */
+  /** Put a program into the editor, by opening it as a file. */
   async write(source: string): Promise<void> {
     const file = join(await mkdtemp(join(tmpdir(), "site-")), "program.py");
     await writeFile(file, source);
     await this.page.setInputFiles("#chosen", file);
-    await this.page.waitForFunction(() => !(document.getElementById("chosen") as HTMLInputElement).value);
+    await this.page.waitForFunction(
+      () => !(document.getElementById("chosen") as HTMLInputElement).value,
+    );
   }
 
   /** Press a button, and wait until Python has done its work. */
@@ -96,7 +118,7 @@ export class Student {
     await this.waitForEnd();
   }
 
-  /** Begin a command by the command line. */
+  /** Submit a command in the command input, without waiting for its end. */
   async begin(command: string): Promise<void> {
     await this.page.evaluate((typed) => {
       (document.getElementById("command") as HTMLInputElement).value = typed;
@@ -104,7 +126,7 @@ export class Student {
     }, command);
   }
 
-  /** Do a command; return its verdict. */
+  /** Run a command, and return its verdict. */
   async type(command: string): Promise<string> {
     await this.begin(command);
     await this.waitForEnd();

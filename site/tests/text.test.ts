@@ -1,43 +1,64 @@
-/** Texts of the course: commands are buttons, links lead to what the site has, and HTML does no harm. */
+/**
+ * Texts of the course: commands are buttons, links lead to what the site has, and HTML does no
+ * harm.
+ */
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
-import { commandIn, offerFor } from "../src/course/commands.js";
+import { extractCommand, getCommandOffer } from "../src/course/commands.js";
 import type { Lecture } from "../src/course/course.js";
-import { barriersIn } from "./accessibility.js";
+import { findBarriers } from "./accessibility.js";
 import { launch, serve, SITE, type Server } from "./browser.js";
 import { LAPTOP, Student } from "./student.js";
 
 describe("a command", () => {
-  const said = (command: string) => {
-    const offer = offerFor(command);
+  const describeOffer = (command: string) => {
+    const offer = getCommandOffer(command);
     return offer.kind === "none" ? offer.reason : offer.label;
   };
 
   test("is found after the name of the program only", () => {
-    assert.deepEqual(["$ python3 exercise_runner.py watch", "$ pip install exercise_runner"].map(commandIn), ["watch", null]);
+    assert.deepEqual(
+      ["$ python3 exercise_runner.py watch", "$ pip install exercise_runner"].map(extractCommand),
+      ["watch", null],
+    );
   });
 
   test("has a button that says what it does, or what its author calls it", () => {
-    assert.equal(said("--lecture 1 --algorithm Gossip --devices=3 --loss 0.1"), "Run Gossip with 3 devices and lost messages");
-    assert.equal(said("explore --lecture 1  # takes a while"), "Explore");
-    assert.equal(said("game --seeds 1  # Play all levels"), "Play all levels");
+    assert.equal(
+      describeOffer("--lecture 1 --algorithm Gossip --devices=3 --loss 0.1"),
+      "Run Gossip with 3 devices and lost messages",
+    );
+    assert.equal(describeOffer("explore --lecture 1  # takes a while"), "Explore");
+    assert.equal(describeOffer("game --seeds 1  # Play all levels"), "Play all levels");
   });
 
   test("has no button if it cannot work in a browser", () => {
-    assert.deepEqual(["--lecture 1 --type process", "--exercises tests/solutions", "bank  # needs a bank"].map(said),
-      ["needs an installation", "needs the solutions", "needs a bank"]);
+    assert.deepEqual(
+      ["--lecture 1 --type process", "--exercises tests/solutions", "bank  # needs a bank"].map(
+        describeOffer,
+      ),
+      ["needs an installation", "needs the solutions", "needs a bank"],
+    );
   });
 });
 
 describe("in the page", () => {
-  const HTML = ["<script>document.title = 'ran'</script>", "a list<int> of <name>", "<div><style>p { color: red }</style></div>", "<kbd>a<name>b</kbd>"];
+  const HTML = [
+    "<script>document.title = 'ran'</script>",
+    "a list<int> of <name>",
+    "<div><style>p { color: red }</style></div>",
+    "<kbd>a<name>b</kbd>",
+  ];
   const TEXT = [
-    "[devices](../reference/api/students.md), [nothing](nowhere.py), [the rules](01.md#key-points), [a script](javascript:document.title='ran')", ...HTML,
-    "So $V[i](e) < 2$ holds.[^1]", "[^1]: FIFO", "<img alt='from the root' src='/docs/a.png?raw=true'>",
+    "[devices](../reference/api/students.md), [nothing](nowhere.py), [the rules](01.md#key-points), [a script](javascript:document.title='ran')",
+    ...HTML,
+    "So $V[i](e) < 2$ holds.[^1]",
+    "[^1]: FIFO",
+    "<img alt='from the root' src='/docs/a.png?raw=true'>",
     "<img alt='none' src='data:,' onerror=\"document.title = 'ran'\">",
     "```console\n$ python3 exercise_runner.py stress --lecture 1\n$ python3 exercise_runner.py grade --lecture 1\n$ python3 exercise_runner.py setup\n```",
   ].join("\n\n");
@@ -49,10 +70,15 @@ describe("in the page", () => {
     [browser, server] = await Promise.all([launch(), serve({ site: SITE })]);
     const context = await browser.newContext({ viewport: LAPTOP, serviceWorkers: "block" });
     await context.addInitScript((body) => {
-      const real = fetch;
-      window.fetch = (address, options) => (String(address).includes("lectures/1.json") ? Promise.resolve(new Response(body)) : real(address, options));
+      const originalFetch = fetch;
+      window.fetch = (address, options) =>
+        String(address).includes("lectures/1.json")
+          ? Promise.resolve(new Response(body))
+          : originalFetch(address, options);
     }, JSON.stringify(lecture));
-    ({ page } = await Student.visit(context, `${server.address}site/#lecture=1`, { python: false }));
+    ({ page } = await Student.visit(context, `${server.address}site/#lecture=1`, {
+      python: false,
+    }));
   });
   after(async () => {
     await browser.close();
@@ -66,19 +92,32 @@ describe("in the page", () => {
   });
 
   test("a link opens its page or passage in a dialog, and one to nowhere is plain text", async () => {
-    assert.deepEqual(await page.locator("#task-text a[href]").allTextContents(), ["devices", "the rules"]);
+    assert.deepEqual(await page.locator("#task-text a[href]").allTextContents(), [
+      "devices",
+      "the rules",
+    ]);
     await page.click("#task-text a >> text=devices");
     await page.waitForSelector("dialog.page h1");
     await page.keyboard.press("Escape");
     await page.click("#task-text a >> text=the rules");
-    await page.waitForFunction(() => document.activeElement?.closest("dialog.page") && document.activeElement.textContent === "Key points");
+    await page.waitForFunction(
+      () =>
+        document.activeElement?.closest("dialog.page") &&
+        document.activeElement.textContent === "Key points",
+    );
     await page.click("dialog.page > button");
     assert.equal(new URL(page.url()).hash, "#lecture=1");
   });
 
   test("formulas and footnotes stay as they are written, and a picture's path may begin at the root", async () => {
-    assert.match(await page.innerText("#task-text"), /So \$V\[i\]\(e\) < 2\$ holds\.\[\^1\]\s+\[\^1\]: FIFO/);
-    assert.match((await page.getAttribute("img[alt='from the root']", "src"))!, /pictures\/docs\/a\.png/);
+    assert.match(
+      await page.innerText("#task-text"),
+      /So \$V\[i\]\(e\) < 2\$ holds\.\[\^1\]\s+\[\^1\]: FIFO/,
+    );
+    assert.match(
+      (await page.getAttribute("img[alt='from the root']", "src"))!,
+      /pictures\/docs\/a\.png/,
+    );
   });
 
   const openRules = async () => {
@@ -91,13 +130,19 @@ describe("in the page", () => {
     await page.click(".cm-content");
     await page.keyboard.type("# rule 1");
     assert.match(await page.innerText(".cm-content"), /# rule 1/);
-    const [passage, program] = await Promise.all(["dialog.page", "#program"].map((part) => page.locator(part).boundingBox()));
+    const [passage, program] = await Promise.all(
+      ["dialog.page", "#program"].map((part) => page.locator(part).boundingBox()),
+    );
     assert.ok(passage!.x >= program!.x + program!.width);
-    assert.deepEqual(await barriersIn(page), []);
+    assert.deepEqual(await findBarriers(page), []);
   });
 
   test("a passage gives way to Escape, a run and the text of the lecture", async () => {
-    for (const act of [() => page.press("#main", "Escape"), () => page.click("#main"), () => page.click("#read")]) {
+    for (const act of [
+      () => page.press("#main", "Escape"),
+      () => page.click("#main"),
+      () => page.click("#read"),
+    ]) {
       await openRules();
       await act();
       await page.waitForSelector("dialog.page", { state: "detached", timeout: 10_000 });

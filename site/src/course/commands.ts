@@ -1,31 +1,46 @@
-/** Commands in a text: their words, and what a button for one says and does. */
+/** Parses the example commands in a lecture's text, and decides which button each one gets. */
 
 import { COMMANDS } from "../../../player/src/names.js";
+import { formatList } from "../phrases.js";
 
-/** What the site makes of a command: a button, or a few words on why it has none. */
-export type Offer =
-  | { kind: "run" | "watch" | "check"; label: string; words: string[] }
-  | { kind: "none"; reason: string };
+type ButtonKind = "run" | "watch" | "check";
 
-const PROGRAM = /^\s*(?:\$ *)?(?:(?:python3?|py) +)?exercise[_-]runner(?:\.py)? +(.+)$/;
+/** What the site offers for a command: a button, or the reason why it has none. */
+export type CommandOffer =
+  { kind: ButtonKind; label: string; words: string[] } | { kind: "none"; reason: string };
 
-const pieces = (command: string) => Array.from(command.matchAll(/#.*|(?:"[^"]*"|'[^']*'|\S)+/g), ([piece]) => piece);
+/** An option of a command, with the word that follows it. */
+interface CommandOption {
+  name: string;
+  value: string;
+}
 
-/** The words of a command, as a shell makes them. */
-export const words = (command: string): string[] =>
-  pieces(command).filter((piece) => !piece.startsWith("#")).map((piece) => piece.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+/** Matches a line such as `$ python3 exercise_runner.py ARGUMENTS`, and captures the arguments. */
+const COMMAND_LINE = /^\s*(?:\$ *)?(?:(?:python3?|py) +)?exercise[_-]runner(?:\.py)? +(.+)$/;
+/** Matches a comment, or a word that may contain quoted parts. */
+const SHELL_TOKEN = /#.*|(?:"[^"]*"|'[^']*'|\S)+/g;
+const QUOTED_PART = /"([^"]*)"|'([^']*)'/g;
+const OPTION_WITH_VALUE = /^(--[\w-]+)=(.*)$/;
 
-/** What follows the name of the program in a line; null if the line is no command. */
-export const commandIn = (line: string): string | null => PROGRAM.exec(line)?.[1]?.trim() ?? null;
+/** The commands and options that need the files or processes of a real computer. */
+const NEEDS_INSTALLATION = new Set([
+  "export",
+  "handout",
+  "join",
+  "keys",
+  "new",
+  "setup",
+  "site",
+  "--course",
+  "--submissions",
+  "--replay",
+  "--type process",
+  "--type zeromq",
+]);
 
-/** The options of a command with their values, in their order. */
-type Options = [name: string, value: string][];
-
-const valueOf = (options: Options, name: string) => options.findLast(([given]) => given === name)?.[1] ?? "";
-
-/** What tells one run from another, by the option that asks for it. */
-const CIRCUMSTANCES: Record<string, (value: string) => string> = {
-  "--devices": (value) => `${value} device${value === "1" ? "" : "s"}`,
+/** How the label of a Run button describes each option that sets one run apart from another. */
+const OPTION_PHRASES: Record<string, (value: string) => string> = {
+  "--devices": (value) => (value === "1" ? "1 device" : `${value} devices`),
   "--network": (value) => `the network ${value}`,
   "--set": (value) => value,
   "--latency": () => "delays",
@@ -36,43 +51,130 @@ const CIRCUMSTANCES: Record<string, (value: string) => string> = {
   "--byzantine": () => "a Byzantine device",
 };
 
-function labelOfRun(options: Options): string {
-  const type = valueOf(options, "--type");
-  if (type === "stepping") return COMMANDS.step;
-  const circumstances = new Set(options.flatMap(([name, value]) => CIRCUMSTANCES[name]?.(value) ?? []));
-  return [
-    valueOf(options, "--check") ? "Run and check" : COMMANDS.run, valueOf(options, "--algorithm"), type === "sync" && "in rounds",
-    circumstances.size && `with ${new Intl.ListFormat("en-GB").format(circumstances)}`,
-  ].filter(Boolean).join(" ");
+/** Return what follows `exercise_runner.py` in a line, or null if the line is no such command. */
+export function extractCommand(line: string): string | null {
+  return COMMAND_LINE.exec(line)?.[1]?.trim() ?? null;
 }
 
-/** The commands that have a button, by their first word. */
-const BUTTONS = new Map<string, { kind: "run" | "watch" | "check"; label(options: Options): string }>([
-  ["run", { kind: "run", label: labelOfRun }],
-  ["explore", { kind: "run", label: () => COMMANDS.explore }],
-  ["stress", { kind: "run", label: () => COMMANDS.stress }],
-  ["sweep", { kind: "run", label: (options) => `Sweep ${valueOf(options, "--algorithm")}` }],
-  ["watch", { kind: "watch", label: () => COMMANDS.watch }],
-  ["grade", { kind: "check", label: () => COMMANDS.grade_all }],
-]);
-/** The commands and options that work with files or processes of a computer. */
-const INSTALLED = new Set(["export", "handout", "join", "keys", "new", "setup", "site", "--course", "--submissions", "--replay", "--type process", "--type zeromq"]);
+/** Split a command into words as a shell does: without its quotes, and without its comment. */
+export function splitCommand(command: string): string[] {
+  return tokenize(command)
+    .filter((token) => !token.startsWith("#"))
+    .map((token) => token.replace(QUOTED_PART, "$1$2"));
+}
 
-/** Decide by the words of a command. Its author can deny it a button with a comment `# needs …`,
- * and name its button with a comment that begins with a capital letter. */
-export function offerFor(command: string): Offer {
-  const given = words(command).flatMap((word) => /^(--[\w-]+)=(.*)$/.exec(word)?.slice(1) ?? word);
-  const options = given.flatMap((word, index): Options => (word.startsWith("--") ? [[word, given[index + 1] ?? ""]] : []));
-  const name = given[0]?.startsWith("-") === false ? given[0] : "run";
-  const comment = /^# *(.*)/.exec(pieces(command).at(-1) ?? "")?.[1] ?? "";
-  const reason = /^needs .*/.exec(comment)?.[0]
-    ?? (valueOf(options, "--exercises") ? "needs the solutions" : undefined)
-    ?? ([name, ...options.flatMap((option) => [option[0], option.join(" ")])].some((word) => INSTALLED.has(word)) ? "needs an installation" : undefined);
+/**
+ * Decide which button a command gets. Its author can deny it a button with a comment such as
+ * `# needs a bank`, or set the label with a comment that begins with a capital letter.
+ */
+export function getCommandOffer(command: string): CommandOffer {
+  const words = splitCommand(command).flatMap(separateOptionValue);
+  const options = parseOptions(words);
+  const name = getCommandName(words);
+  const comment = extractComment(command);
+
+  const reason = comment.startsWith("needs ") ? comment : findObstacle(name, options);
   if (reason) return { kind: "none", reason };
-  const button = BUTTONS.get(name); // any other command is a lecture's own
-  return {
-    kind: button?.kind ?? "run",
-    label: /^\p{Lu}.*/u.exec(comment)?.[0] ?? button?.label(options).trim() ?? `Run ${name}`,
-    words: given.map((word, index) => (given[index - 1] === "--type" && word === "stepping" ? "async" : word)),
-  };
+
+  const button = getDefaultButton(name, options);
+  const startsWithCapital = /^\p{Lu}/u.test(comment);
+  const label = startsWithCapital ? comment : button.label;
+  return { kind: button.kind, label, words: replaceStepping(words) };
+}
+
+function tokenize(command: string): string[] {
+  return command.match(SHELL_TOKEN) ?? [];
+}
+
+/** Return the text of a command's `# comment`, or an empty string if it has none. */
+function extractComment(command: string): string {
+  const lastToken = tokenize(command).at(-1) ?? "";
+  return lastToken.startsWith("#") ? lastToken.replace(/^# */, "") : "";
+}
+
+/** Split `--name=value` into two words. Any other word stays whole. */
+function separateOptionValue(word: string): string[] {
+  const match = OPTION_WITH_VALUE.exec(word);
+  return match ? match.slice(1) : [word];
+}
+
+/** Return the subcommand that some words begin with. Without one, the command is `run`. */
+function getCommandName(words: string[]): string {
+  const firstWord = words[0];
+  return firstWord === undefined || firstWord.startsWith("-") ? "run" : firstWord;
+}
+
+/** Pair each word that begins with `--` with the word after it. */
+function parseOptions(words: string[]): CommandOption[] {
+  const options = [];
+  for (const [index, word] of words.entries()) {
+    if (word.startsWith("--")) options.push({ name: word, value: words[index + 1] ?? "" });
+  }
+  return options;
+}
+
+/** Return the last value that an option is given, or an empty string if it is missing. */
+function getOptionValue(options: CommandOption[], name: string): string {
+  return options.findLast((option) => option.name === name)?.value ?? "";
+}
+
+/** Return why a command cannot work in a browser, or null if it can. */
+function findObstacle(commandName: string, options: CommandOption[]): string | null {
+  if (getOptionValue(options, "--exercises")) return "needs the solutions";
+  const features = [commandName];
+  for (const { name, value } of options) {
+    features.push(name, `${name} ${value}`);
+  }
+  const needsInstallation = features.some((feature) => NEEDS_INSTALLATION.has(feature));
+  return needsInstallation ? "needs an installation" : null;
+}
+
+/** Return the button for a command whose author has not chosen a label. */
+function getDefaultButton(
+  commandName: string,
+  options: CommandOption[],
+): { kind: ButtonKind; label: string } {
+  switch (commandName) {
+    case "run":
+      return { kind: "run", label: describeRun(options).trim() };
+    case "explore":
+      return { kind: "run", label: COMMANDS.explore };
+    case "stress":
+      return { kind: "run", label: COMMANDS.stress };
+    case "sweep":
+      return { kind: "run", label: `Sweep ${getOptionValue(options, "--algorithm")}`.trim() };
+    case "watch":
+      return { kind: "watch", label: COMMANDS.watch };
+    case "grade":
+      return { kind: "check", label: COMMANDS.grade_all };
+    default: // a command that the lecture defines
+      return { kind: "run", label: `Run ${commandName}` };
+  }
+}
+
+/** Return a label such as "Run Gossip with 3 devices and lost messages". */
+function describeRun(options: CommandOption[]): string {
+  const networkType = getOptionValue(options, "--type");
+  if (networkType === "stepping") return COMMANDS.step;
+
+  let label = getOptionValue(options, "--check") ? "Run and check" : COMMANDS.run;
+  const algorithm = getOptionValue(options, "--algorithm");
+  if (algorithm) label += ` ${algorithm}`;
+  if (networkType === "sync") label += " in rounds";
+
+  const phrases = new Set<string>();
+  for (const { name, value } of options) {
+    const describeOption = OPTION_PHRASES[name];
+    if (describeOption) phrases.add(describeOption(value));
+  }
+  if (phrases.size > 0) label += ` with ${formatList(phrases)}`;
+  return label;
+}
+
+/** Turn `--type stepping` into `--type async`. The site's player can step through any run. */
+function replaceStepping(words: string[]): string[] {
+  return words.map((word, index) => {
+    const isSteppingType = word === "stepping" && words[index - 1] === "--type";
+    return isSteppingType ? "async" : word;
+  });
 }

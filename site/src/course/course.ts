@@ -1,36 +1,111 @@
-/** The course, as `emulators/handout/site_content.py` writes it. */
+/** The data of a course, as `emulators/handout/site_content.py` writes it. */
 
-/** The framework's names by what stands before the dot: `self` or `self.medium`. */
-export type Names = Record<string, { label: string; detail: string; info: string }[]>;
+/** The content of `course.json`, which is all that the front page needs. */
+export interface Course {
+  version: string;
+  title: string;
+  lectures: LectureEntry[];
+  names: CompletionTable;
+}
+
+/** The framework's members for code completion, by what precedes the dot: `self.medium`, say. */
+export type CompletionTable = Record<string, { label: string; detail: string; info: string }[]>;
+
+/** A lecture as the front page lists it. */
+export interface LectureEntry {
+  number: number;
+  title: string;
+  file: string;
+  /** Plain text, which may be empty. */
+  summary: string;
+  /** The points that its cases can earn, without bonus points. */
+  points: number;
+  tasks: TaskOutline[];
+}
+
+/** The fields of a task that are needed to count a student's progress. */
+export interface TaskOutline {
+  label: string;
+  title: string;
+  bonus: boolean;
+  cases: Omit<Case, "sentence">[];
+}
+
+/** The content of `lectures/NUMBER.json`. */
+export interface Lecture {
+  number: number;
+  title: string;
+  /** Markdown. */
+  text: string;
+  /** The name of the file that students edit. It is empty if the lecture has no exercise. */
+  file: string;
+  /** The template of that file. */
+  source: string;
+  /** The algorithm to begin with, or an empty string if the lecture prefers none. */
+  algorithm: string;
+  controls: LectureControls;
+  /** The classes of the template that can be run. */
+  algorithms: string[];
+  /** The classes of the template that are only parts of an algorithm, and cannot be run. */
+  parts: string[];
+  /** The algorithms that are designed for the synchronous network. */
+  in_rounds: string[];
+  tasks: Task[];
+  /** The code that the template builds on, by path. */
+  given: Record<string, string>;
+  /** The path of the page that plays an example run. It is empty if there is no example. */
+  watch: string;
+  /** A sentence about the cases that students do not get. It is empty if they get all. */
+  hidden: string;
+  /** Whether students may search for the line that makes a case fail. */
+  locate: boolean;
+}
+
+/** The fields and buttons that a lecture adds to the page in its `site.toml`. */
+export interface LectureControls {
+  field: NumberField[];
+  button: { label: string; command: string; purpose: string }[];
+  /** How many devices a run has besides those that the fields count. */
+  other_devices: number;
+}
 
 /** A number that students choose: the value of a constant, a number of devices, or both. */
-export interface Field { label: string; range: [number, number]; value: number; constant: string; devices: boolean; names: string[] }
-export interface Controls { field: Field[]; button: { label: string; command: string; purpose: string }[]; other_devices: number }
+export interface NumberField {
+  label: string;
+  range: [min: number, max: number];
+  value: number;
+  constant: string;
+  devices: boolean;
+  /** A name for each number of the range. With names, the field is shown as a list. */
+  names: string[];
+}
 
-/** A case of a suite. `sentence` is Markdown. */
-export interface Case { name: string; sentence: string; points: number; bonus: boolean }
-
-/** A task. `label` is its number in the text, such as `2` or `2b`; `title`, `text` and `hints` are Markdown.
- * Each case that students get is in exactly one task.
- * `algorithm` is the class to run for it, and `line` where its work begins in the template; 0 if that is not known. */
+/** A task of a lecture. Its title, text and hints are Markdown. */
 export interface Task {
-  label: string; title: string; level: string; bonus: boolean; text: string; hints: string[]; cases: Case[]; algorithm: string; line: number;
+  /** Its number in the lecture's text, such as `2` or `2b`. */
+  label: string;
+  title: string;
+  level: string;
+  bonus: boolean;
+  text: string;
+  hints: string[];
+  /** Each case that students get belongs to exactly one task. */
+  cases: Case[];
+  /** The class to run for it. */
+  algorithm: string;
+  /** The line of the template at which its work begins, or 0 if that is not known. */
+  line: number;
 }
 
-/** One lecture. `algorithm` is the one to begin with, `algorithms` are the classes of its template that can be run,
- * and `parts` those that cannot; those `in_rounds` are made for the synchronous network.
- * `given` has the code that the template builds on, by path.
- * `watch` is the address of a page with its captioned run or another right one, if there is any.
- * `hidden` says in words which cases students do not get, and `locate` whether they may search for a faulty line. */
-export interface Lecture {
-  number: number; title: string; text: string; file: string; source: string; algorithm: string; controls: Controls;
-  algorithms: string[]; parts: string[]; in_rounds: string[]; tasks: Task[]; given: Record<string, string>; watch: string; hidden: string; locate: boolean;
+/** A case of a lecture's test suite. */
+export interface Case {
+  name: string;
+  /** What the case checks, in Markdown. */
+  sentence: string;
+  points: number;
+  bonus: boolean;
 }
 
-/** As much of a task as its progress depends on. */
-export interface TaskOutline { label: string; title: string; bonus: boolean; cases: Omit<Case, "sentence">[] }
-
-/** A lecture on the front page. `summary` is plain text and may be empty. `points` are the most that its cases give, without bonus. */
-export interface Entry { number: number; title: string; file: string; summary: string; points: number; tasks: TaskOutline[] }
-
-export interface Course { version: string; title: string; lectures: Entry[]; names: Names }
+export function hasLecture(course: Course, number: number): boolean {
+  return course.lectures.some((lecture) => lecture.number === number);
+}

@@ -1,123 +1,220 @@
-/** Markdown of the course as elements, in which commands are buttons and links lead to what the site has. */
+/**
+ * Renders the course's texts for the site. They are written for GitHub, so their links and pictures
+ * are redirected to what the site has, and their commands become buttons.
+ */
 
-import { get, make } from "../elements.js";
-import { currentView } from "../front/address.js";
-import { addressOf } from "../offline/address.js";
-import { addButtons, type ButtonActions } from "./buttons.js";
-import { loadLecture, loadPage } from "./loading.js";
-import { elementsOf } from "./markdown.js";
-import "./text.css";
+import { createElement } from "../elements.js";
+import { getFileUrl } from "../offline/edition.js";
+import { addCommandButtons, type ButtonActions } from "./command_buttons.js";
+import { loadLecture, loadManualPage } from "./loading.js";
+import { renderMarkdown } from "./markdown.js";
+import { openPageDialog } from "./page_dialog.js";
 
-export { words } from "./commands.js";
-export { inline } from "./markdown.js";
-
-/** What the buttons and links of a text do. Paths are those in the course, such as `exercises/demo.py`. */
+/** What the buttons and links of a text do. A path is one in the course: `exercises/demo.py`. */
 export interface TextActions extends ButtonActions {
-  showFile(path: string): boolean; hasFile(path: string): boolean; hasLecture(number: number): boolean;
+  hasFile(path: string): boolean;
+  showFile(path: string): void;
+  hasLecture(number: number): boolean;
 }
 
-const LECTURES = "docs/lectures/";
-const TEXT_OF_A_LECTURE = /^docs\/lectures\/(\d+)\.md$/;
+/** Where in the course a link leads. Without an anchor, that field is empty. */
+interface LinkTarget {
+  path: string;
+  anchor: string;
+}
 
-/** A text for an element of the class `prose`. Its links and pictures are relative to `path`. */
-export function rendered(markdown: string, actions: TextActions, path = LECTURES): DocumentFragment {
-  const text = elementsOf(markdown);
+const LECTURES_FOLDER = "docs/lectures/";
+const LECTURE_TEXT_PATH = /^docs\/lectures\/(\d+)\.md$/;
+const LECTURE_HASH = /^#lecture=(\d+)$/;
+/** Matches a URL that begins with a scheme or a slash. */
+const ABSOLUTE_URL = /^([a-z][\w+.-]*:|\/)/i;
+const PERCENT_ESCAPES = /(%[\da-f]{2})+/gi;
+
+/** Render a text for an element of the class `prose`. Its links are relative to `textPath`. */
+export function renderText(
+  markdown: string,
+  actions: TextActions,
+  textPath = LECTURES_FOLDER,
+): DocumentFragment {
+  const text = renderMarkdown(markdown);
   for (const picture of text.querySelectorAll("img")) {
-    const source = picture.getAttribute("src") ?? "";
-    const target = /^\/[^/]/.test(source) ? targetOf(source.slice(1), "") : targetOf(source, path); // as on GitHub
-    if (target) picture.setAttribute("src", addressOf(`pictures/${target.path}`));
+    redirectPicture(picture, textPath);
   }
-  for (const link of text.querySelectorAll<HTMLAnchorElement>("a[href]")) connect(link, text, path, actions);
-  for (const table of text.querySelectorAll("table")) table.tabIndex = 0; // to scroll it with keys
-  for (const head of text.querySelectorAll("th:empty")) head.replaceWith(make("td"));
-  if (path.startsWith(LECTURES)) addButtons(text, actions); // the manual's commands use files that its reader saves
+  for (const link of text.querySelectorAll<HTMLAnchorElement>("a[href]")) {
+    redirectLink(link, text, textPath, actions);
+  }
+  makeTablesAccessible(text);
+  // The manual's commands get no buttons, because they use files that the reader has to create.
+  if (textPath.startsWith(LECTURES_FOLDER)) addCommandButtons(text, actions);
   return text;
 }
 
-/** Where in the course an address leads from a text; null if it leads elsewhere. */
-function targetOf(address: string, from: string): { path: string; anchor: string } | null {
-  if (/^([a-z][\w+.-]*:|\/)/i.test(address)) return null;
-  const { pathname, hash } = new URL(address, `file:///${from}`);
-  const decoded = (part: string) => part.slice(1).replace(/(%[\da-f]{2})+/gi, (bytes) => new URLSearchParams(`=${bytes}`).get("")!);
-  return { path: decoded(pathname), anchor: decoded(hash) };
+/** Render the link to the help page, which ends the front page and each lecture's text. */
+export function renderHelpLink(actions: TextActions): DocumentFragment {
+  return renderText("[How to work on this site](../how-to/browser.md)", actions);
 }
 
-/** Let a link lead to its target, or leave only its words. The address of the page changes only with the lecture. */
-function connect(link: HTMLAnchorElement, text: DocumentFragment, from: string, actions: TextActions): void {
-  const address = link.getAttribute("href")!;
-  const target = targetOf(address, from);
-  if (!target) return void Object.assign(link, { target: "_blank", rel: "noopener" });
+/** Let the keyboard scroll wide tables, and keep empty header cells away from screen readers. */
+function makeTablesAccessible(text: DocumentFragment): void {
+  for (const table of text.querySelectorAll("table")) {
+    table.tabIndex = 0;
+  }
+  for (const emptyHeader of text.querySelectorAll("th:empty")) {
+    emptyHeader.replaceWith(createElement("td"));
+  }
+}
+
+/** Point a picture of the course at the site's copy. External pictures stay as they are. */
+function redirectPicture(picture: HTMLImageElement, textPath: string): void {
+  const source = picture.getAttribute("src") ?? "";
+  // As on GitHub, a path with one leading slash starts at the root of the course.
+  const startsAtRoot = /^\/[^/]/.test(source);
+  const target = startsAtRoot ? resolveLink(source.slice(1), "") : resolveLink(source, textPath);
+  if (target) picture.setAttribute("src", getFileUrl(`pictures/${target.path}`));
+}
+
+/** Resolve a URL that appears in the text at `textPath`. Return null if it leaves the course. */
+function resolveLink(href: string, textPath: string): LinkTarget | null {
+  if (ABSOLUTE_URL.test(href)) return null;
+  const { pathname, hash } = new URL(href, `file:///${textPath}`);
+  return { path: decodeLeniently(pathname.slice(1)), anchor: decodeLeniently(hash.slice(1)) };
+}
+
+/** Decode the percent escapes in a text. Unlike `decodeURIComponent`, this never throws. */
+function decodeLeniently(text: string): string {
+  return text.replace(PERCENT_ESCAPES, (escapes) =>
+    new URLSearchParams(`value=${escapes}`).get("value")!,
+  );
+}
+
+/**
+ * Make a link in a rendered `text` work on the site. If the site does not have its target, only its
+ * label remains. The page's own URL changes only when a link leads to a lecture.
+ */
+function redirectLink(
+  link: HTMLAnchorElement,
+  text: DocumentFragment,
+  textPath: string,
+  actions: TextActions,
+): void {
+  const href = link.getAttribute("href")!;
+  const target = resolveLink(href, textPath);
+  if (!target) {
+    link.target = "_blank";
+    link.rel = "noopener";
+    return;
+  }
   const { path, anchor } = target;
-  const lecture = Number(TEXT_OF_A_LECTURE.exec(path)?.[1] ?? /^#lecture=(\d+)$/.exec(address)?.[1] ?? NaN);
-  const place = path === from && placeOf(anchor, text);
-  const lead = (follow: () => unknown, href = "#") => Object.assign(link, { href, onclick: (event: Event) => { event.preventDefault(); follow(); } });
+  const isSameText = path === textPath;
+  const section = isSameText ? findAnchor(anchor, text) : undefined;
+  const lectureNumber = parseLectureNumber(path, href);
 
-  if (place) lead(() => goTo(place));
-  else if (Number.isNaN(lecture) && path.endsWith(".md")) lead(() => showPage(loadPage(path), path, anchor, actions));
-  else if (actions.hasFile(path)) lead(() => actions.showFile(path));
-  else if (Number.isNaN(lecture) || !actions.hasLecture(lecture)) link.replaceWith(...link.childNodes);
-  else if (anchor && path.endsWith(".md") && path !== from) lead(() => showPage(loadLecture(lecture).then((found) => found.text), path, anchor, actions), `#lecture=${lecture}`);
-  else link.href = `#lecture=${lecture}`;
+  if (section) {
+    setLinkAction(link, () => jumpTo(section));
+  } else if (lectureNumber === null && path.endsWith(".md")) {
+    setLinkAction(link, () => showPage(loadManualPage(path), target, actions));
+  } else if (actions.hasFile(path)) {
+    setLinkAction(link, () => actions.showFile(path));
+  } else if (lectureNumber === null || !actions.hasLecture(lectureNumber)) {
+    link.replaceWith(...link.childNodes);
+  } else if (anchor && path.endsWith(".md") && !isSameText) {
+    // A click shows just the passage. Opening the link in a new tab shows the whole lecture.
+    setLinkAction(link, () => showPage(loadLectureText(lectureNumber), target, actions));
+    link.href = `#lecture=${lectureNumber}`;
+  } else {
+    link.href = `#lecture=${lectureNumber}`;
+  }
 }
 
-/** The element that an anchor means. Headings get no ids, because the page has ids of its own. */
-function placeOf(anchor: string, text: ParentNode): HTMLElement | undefined {
-  const anchorOf = (heading: Element) => (heading.textContent ?? "").toLowerCase().replace(/[^\p{L}\p{N}_\- ]/gu, "").replaceAll(" ", "-");
-  return Array.from(text.querySelectorAll<HTMLElement>("h1, h2, h3, h4, h5, h6, [id], a[name]")).find((element) =>
-    anchor && (element.id === anchor || element.getAttribute("name") === anchor || (/^H\d$/.test(element.tagName) && anchorOf(element) === anchor)));
+/** Return the lecture that a link names, by the `path` of its text or as `#lecture=4`, or null. */
+function parseLectureNumber(path: string, href: string): number | null {
+  const match = LECTURE_TEXT_PATH.exec(path) ?? LECTURE_HASH.exec(href);
+  return match ? Number(match[1]) : null;
 }
 
-function goTo(place: HTMLElement): void {
-  place.tabIndex = -1;
-  place.focus({ preventScroll: true });
-  place.scrollIntoView({ block: "start" });
+async function loadLectureText(number: number): Promise<string> {
+  const lecture = await loadLecture(number);
+  return lecture.text;
 }
 
-/** Open a dialog in the place of the picture, until that place is needed. On a phone and on the front page it lies in front of everything. */
-function openDialog(content: HTMLElement): HTMLDialogElement {
-  document.querySelector<HTMLDialogElement>("dialog.page[open]")?.close();
-  const listening = new AbortController();
-  const { signal } = listening;
-  const close = () => dialog.close();
-  const dialog = make("dialog", { className: "page", ariaLabel: "A page of the course" }, make("button", { type: "button", onclick: close }, "Close"), content);
-  dialog.onclose = () => {
-    listening.abort();
-    dialog.remove();
+/** Make a click on a link call `action` instead of navigating. */
+function setLinkAction(link: HTMLAnchorElement, action: () => void): void {
+  link.href = "#";
+  link.onclick = (event) => {
+    event.preventDefault();
+    action();
   };
-  dialog.onclick = ({ target, defaultPrevented }) => {
-    if (target === dialog || (!defaultPrevented && (target as Element).closest("a[href^='#']"))) close();
-  };
-  document.addEventListener("keydown", ({ key, defaultPrevented }) => {
-    if (key === "Escape" && !defaultPrevented && !document.querySelector("dialog:modal")) close();
-  }, { signal });
-  for (const event of ["run-revealed", "whole-task-shown"]) document.addEventListener(event, close, { signal });
-  get("read").addEventListener("click", close, { signal });
-  addEventListener("hashchange", close, { signal });
-  const isInLecture = currentView() === "lecture";
-  get(isInLecture ? "workplace" : "front").append(dialog);
-  if (isInLecture && matchMedia("(min-width: 800px)").matches) dialog.show();
-  else dialog.showModal();
-  return dialog;
 }
 
-/** Show a page of the manual, or a passage of a lecture. */
-async function showPage(markdown: Promise<string>, path: string, anchor: string, actions: TextActions): Promise<void> {
-  const content = make("div", { className: "prose", tabIndex: 0, autofocus: true }, make("p", { role: "status" }, "Loading …"));
-  const dialog = openDialog(content);
-  /** Whatever leads out of the page closes it. */
-  const leaving = <Given extends unknown[], Result>(act: (...given: Given) => Result) => (...given: Given) => { dialog.close(); return act(...given); };
+/**
+ * Return the element that an anchor refers to. Headings get no ids, which could clash with ours.
+ */
+function findAnchor(anchor: string, text: ParentNode): HTMLElement | undefined {
+  if (!anchor) return undefined;
+  const candidates = text.querySelectorAll<HTMLElement>("h1, h2, h3, h4, h5, h6, [id], a[name]");
+  return Array.from(candidates).find((element) => {
+    if (element.id === anchor || element.getAttribute("name") === anchor) return true;
+    const isHeading = /^H\d$/.test(element.tagName);
+    return isHeading && slugify(element.textContent ?? "") === anchor;
+  });
+}
+
+/** Return the anchor that GitHub gives to a heading, such as `key-points` for "Key points". */
+function slugify(heading: string): string {
+  const withoutPunctuation = heading.toLowerCase().replace(/[^\p{L}\p{N}_\- ]/gu, "");
+  return withoutPunctuation.replaceAll(" ", "-");
+}
+
+/** Scroll to an element and focus it, so that a screen reader continues there too. */
+function jumpTo(element: HTMLElement): void {
+  element.tabIndex = -1;
+  element.focus({ preventScroll: true });
+  element.scrollIntoView({ block: "start" });
+}
+
+/** Open a dialog at once, and show a text in it at the target's anchor as soon as it has loaded. */
+async function showPage(
+  markdown: Promise<string>,
+  target: LinkTarget,
+  actions: TextActions,
+): Promise<void> {
+  const status = createElement("p", { role: "status" }, "Loading …");
+  const content = createElement(
+    "div",
+    { className: "prose", tabIndex: 0, autofocus: true },
+    status,
+  );
+  const dialog = openPageDialog(content);
   try {
-    content.replaceChildren(rendered(await markdown, {
-      run: leaving((words: string[]) => actions.run(words)), showFile: leaving((file: string) => actions.showFile(file)),
-      hasFile: (file) => actions.hasFile(file), hasLecture: (number) => actions.hasLecture(number), inTask: false,
-    }, path));
+    const dialogActions = adaptActionsToDialog(actions, dialog);
+    content.replaceChildren(renderText(await markdown, dialogActions, target.path));
   } catch (error) {
-    content.firstElementChild!.textContent = (error as Error).message;
+    status.textContent = (error as Error).message;
     return;
   }
   dialog.ariaLabel = content.querySelector("h1")?.textContent ?? dialog.ariaLabel;
-  const place = placeOf(anchor, content);
-  if (!place) return;
-  await Promise.allSettled(Array.from(content.querySelectorAll("img"), (picture) => picture.decode())); // they move what is below them
-  goTo(place);
+
+  const section = findAnchor(target.anchor, content);
+  if (!section) return;
+  // A picture that loads later would push the section out of view again.
+  const pictures = Array.from(content.querySelectorAll("img"));
+  await Promise.allSettled(pictures.map((picture) => picture.decode()));
+  jumpTo(section);
+}
+
+/** Return the actions for a text in a dialog, which closes before one shows something behind it. */
+function adaptActionsToDialog(actions: TextActions, dialog: HTMLDialogElement): TextActions {
+  return {
+    run(words) {
+      dialog.close();
+      actions.run(words);
+    },
+    showFile(path) {
+      dialog.close();
+      actions.showFile(path);
+    },
+    hasFile: (path) => actions.hasFile(path),
+    hasLecture: (number) => actions.hasLecture(number),
+    inTask: false,
+  };
 }

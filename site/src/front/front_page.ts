@@ -1,119 +1,189 @@
-/** The front page: the course's title, its lectures with the student's progress in each, and the way back to the last one. */
+/** The front page: the course's lectures with the student's progress, and a link to continue. */
 
 import { SIGNS } from "../../../player/src/names.js";
-import type { Course, Entry, TaskOutline } from "../course/course.js";
-import { inline } from "../course/markdown.js";
-import { get, make } from "../elements.js";
-import { Progress, watchProgress } from "../screen/progress.js";
-import { storedProgram } from "../work/program.js";
-import { inherited, stored } from "../work/storage.js";
-import { currentView, showView } from "./address.js";
-import "./front_page.css";
+import type { Course, LectureEntry, TaskOutline } from "../course/course.js";
+import { toPlainText } from "../course/markdown.js";
+import { getCurrentView, showView } from "../current_view.js";
+import { createElement, getElement } from "../elements.js";
+import { pluralize } from "../phrases.js";
+import { LectureProgress, roundPoints, sumPoints, watchProgress } from "../screen/progress.js";
+import { readStoredProgram } from "../work/program.js";
+import { courseStorage, legacyStorage } from "../work/storage.js";
 
-/** The name under which the browser keeps the number of the lecture that was open last. */
-export const LAST_LECTURE = "lecture";
+/** The storage key for the number of the lecture that was open last. */
+export const LAST_LECTURE_KEY = "lecture";
 
-/** How far a student is in a lecture. `tasks` says whether each is done; a bonus task is among them only once it is. */
-interface Status { entry: Entry; tasks: boolean[]; points: number; isStarted: boolean; isComplete: boolean }
-
-const plural = (count: number, noun: string) => `${count} ${noun}${count === 1 ? "" : "s"}`;
-const sum = (numbers: number[]) => Number(numbers.reduce((total, number) => total + number, 0).toFixed(2));
-const addressOf = ({ number }: Entry) => `#lecture=${number}`;
-
-function statusOf(entry: Entry): Status {
-  const progress = new Progress<TaskOutline>(entry);
-  const isAllBonus = entry.tasks.every((task) => task.bonus);
-  const counted = entry.tasks.filter((task) => isAllBonus || !task.bonus || progress.isDone(task));
-  const tasks = counted.map((task) => progress.isDone(task));
-  const hasProgram = entry.file !== "" && Boolean(storedProgram({ stored, inherited }, entry.file));
-  const isStarted = hasProgram || tasks.includes(true) || Object.keys(progress.known).length > 0;
-  return { entry, tasks, points: progress.points(false)[0], isStarted, isComplete: isStarted && tasks.every(Boolean) };
-}
-
-function describe({ entry, tasks, points, isStarted, isComplete }: Status): string {
-  const parts = [];
-  if (!isStarted) {
-    const bonus = entry.tasks.length - tasks.length;
-    parts.push(plural(tasks.length, "task") + (bonus ? ` + ${bonus} bonus` : ""));
-    if (entry.points) parts.push(plural(sum([entry.points]), "point"));
-    return parts.join(" · ");
-  }
-  const done = tasks.filter(Boolean).length;
-  if (isComplete) parts.push(`${SIGNS.good} Done`);
-  else parts.push(done ? `${done} of ${plural(tasks.length, "task")} done` : "Started");
-  if (entry.points) parts.push(`${points} of ${plural(sum([entry.points]), "point")}`);
-  return parts.join(" · ");
-}
-
-function cardOf(status: Status): HTMLElement {
-  const { entry, tasks, isStarted, isComplete } = status;
-  const link = make("a", { href: addressOf(entry) }, make("span", { className: "number" }, String(entry.number)), " ", make("span", {}, entry.title));
-  const boxes = make("span", { className: "boxes", ariaHidden: "true" }, ...tasks.map((isDone) => make("i", { className: isDone ? "done" : "" })));
-  const card = make("li", { className: "card" }, make("h2", {}, link));
-  if (entry.summary) card.append(make("p", { className: "summary" }, entry.summary));
-  card.append(make("p", { className: "status" }, make("span", {}, describe(status)), isStarted ? boxes : ""));
-  card.classList.toggle("started", isStarted);
-  card.classList.toggle("complete", isComplete);
-  return card;
+/** How far the student has come in a lecture. */
+interface LectureStatus {
+  lecture: LectureEntry;
+  /** Whether each task is done. A bonus task is included only once it is. */
+  tasksDone: boolean[];
+  earnedPoints: number;
+  isStarted: boolean;
+  isComplete: boolean;
 }
 
 export class FrontPage {
   constructor(private readonly course: Course) {
-    get("course-title").textContent = course.title;
-    for (const { number } of course.lectures) watchProgress(number, () => this.#refresh());
-    stored.watch(LAST_LECTURE, () => this.#refresh());
+    getElement("course-title").textContent = course.title;
+    for (const lecture of course.lectures) {
+      watchProgress(lecture.number, () => this.#refresh());
+    }
+    courseStorage.watch(LAST_LECTURE_KEY, () => this.#refresh());
   }
 
-  get lastVisited(): Entry | undefined {
-    const last = stored.get(LAST_LECTURE);
-    return this.course.lectures.find(({ number }) => String(number) === last);
+  get lastVisitedLecture(): LectureEntry | undefined {
+    const storedNumber = courseStorage.get(LAST_LECTURE_KEY);
+    return this.course.lectures.find((lecture) => String(lecture.number) === storedNumber);
   }
 
-  /** Show the page. Who comes back from a lecture finds the focus on that lecture. */
+  /** Switch to the front page. After a return from a lecture, that lecture's link has the focus. */
   show(notice = ""): void {
-    const comesFromLecture = currentView() === "lecture" && !notice;
+    const isReturning = getCurrentView() === "lecture" && !notice;
     showView("front");
     document.title = this.course.title;
-    get("front-notice").textContent = notice;
+    getElement("front-notice").textContent = notice;
     this.#refresh();
-    if (comesFromLecture && this.lastVisited) this.#linkTo(addressOf(this.lastVisited))?.focus();
+    const lastLecture = this.lastVisitedLecture;
+    if (isReturning && lastLecture) findLectureLink(getLectureUrl(lastLecture))?.focus();
   }
 
-  #linkTo(address: string | null | undefined): HTMLElement | undefined {
-    return Array.from(get("lectures").querySelectorAll("a")).find((link) => link.getAttribute("href") === address);
-  }
-
+  /** Redraw the page from what the browser has stored, if it is the current view. */
   #refresh(): void {
-    if (currentView() !== "front") return;
-    const statuses = this.course.lectures.map(statusOf);
-    const focused = get("lectures").querySelector(":focus")?.getAttribute("href");
-    get("lectures").replaceChildren(...statuses.map(cardOf));
-    this.#linkTo(focused)?.focus({ preventScroll: true });
-    this.#showTotals(statuses);
-    this.#showContinue(statuses);
+    if (getCurrentView() !== "front") return;
+    const statuses = this.course.lectures.map(readStatus);
+    showLectureCards(statuses);
+    getElement("course-progress").textContent = describeCourseProgress(statuses);
+    this.#showContinueLink(statuses);
   }
 
-  #showTotals(statuses: Status[]): void {
-    const lectures = plural(statuses.length, "lecture");
-    const parts = [lectures];
-    if (statuses.some(({ isStarted }) => isStarted)) {
-      const maxPoints = sum(statuses.map(({ entry }) => entry.points));
-      parts[0] = `${statuses.filter(({ isComplete }) => isComplete).length} of ${lectures} done`;
-      if (maxPoints) parts.push(`${sum(statuses.map(({ points }) => points))} of ${plural(maxPoints, "point")}`);
-    }
-    get("course-progress").textContent = parts.join(" · ");
-  }
+  /** Link to the lecture of the last visit, or to the next unfinished one if that is complete. */
+  #showContinueLink(statuses: LectureStatus[]): void {
+    const lastLecture = this.lastVisitedLecture;
+    // The first release stored programs, but not which lecture was visited last.
+    const lastStatus =
+      statuses.find((status) => status.lecture === lastLecture) ??
+      statuses.findLast((status) => status.isStarted);
+    const candidates = lastStatus ? statuses.slice(statuses.indexOf(lastStatus)) : statuses;
+    const { lecture } = candidates.find((status) => !status.isComplete) ?? lastStatus!;
+    const task = new LectureProgress<TaskOutline>(lecture).currentTask;
 
-  /** Lead to the lecture of the last visit, or to the next open one if that is done. Work of the first release names no last visit. */
-  #showContinue(statuses: Status[]): void {
-    const last = statuses.find(({ entry }) => entry === this.lastVisited) ?? statuses.findLast(({ isStarted }) => isStarted);
-    const next = statuses.slice(last ? statuses.indexOf(last) : 0).find(({ isComplete }) => !isComplete);
-    const { entry } = next ?? last!;
-    const task = new Progress<TaskOutline>(entry).task;
-    const link = get<HTMLAnchorElement>("continue");
+    const verb = lastStatus ? "Continue" : "Start";
+    const link = getElement<HTMLAnchorElement>("continue");
     link.hidden = false;
-    link.href = addressOf(entry);
-    link.replaceChildren(make("b", {}, `${last ? "Continue" : "Start"} with lecture ${entry.number}`), " ",
-      make("span", {}, `Task ${task.label}: ${inline(task.title).textContent}`));
+    link.href = getLectureUrl(lecture);
+    link.replaceChildren(
+      createElement("b", {}, `${verb} with lecture ${lecture.number}`),
+      " ",
+      createElement("span", {}, `Task ${task.label}: ${toPlainText(task.title)}`),
+    );
   }
+}
+
+function getLectureUrl(lecture: LectureEntry): string {
+  return `#lecture=${lecture.number}`;
+}
+
+/** Return the link in the list of lectures that leads to a URL. */
+function findLectureLink(url: string): HTMLElement | undefined {
+  const links = Array.from(getElement("lectures").querySelectorAll("a"));
+  return links.find((link) => link.getAttribute("href") === url);
+}
+
+/** Work out how far the student has come in a lecture, from what the browser has stored. */
+function readStatus(lecture: LectureEntry): LectureStatus {
+  const progress = new LectureProgress<TaskOutline>(lecture);
+  const isAllBonus = lecture.tasks.every((task) => task.bonus);
+  const countedTasks = lecture.tasks.filter(
+    (task) => isAllBonus || !task.bonus || progress.isDone(task),
+  );
+  const tasksDone = countedTasks.map((task) => progress.isDone(task));
+
+  const stores = { courseStorage, legacyStorage };
+  const hasProgram = lecture.file !== "" && Boolean(readStoredProgram(stores, lecture.file));
+  const hasResults = Object.keys(progress.results).length > 0;
+  const isStarted = hasProgram || hasResults || tasksDone.includes(true);
+  return {
+    lecture,
+    tasksDone,
+    earnedPoints: progress.countRegularPoints().earned,
+    isStarted,
+    isComplete: isStarted && tasksDone.every(Boolean),
+  };
+}
+
+/** Replace the cards in the list of lectures. The focus stays on the same lecture. */
+function showLectureCards(statuses: LectureStatus[]): void {
+  const list = getElement("lectures");
+  const focusedUrl = list.querySelector(":focus")?.getAttribute("href");
+  list.replaceChildren(...statuses.map(createLectureCard));
+  if (focusedUrl) findLectureLink(focusedUrl)?.focus({ preventScroll: true });
+}
+
+function createLectureCard(status: LectureStatus): HTMLElement {
+  const { lecture } = status;
+  const link = createElement(
+    "a",
+    { href: getLectureUrl(lecture) },
+    createElement("span", { className: "number" }, String(lecture.number)),
+    " ",
+    createElement("span", {}, lecture.title),
+  );
+  const card = createElement("li", { className: "card" }, createElement("h2", {}, link));
+  if (lecture.summary) card.append(createElement("p", { className: "summary" }, lecture.summary));
+  card.append(createStatusLine(status));
+  card.classList.toggle("started", status.isStarted);
+  card.classList.toggle("complete", status.isComplete);
+  return card;
+}
+
+/** Create the last line of a lecture's card. A started lecture gets a box for each task. */
+function createStatusLine(status: LectureStatus): HTMLElement {
+  const text = status.isStarted ? describeStartedLecture(status) : describeNewLecture(status);
+  const line = createElement("p", { className: "status" }, createElement("span", {}, text));
+  if (status.isStarted) {
+    const boxes = status.tasksDone.map((isDone) =>
+      createElement("i", { className: isDone ? "done" : "" }),
+    );
+    line.append(createElement("span", { className: "boxes", ariaHidden: "true" }, ...boxes));
+  }
+  return line;
+}
+
+/** Return a text such as "4 tasks + 1 bonus · 11 points". */
+function describeNewLecture({ lecture, tasksDone }: LectureStatus): string {
+  let text = pluralize(tasksDone.length, "task");
+  const bonusTaskCount = lecture.tasks.length - tasksDone.length;
+  if (bonusTaskCount > 0) text += ` + ${bonusTaskCount} bonus`;
+  if (lecture.points) text += ` · ${pluralize(roundPoints(lecture.points), "point")}`;
+  return text;
+}
+
+/** Return a text such as "2 of 4 tasks done · 5 of 11 points". */
+function describeStartedLecture(status: LectureStatus): string {
+  const { lecture, tasksDone, earnedPoints } = status;
+  const doneCount = tasksDone.filter(Boolean).length;
+  let text = "Started";
+  if (status.isComplete) {
+    text = `${SIGNS.good} Done`;
+  } else if (doneCount > 0) {
+    text = `${doneCount} of ${pluralize(tasksDone.length, "task")} done`;
+  }
+  if (lecture.points) {
+    text += ` · ${earnedPoints} of ${pluralize(roundPoints(lecture.points), "point")}`;
+  }
+  return text;
+}
+
+/** Return a text such as "3 of 20 lectures done · 31 of 200 points". */
+function describeCourseProgress(statuses: LectureStatus[]): string {
+  const lectures = pluralize(statuses.length, "lecture");
+  if (!statuses.some((status) => status.isStarted)) return lectures;
+
+  const completeCount = statuses.filter((status) => status.isComplete).length;
+  const earnedPoints = sumPoints(statuses.map((status) => status.earnedPoints));
+  const maxPoints = sumPoints(statuses.map((status) => status.lecture.points));
+  let text = `${completeCount} of ${lectures} done`;
+  if (maxPoints) text += ` · ${earnedPoints} of ${pluralize(maxPoints, "point")}`;
+  return text;
 }

@@ -1,65 +1,52 @@
-/** Keeps the site for use without a network, and learns of new editions. */
+/**
+ * An edition is one consistent set of the site's files. Each file's URL contains its digest, so no
+ * cache can mix two editions. `emulators/handout/site_edition.py` writes them.
+ */
 
-import { hasServiceWorker, ownEdition, ROOT } from "./address.js";
-import { editionNamed, mendCode, published } from "./server.js";
-
-const MILLISECONDS_BETWEEN_LOOKS = 10 * 60 * 1000;
-
-/** Have the site stored, and call `onNewEdition` once, when a reload would show another version. */
-export async function keepOffline(version: string, onNewEdition: () => void): Promise<void> {
-  if (!hasServiceWorker()) await pythonHasCome();
-  let isLooking = false;
-  let isTold = false;
-  const look = async () => {
-    if (isLooking || isTold) return;
-    isLooking = true;
-    isTold = await hasSuccessor(version).catch(() => false);
-    isLooking = false;
-    if (isTold) onNewEdition();
-  };
-  setInterval(look, MILLISECONDS_BETWEEN_LOOKS);
-  addEventListener("online", look);
-  document.addEventListener("visibilitychange", look);
-  await look();
+export interface Edition {
+  name: string;
+  /**
+   * The digest of each file. It is empty for the files that contain the edition's name instead. An
+   * HTML file also contains its digest, because some servers inject code, which changes its hash.
+   */
+  files: Record<string, string>;
 }
 
-/** Wait until the page needs the network no more. */
-function pythonHasCome(): Promise<void> {
-  return new Promise((resolve) => {
-    const look = () => document.body.dataset.python !== "loading" && resolve();
-    new MutationObserver(look).observe(document.body, { attributeFilter: ["data-python"] });
-    setTimeout(look);
-  });
+/** The URL of the site's folder, with a trailing slash. */
+export const SITE_ROOT = new URL("./", import.meta.url).href;
+
+/** How many characters of a digest go into a URL. */
+const SHORT_DIGEST_LENGTH = 16;
+
+/** Return the edition that this page or worker belongs to. */
+export function getOwnEdition(): Edition {
+  return (globalThis as unknown as { EDITION: Edition }).EDITION;
 }
 
-/** Have the server's edition stored; return whether the next visit gets another one than this page. */
-async function hasSuccessor(version: string): Promise<boolean> {
-  const newest = await published();
-  const keeper = await serviceWorker(newest.version).catch(() => null);
-  if (keeper) {
-    const next = await storedBy(keeper);
-    return next !== null && next !== version;
+/** Return the URL of a file of an edition. It changes whenever the file's content does. */
+export function getFileUrl(file: string, edition = getOwnEdition()): string {
+  const url = SITE_ROOT + file.split("/").map(encodeURIComponent).join("/");
+  if (!Object.hasOwn(edition.files, file)) return url;
+  const digest = edition.files[file] || edition.name;
+  return `${url}?${digest.slice(0, SHORT_DIGEST_LENGTH)}`;
+}
+
+/** Return the URL from which to start a module as a worker. */
+export function getWorkerUrl(file: string): string {
+  const url = getFileUrl(file);
+  if (origin !== "null") return url;
+  // A sandboxed frame has no origin. It cannot start a worker from the site, but can import from
+  // it.
+  const script = `import ${JSON.stringify(url)}`;
+  return `data:text/javascript,${encodeURIComponent(script)}`;
+}
+
+/** Return whether this course's service worker controls the page, and not a parent folder's. */
+export function hasServiceWorker(): boolean {
+  try {
+    const { controller } = navigator.serviceWorker;
+    return controller !== null && controller.scriptURL.startsWith(`${SITE_ROOT}offline.js`);
+  } catch {
+    return false; // the browser has no service workers, or forbids them here
   }
-  if (newest.edition !== ownEdition().name) return Boolean(await editionNamed(newest.edition));
-  await mendCode();
-  return false;
-}
-
-/** Return the service worker when it is at work. It stores the site while it is installed. */
-async function serviceWorker(version: string): Promise<ServiceWorker | null> {
-  const registration = await navigator.serviceWorker.register(`${ROOT}offline.js?${version}`);
-  const coming = registration.installing ?? registration.waiting;
-  while (coming && !["activated", "redundant"].includes(coming.state))
-    await new Promise((changed) => coming.addEventListener("statechange", changed, { once: true }));
-  return registration.active;
-}
-
-/** Ask the service worker to store what it lacks; return the version that the next visit gets, if that is known. */
-function storedBy(keeper: ServiceWorker): Promise<string | null> {
-  const { port1, port2 } = new MessageChannel();
-  keeper.postMessage(ownEdition().name, [port2]);
-  return new Promise((resolve) => {
-    port1.onmessage = ({ data }) => resolve(data);
-    setTimeout(resolve, MILLISECONDS_BETWEEN_LOOKS, null); // a browser may end a service worker at any time
-  });
 }

@@ -1,34 +1,64 @@
-/** The files of this page's edition, from the cache of this course or from the server. */
+/** Provides the files of this page's edition, from the course's cache or else from the server. */
 
-import { addressOf, ownEdition, ROOT } from "./address.js";
+import { getFileUrl, getOwnEdition, SITE_ROOT } from "./edition.js";
 import { download } from "./server.js";
 
-/** The cache of this course. It has each file under its address, so editions share what is the same in them. */
-export const CACHE = `course at ${ROOT}`;
+/** The name of the course's cache. Its keys are URLs, so editions share their unchanged files. */
+export const CACHE_NAME = `course at ${SITE_ROOT}`;
 
-/** Return what the cache has at an address. A browser may have or allow no caches. */
-export const kept = (address: string): Promise<Response | undefined> => (async () => caches.match(address, { cacheName: CACHE }))().catch(() => undefined);
+/** The text of each prefetched file, or undefined if its download has failed. */
+type PrefetchedTexts = Map<string, Promise<string | undefined>>;
 
-const keep = async (address: string, response: Response): Promise<void> => (await caches.open(CACHE)).put(address, response);
+// The early script has its own copy of this module, so the two share the map through a global.
+const globals = globalThis as { PREFETCHED_TEXTS?: PrefetchedTexts };
+globals.PREFETCHED_TEXTS ??= new Map();
+const prefetchedTexts = globals.PREFETCHED_TEXTS;
 
-/** Fetch a file, never one of another edition, or fail with a sentence for the student. What has come is kept. */
+/** Return what the course's cache holds for a URL, if anything. */
+export async function readCache(url: string): Promise<Response | undefined> {
+  try {
+    return await caches.match(url, { cacheName: CACHE_NAME });
+  } catch {
+    return undefined; // the browser has no caches, or forbids them here
+  }
+}
+
+/** Put a response into the course's cache, if the browser allows it. */
+async function writeCache(url: string, response: Response): Promise<void> {
+  try {
+    const cache = await caches.open(CACHE_NAME);
+    await cache.put(url, response);
+  } catch {
+    // The file will be downloaded again when it is needed.
+  }
+}
+
+/** Return a file of this edition and cache it, or reject with a message for the student. */
 export async function fetchFile(file: string): Promise<Response> {
-  if (!ownEdition().files[file]) return download(file);
-  const address = addressOf(file);
-  const earlier = await kept(address);
-  if (earlier) return earlier;
+  const hasDigest = Boolean(getOwnEdition().files[file]);
+  if (!hasDigest) return download(file);
+
+  const url = getFileUrl(file);
+  const cachedResponse = await readCache(url);
+  if (cachedResponse) return cachedResponse;
+
   const response = await download(file);
-  keep(address, response.clone()).catch(() => undefined);
+  void writeCache(url, response.clone());
   return response;
 }
 
-/** The texts that the first script of the page has asked for. That script has its own copy of this module. */
-const ahead = (globalThis as { AHEAD?: Map<string, Promise<string | undefined>> }).AHEAD ??= new Map<string, Promise<string | undefined>>();
-
-/** Begin to fetch a text that will soon be asked for. */
-export function fetchAhead(file: string): void {
-  ahead.set(file, download(file).then((response) => response.text()).catch(() => undefined));
+/** Start to download a file that `fetchText` will soon be asked for. */
+export function prefetchText(file: string): void {
+  const text = download(file)
+    .then((response) => response.text())
+    .catch(() => undefined);
+  prefetchedTexts.set(file, text);
 }
 
-/** Return the text of a file, as `fetchFile` has it. One that was fetched ahead waits for no other task of the page. */
-export const fetchText = async (file: string): Promise<string> => await ahead.get(file) ?? (await fetchFile(file)).text();
+/** Return the text of a file of this edition. A prefetched one needs no trip to the cache. */
+export async function fetchText(file: string): Promise<string> {
+  const prefetchedText = await prefetchedTexts.get(file);
+  if (prefetchedText !== undefined) return prefetchedText;
+  const response = await fetchFile(file);
+  return response.text();
+}

@@ -1,77 +1,133 @@
-/** What the server has: the files of an edition, whatever the caches on the way remember, and the newest edition. */
+/** Downloads files from the server, verifies them, and gets past caches that hold stale copies. */
 
-import { addressOf, type Edition, isCode, ownEdition, ROOT } from "./address.js";
+import { type Edition, getFileUrl, getOwnEdition, SITE_ROOT } from "./edition.js";
 
-/** What `course.json` says of its edition. */
-export interface Published { version: string; edition: string }
-
-/** Return whether a teacher has changed the version, to say that files differ from their digests. */
-export const isByHand = (version: string, edition: Edition): boolean => version !== edition.name;
-
-export const CHANGED = "You are offline, or the site has changed. Reload the page.";
-
-/** Return a word that makes an address new to every cache. */
-const unheardOf = (): string => Math.random().toString(36).slice(2);
-
-/** The query with which a page passes the caches. The page takes it off again. */
-export const DETOUR = "edition";
-
-/** Return an address of a page that no cache knows. */
-export function detour(address: string): string {
-  const changed = new URL(address);
-  changed.searchParams.set(DETOUR, unheardOf());
-  return changed.href;
+/** The fields of `course.json` that identify what the server has. */
+export interface PublishedVersion {
+  /** The same as `edition`, unless an instructor has edited the site by hand. */
+  version: string;
+  edition: string;
 }
 
-/** Fetch a file, and return it as it can be stored and given again for any request. */
-async function fetched(address: string, options: RequestInit): Promise<Response> {
-  const response = await fetch(address, options);
-  if (!response.ok) throw new Error(`${address} returned ${response.status}`);
+export const OFFLINE_OR_CHANGED = "You are offline, or the site has changed. Reload the page.";
+
+/** The query parameter with which a page bypasses the caches. The early script removes it again. */
+export const CACHE_BYPASS_PARAMETER = "edition";
+
+/** Matches the scripts and the style sheet, which the browser loads without the page's checks. */
+const CODE_FILE = /^[^/]+\.(js|css)$/;
+const EDITION_IN_PAGE = /EDITION=(\{.*?\});/;
+
+/** Return whether an instructor has changed the version, to say that the digests do not apply. */
+export function isEditedByHand(version: string, edition: Edition): boolean {
+  return version !== edition.name;
+}
+
+/** Return a URL for the same page that no cache has seen. */
+export function bypassCaches(pageUrl: string): string {
+  const url = new URL(pageUrl);
+  url.searchParams.set(CACHE_BYPASS_PARAMETER, createNonce());
+  return url.href;
+}
+
+/** Fetch a file as the server has it now, without verifying it. */
+export function fetchUncached(file: string): Promise<Response> {
+  return fetchCacheable(`${SITE_ROOT}${file}?now=${createNonce()}`, { cache: "no-store" });
+}
+
+export async function fetchPublishedVersion(): Promise<PublishedVersion> {
+  const response = await fetchUncached("course.json");
+  return response.json();
+}
+
+/** Return the edition of the server's page. If it has another name, an upload is only half done. */
+export async function fetchEdition(expectedName: string): Promise<Edition> {
+  const response = await fetchUncached("index.html");
+  const html = await response.text();
+  const [, json] = EDITION_IN_PAGE.exec(html)!;
+  const edition: Edition = JSON.parse(json!);
+  if (edition.name !== expectedName) {
+    throw new Error("index.html and course.json belong to different versions of the site");
+  }
+  return edition;
+}
+
+/** Download a file of an edition, or reject with a message for the student. */
+export async function download(file: string, edition = getOwnEdition()): Promise<Response> {
+  const url = getFileUrl(file, edition);
+  const [urlWithoutQuery] = url.split("?");
+  const attempts = [
+    () => fetchVerified(url, "force-cache", file, edition),
+    // A cache may have picked up the wrong content during an upload.
+    () => fetchVerified(`${urlWithoutQuery}?now=${createNonce()}`, "no-store", file, edition),
+    () => fetchIfEditedByHand(file, edition),
+  ];
+  for (const attempt of attempts) {
+    try {
+      return await attempt();
+    } catch {
+      continue;
+    }
+  }
+  throw new Error(`${file} cannot be fetched. ${OFFLINE_OR_CHANGED}`);
+}
+
+/** Refresh any script or style sheet for which the HTTP cache holds another edition's content. */
+export async function repairCachedCode(): Promise<void> {
+  const edition = getOwnEdition();
+  const codeFiles = Object.keys(edition.files).filter((file) => CODE_FILE.test(file));
+  const repairs = codeFiles.map(async (file) => {
+    const url = getFileUrl(file);
+    try {
+      await fetchVerified(url, "force-cache", file, edition);
+    } catch {
+      await fetchCacheable(url, { cache: "reload" });
+    }
+  });
+  await Promise.allSettled(repairs);
+}
+
+function createNonce(): string {
+  return Math.random().toString(36).slice(2);
+}
+
+/** Fetch a URL completely, and return a response that can be cached and served to any request. */
+async function fetchCacheable(url: string, options: RequestInit): Promise<Response> {
+  const response = await fetch(url, options);
+  if (!response.ok) throw new Error(`${url} returned ${response.status}`);
   const headers = new Headers(response.headers);
-  for (const name of ["vary", "content-encoding", "content-length"]) headers.delete(name);
+  for (const name of ["vary", "content-encoding", "content-length"]) {
+    headers.delete(name);
+  }
   return new Response(await response.arrayBuffer(), { headers });
 }
 
-/** Fetch a file as the server has it now. */
-export const fetchAnew = (file: string): Promise<Response> => fetched(`${ROOT}${file}?now=${unheardOf()}`, { cache: "no-store" });
-
-/** Fetch a file, and fail if it is not that of the edition. */
-async function checked(address: string, cache: RequestCache, file: string, edition: Edition): Promise<Response> {
+/** Fetch a URL, and reject unless its content is that of `file` in the given edition. */
+async function fetchVerified(
+  url: string,
+  cache: RequestCache,
+  file: string,
+  edition: Edition,
+): Promise<Response> {
   const digest = edition.files[file];
-  if (digest && !file.endsWith(".html")) return fetched(address, { cache, integrity: `sha256-${digest.replaceAll("-", "+").replaceAll("_", "/")}` });
-  const response = await fetched(address, { cache });
-  if (!(await response.clone().text()).includes(digest || edition.name)) throw new Error(`${file} belongs to a different version of the site`);
+  if (digest && !file.endsWith(".html")) {
+    const standardBase64 = digest.replaceAll("-", "+").replaceAll("_", "/");
+    return fetchCacheable(url, { cache, integrity: `sha256-${standardBase64}` });
+  }
+  // The other files cannot be hashed, but they contain their digest or the edition's name.
+  const response = await fetchCacheable(url, { cache });
+  const text = await response.clone().text();
+  if (!text.includes(digest || edition.name)) {
+    throw new Error(`${file} belongs to a different version of the site`);
+  }
   return response;
 }
 
-/** Fetch a file whatever its digest, if the server has the edition and says that it was changed by hand. */
-async function changedByHand(file: string, edition: Edition): Promise<Response> {
-  const { version, edition: name } = await published();
-  if (name !== edition.name || !isByHand(version, edition)) throw new Error(`${file} belongs to a different version of the site`);
-  return fetchAnew(file);
-}
-
-/** Download a file of an edition. A cache may have learnt a wrong one during an upload, so the second try passes all. */
-export function download(file: string, edition = ownEdition()): Promise<Response> {
-  const address = addressOf(file, edition);
-  return checked(address, "force-cache", file, edition)
-    .catch(() => checked(`${address.split("?")[0]}?now=${unheardOf()}`, "no-store", file, edition))
-    .catch(() => changedByHand(file, edition))
-    .catch(() => Promise.reject(new Error(`${file} cannot be fetched. ${CHANGED}`)));
-}
-
-/** Make the browser forget code of another edition that it has under the addresses of this one. */
-export function mendCode(): Promise<unknown> {
-  const edition = ownEdition();
-  return Promise.allSettled(Object.keys(edition.files).filter(isCode).map((file) =>
-    checked(addressOf(file), "force-cache", file, edition).catch(() => fetched(addressOf(file), { cache: "reload" }))));
-}
-
-export const published = async (): Promise<Published> => (await fetchAnew("course.json")).json();
-
-/** Return the edition of the server's page, and fail if it has not the given name: then an upload is half done. */
-export async function editionNamed(name: string): Promise<Edition> {
-  const edition: Edition = JSON.parse(/EDITION=(\{.*?\});/.exec(await (await fetchAnew("index.html")).text())![1]!);
-  if (edition.name !== name) throw new Error("index.html and course.json belong to different versions of the site");
-  return edition;
+/** Fetch a file unverified, provided that the server has this edition and it was edited by hand. */
+async function fetchIfEditedByHand(file: string, edition: Edition): Promise<Response> {
+  const published = await fetchPublishedVersion();
+  if (published.edition !== edition.name || !isEditedByHand(published.version, edition)) {
+    throw new Error(`${file} belongs to a different version of the site`);
+  }
+  return fetchUncached(file);
 }

@@ -1,69 +1,115 @@
-/** Loads Python for browsers, with the course, into a worker. */
+/** Loads Pyodide and the course into a worker. `emulators/handout/site_python.py` packs them. */
 
 import { XzReadableStream } from "xz-decompress";
-import { ownEdition, ROOT } from "../offline/address.js";
+import { getOwnEdition, SITE_ROOT } from "../offline/edition.js";
 import { fetchFile } from "../offline/files.js";
-import { CHANGED } from "../offline/server.js";
+import { OFFLINE_OR_CHANGED } from "../offline/server.js";
 
-/** What the site uses of Pyodide. */
+/** Receives what Python writes to stdout or stderr. `write` returns how many bytes it has taken. */
+export interface OutputStream {
+  write(bytes: Uint8Array): number;
+}
+
+/** The part of Pyodide's API that the site uses. */
 export interface Pyodide {
-  FS: {
-    mkdirTree(path: string): void;
-    writeFile(path: string, content: string | Uint8Array): void;
-    readFile(path: string, how: { encoding: "utf8" }): string;
-    unlink(path: string): void;
-    analyzePath(path: string): { exists: boolean };
-  };
+  FS: { mkdirTree(path: string): void };
   globals: { get(name: string): any; set(name: string, value: unknown): void };
-  runPython(source: string): any;
-  runPythonAsync(source: string): Promise<any>;
+  runPythonAsync(source: string): Promise<unknown>;
   unpackArchive(bytes: ArrayBuffer, format: string, options: { extractDir: string }): void;
-  setStdout(stream: { write(bytes: Uint8Array): number }): void;
-  setStderr(stream: { write(bytes: Uint8Array): number }): void;
-  setInterruptBuffer(signals: { 0: number }): void;
+  setStdout(stream: OutputStream): void;
+  setStderr(stream: OutputStream): void;
+  setInterruptBuffer(buffer: { 0: number }): void;
   _api: { on_fatal?: (error: unknown) => void };
 }
 
-export const COURSE = "/course";
+/** Where the course lies in Python's file system. */
+export const COURSE_FOLDER = "/course";
 
-/** Return the content of a file that is stored compressed, so that any web server will do. */
-async function unpacked(file: Promise<Response>): Promise<ArrayBuffer> {
-  return new Response(new XzReadableStream((await file).body!)).arrayBuffer();
-}
-
-/** Import a compressed module. */
-async function imported(file: string) {
-  const address = URL.createObjectURL(new Blob([await unpacked(fetchFile(file))], { type: "text/javascript" }));
-  return import(address).finally(() => URL.revokeObjectURL(address));
-}
-
-/** Load Python with options for `loadPyodide`, and unpack the course in `COURSE`. */
+/** Start Python, passing `options` to `loadPyodide`, and unpack the course into `COURSE_FOLDER`. */
 export async function loadPython(options: object): Promise<Pyodide> {
-  // The address of this worker names the edition of its page, but a server gives the worker that it has.
-  if (![`?${ownEdition().name}`, ""].includes(new URL(import.meta.url).search)) throw new Error(CHANGED);
-  // The large files come one by one: each is at work while the next is on its way, and the page has its share of the network.
-  const machine = fetchFile("pyodide.asm.wasm.xz");
-  const library = machine.then(() => fetchFile("python_stdlib.zip.xz"));
+  checkEditionOfWorker();
+  // The large files are downloaded one after another. Each can then be processed while the next is
+  // on its way, and the page keeps a share of the bandwidth.
+  const interpreter = fetchFile("pyodide.asm.wasm.xz");
+  const library = interpreter.then(() => fetchFile("python_stdlib.zip.xz"));
   const framework = library.then(() => fetchFile("framework.zip.xz"));
-  const [python, course] = await Promise.all([started(options, unpacked(machine), unpacked(library)), unpacked(framework)]);
-  python.FS.mkdirTree(COURSE);
-  python.unpackArchive(course, "zip", { extractDir: COURSE });
+  const [python, frameworkZip] = await Promise.all([
+    startPyodide(options, interpreter.then(decompress), library.then(decompress)),
+    framework.then(decompress),
+  ]);
+  python.FS.mkdirTree(COURSE_FOLDER);
+  python.unpackArchive(frameworkZip, "zip", { extractDir: COURSE_FOLDER });
   return python;
 }
 
-/** Start Pyodide, and answer its requests for the machine and the standard library. */
-async function started(options: object, machine: Promise<ArrayBuffer>, library: Promise<ArrayBuffer>): Promise<Pyodide> {
-  const fetchPlain = self.fetch;
-  self.fetch = async (input, how) => {
-    if (String(input) === `${ROOT}pyodide.asm.wasm`) return new Response(await machine, { headers: { "content-type": "application/wasm" } });
-    return String(input) === `${ROOT}python_stdlib.zip` ? new Response(await library) : fetchPlain(input, how);
+/**
+ * Throw if this worker belongs to another edition than its page. The worker's URL names the page's
+ * edition, but a server ignores the query and sends the worker that it has now.
+ */
+function checkEditionOfWorker(): void {
+  const query = new URL(import.meta.url).search;
+  if (query !== "" && query !== `?${getOwnEdition().name}`) throw new Error(OFFLINE_OR_CHANGED);
+}
+
+/** Return the content of an xz file. We unpack it ourselves, so that any web server will do. */
+function decompress(response: Response): Promise<ArrayBuffer> {
+  return new Response(new XzReadableStream(response.body!)).arrayBuffer();
+}
+
+/** Import a JavaScript module from an xz file of the site. */
+async function importCompressed(file: string): Promise<any> {
+  const source = await decompress(await fetchFile(file));
+  const url = URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
+  try {
+    return await import(url);
+  } finally {
+    URL.revokeObjectURL(url);
+  }
+}
+
+/**
+ * Start Pyodide with its WebAssembly `interpreter` and its standard `library`, once they arrive.
+ */
+async function startPyodide(
+  options: object,
+  interpreter: Promise<ArrayBuffer>,
+  library: Promise<ArrayBuffer>,
+): Promise<Pyodide> {
+  interceptDownloads(interpreter, library);
+  // Pyodide would wait forever for a file that fails to arrive, so await both files here as well.
+  const [python] = await Promise.all([importAndLoadPyodide(options), interpreter, library]);
+  return python;
+}
+
+/** Patch `fetch` to answer Pyodide's requests for two files that the site has only compressed. */
+function interceptDownloads(
+  interpreter: Promise<ArrayBuffer>,
+  library: Promise<ArrayBuffer>,
+): void {
+  const originalFetch = self.fetch;
+  self.fetch = async (input, init) => {
+    switch (String(input)) {
+      case `${SITE_ROOT}pyodide.asm.wasm`:
+        return new Response(await interpreter, { headers: { "content-type": "application/wasm" } });
+      case `${SITE_ROOT}python_stdlib.zip`:
+        return new Response(await library);
+      default:
+        return originalFetch(input, init);
+    }
   };
-  const python = Promise.all([
-    imported("pyodide.js.xz"),
-    imported("pyodide.asm.js.xz"),
+}
+
+/** Fetch Pyodide's JavaScript and its lock file, and call `loadPyodide` with them. */
+async function importAndLoadPyodide(options: object): Promise<Pyodide> {
+  const [loaderModule, runtimeModule, lockFileContents] = await Promise.all([
+    importCompressed("pyodide.js.xz"),
+    importCompressed("pyodide.asm.js.xz"),
     fetchFile("pyodide-lock.json").then((response) => response.json()),
-  ]).then(([{ loadPyodide }, { default: createPyodideModule }, lockFileContents]) =>
-    loadPyodide({ ...options, indexURL: ROOT, createPyodideModule, lockFileContents }));
-  // Pyodide would wait for ever for a file that does not come.
-  return (await Promise.all([python, machine, library]))[0];
+  ]);
+  return loaderModule.loadPyodide({
+    ...options,
+    indexURL: SITE_ROOT,
+    createPyodideModule: runtimeModule.default,
+    lockFileContents,
+  });
 }

@@ -1,32 +1,41 @@
-/** The memory of Python in this worker: it gets a limit, because a browser ends a page that takes too much. */
+/**
+ * Limits the memory of Python in this worker. A program that needs too much then gets a
+ * MemoryError, whereas the browser would kill the whole page.
+ */
 
-const PAGE = 65_536;
-const MB = 2 ** 20;
-const MOST = 1024 * MB;
-/** Whoever reports a MemoryError needs memory too: so much more is allowed after each, up to a last limit. */
-const RESERVE = 32 * MB;
-const LAST_LIMIT = 1536 * MB;
+const WASM_PAGE_BYTES = 65_536;
+const MEGABYTE = 2 ** 20;
+const INITIAL_LIMIT = 1024 * MEGABYTE;
+/** Reporting a MemoryError needs memory too, so the limit rises by this much after each one. */
+const RESERVE = 32 * MEGABYTE;
+const HARD_LIMIT = 1536 * MEGABYTE;
 
-let limit = MOST;
-let size = 0;
-let wasRefused = false;
+let limit = INITIAL_LIMIT;
+let allocatedBytes = 0;
+let wasGrowthRefused = false;
 
+/** Patch WebAssembly, so that its memory refuses to grow beyond the limit. */
 export function limitMemory(): void {
-  const grow = WebAssembly.Memory.prototype.grow;
+  const originalGrow = WebAssembly.Memory.prototype.grow;
   WebAssembly.Memory.prototype.grow = function (pages) {
-    const wanted = this.buffer.byteLength + pages * PAGE;
-    wasRefused = wanted > limit;
-    if (wasRefused) throw new RangeError("Python has reached its memory limit");
-    size = wanted;
-    return grow.call(this, pages);
+    const requestedBytes = this.buffer.byteLength + pages * WASM_PAGE_BYTES;
+    wasGrowthRefused = requestedBytes > limit;
+    if (wasGrowthRefused) throw new RangeError("Python has reached its memory limit");
+    allocatedBytes = requestedBytes;
+    return originalGrow.call(this, pages);
   };
 }
 
-/** To be called while Python runs: if it has just been refused memory, it knows that by now. */
+/**
+ * Raise the limit a little if memory has just been refused. Call this between Python's
+ * instructions, when the refusal has already become a MemoryError.
+ */
 export function releaseReserve(): void {
-  if (wasRefused) limit = Math.min(LAST_LIMIT, limit + RESERVE);
-  wasRefused = false;
+  if (wasGrowthRefused) limit = Math.min(HARD_LIMIT, limit + RESERVE);
+  wasGrowthRefused = false;
 }
 
-/** Return whether Python has taken so much that it is better replaced: it never gives memory back. */
-export const isBloated = (): boolean => size > MOST / 2;
+/** Return whether the worker should be replaced, because WebAssembly never gives memory back. */
+export function isUsingTooMuchMemory(): boolean {
+  return allocatedBytes > INITIAL_LIMIT / 2;
+}

@@ -1,81 +1,164 @@
-/** What the page asks Python, and what it answers. The other side is `emulators/website`. */
+/** The messages between the page and Python. The other side is `emulators/website/messages.py`. */
 
 import type { Why } from "../../../player/src/why.js";
 
+/** Whether a result is a success, a failure, or undecided. It selects a colour and a sign. */
 export type Tone = "good" | "bad" | "open";
 
-/** A line of a program. `file` is a path in the course, such as `exercises/demo.py`. */
-export interface Place { file: string; line: number }
-
-/** How something has ended: one sentence, what to try, and the line that it is about. */
-export interface Verdict { text: string; tone: Tone; hint: string; place: Place | null }
-
-/** A run to show. `page` is its player, which opens at `step`, or else where its story begins.
- * `handle` is all that Python needs to act in it later; it is empty where nobody can act. */
-export interface Run { page: string; step: number | null; handle: string }
-
-/** What somebody does to the network. `subjects` are the number of a message, a device, or the two ends of a link. */
-export interface Action { kind: string; subjects: number[]; text?: string }
-
-/** Figures that a command has found. A click on a row does its `request`, if it has one. */
-export interface Table { columns: string[]; rows: { cells: string[]; tone: Tone; request: WithOptions | null }[] }
-
-/** A command with its options, by the names that they have in a script. */
-export interface WithOptions { kind: "options"; command: "run" | "explore" | "stress"; options: Record<string, unknown>; live?: boolean }
-
-/** A command: what was typed behind `exercise_runner.py`, or what a form has chosen. */
-export type Command = { kind: "command"; words: string[] } | WithOptions;
-
-/** The verdict on a case of a suite. A case is `blocked` by the one that it needs, which `blocker` names.
- * `runs` says in a few words how many runs fail, and `lookedAt` which runs were made.
- * One that has no run to show may have why it fails as the text `chain`. */
-export interface CaseResult {
-  state: "passed" | "failed" | "to do" | "blocked" | "could not run";
-  points: number; happened: string; hint: string; runs: string; lookedAt: string; blocker: string;
-  place: Place | null; run: Run | null; chain: string;
+/** A line of a program. */
+export interface SourceLocation {
+  /** A path in the course, such as `exercises/demo.py`. */
+  file: string;
+  line: number;
 }
 
-/** The result of a search for the line that makes a case fail. Only if one was found, there is a `place`, and a `listing` that shows it. */
-export interface Located { text: string; place: Place | null; listing: string }
+/** How a job has ended. */
+export interface Verdict {
+  /** One sentence. */
+  text: string;
+  tone: Tone;
+  /** What the student could try. It may be empty. */
+  hint: string;
+  /** The line that the verdict is about. */
+  place: SourceLocation | null;
+}
+
+/** A run to show. */
+export interface Run {
+  /** The HTML of a player with this run. */
+  page: string;
+  /** The step at which the player opens. With null, the player chooses. */
+  step: number | null;
+  /** All that Python needs to repeat the run. It is empty if the student cannot act in the run. */
+  handle: string;
+}
+
+/** Something that the student does to the network, such as losing a message. */
+export interface Action {
+  kind: string;
+  /** The number of a message, a device, or the two ends of a link. */
+  subjects: number[];
+  text?: string;
+}
+
+/** Figures that a command has measured. */
+export interface Table {
+  columns: string[];
+  rows: TableRow[];
+}
+
+export interface TableRow {
+  cells: string[];
+  tone: Tone;
+  /** The command that a click on the row runs. */
+  request: OptionsCommand | null;
+}
+
+/** A command that a form has put together. Its options are named as in the Python API. */
+export interface OptionsCommand {
+  kind: "options";
+  command: "run" | "explore" | "stress";
+  options: Record<string, unknown>;
+  live?: boolean;
+}
+
+/** A command: either the words that follow `exercise_runner.py`, or the choices of a form. */
+export type Command = { kind: "command"; words: string[] } | OptionsCommand;
+
+/** The result of one case of a suite. */
+export interface CaseResult {
+  state: "passed" | "failed" | "to do" | "blocked" | "could not run";
+  points: number;
+  /** A sentence about what has happened in the case. */
+  happened: string;
+  hint: string;
+  /** A few words about how many runs have failed. */
+  runs: string;
+  /** A few words about which runs were tried. */
+  lookedAt: string;
+  /** For a blocked case, the name of the case that has to pass first. */
+  blocker: string;
+  place: SourceLocation | null;
+  run: Run | null;
+  /** For a failure without a run to show, the chain of its causes as text. It may be empty. */
+  chain: string;
+}
+
+/** The result of a search for the line that makes a case fail. */
+export interface LineSearchResult {
+  text: string;
+  /** The line, or null if none was found. */
+  place: SourceLocation | null;
+  /** The code at that line, or an empty string. */
+  listing: string;
+}
 
 export type Request =
   | Command
-  /** Test some cases of a suite, by their names, and those that they need. */
+  /** Grade the cases with these names, and those that they depend on. */
   | { kind: "check"; lecture: number; cases: string[] }
   /** Search for the line that makes a case fail. */
   | { kind: "locate"; lecture: number; case: string }
-  /** The same run, in which something is done after so many steps; what was done later is forgotten. */
+  /** Repeat a run with an action after `step` steps. Any later actions are dropped. */
   | { kind: "act"; handle: string; step: number; action: Action }
-  /** Why something is as it is at a step of a run. The player has written the `question`. */
+  /** Explain something at a step of a run. The player has encoded the `question`. */
   | { kind: "ask"; handle: string; step: number; question: string };
 
-/** A request, with the files that differ from the course's own, by their paths. */
-export interface Job { request: Request; files: Record<string, string> }
+/** The student's programs, by their paths in the course. */
+export type ProgramFiles = Record<string, string>;
 
-/** What Python says while it works. A case without a result has just been begun. */
-export type News =
+/** A request, with the files that replace the course's own while it is handled. */
+export interface Job {
+  request: Request;
+  files: ProgramFiles;
+}
+
+/** What Python reports while it works on a job. */
+export type JobUpdate =
   | { kind: "output"; lines: string[] }
+  /** The command line that is equivalent to the request. */
   | { kind: "command"; words: string[] }
+  /** `share` is the fraction of the job that is done, if that is known. */
   | { kind: "progress"; text: string; share: number | null }
+  /** A case has started, if `result` is null, or else it has finished. */
   | { kind: "case"; name: string; result: CaseResult | null };
 
-/** The answer to why, with the question in words. */
-export interface Answer { question: string; why: Why }
+/** The answer to a why-question, with that question in words. */
+export interface Answer {
+  question: string;
+  why: Why;
+}
 
-/** What Python says at the end. After what `isRefusal`, the run stays as it is. The page itself adds `isStopped` after Stop. */
-export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null; answer?: Answer | null; isRefusal?: boolean; isStopped?: boolean; located?: Located | null }
+/** What Python returns at the end of a job. */
+export interface Outcome {
+  verdict: Verdict | null;
+  run: Run | null;
+  table: Table | null;
+  answer?: Answer | null;
+  located?: LineSearchResult | null;
+  /** Whether an action was refused, so that the run stays as it is. */
+  isRefusal?: boolean;
+  /** Whether the student has pressed Stop. The page sets this itself. */
+  isStopped?: boolean;
+}
 
-/** What the worker says to the page, beside news. `if stopped` is the verdict that Stop would deserve from now on;
- * `judged` is that of the job, which Stop does not lose.
- * A worker that has `ended`, or that `isSpent`, can do no further job; one that is `tainted`, none with other files. */
-export type Report =
-  | Exclude<News, { kind: "output" }>
+/** What the worker posts to the page. */
+export type WorkerMessage =
+  | Exclude<JobUpdate, { kind: "output" }>
+  /** A piece of output, which need not be a whole line. */
   | { kind: "printed"; text: string }
+  /** The heartbeat. */
   | { kind: "alive" }
+  /** Python has loaded. */
   | { kind: "ready" }
-  | { kind: "seen"; place: Place }
+  /** The student's program is at this line. */
+  | { kind: "seen"; place: SourceLocation }
+  /** The program may have changed Python itself, so this worker must not run a different one. */
   | { kind: "tainted" }
+  /** The verdict to show if the student presses Stop from now on. */
   | { kind: "if stopped"; verdict: Verdict | null }
+  /** The job's final verdict. It holds even if Stop is pressed before the job is done. */
   | { kind: "judged"; verdict: Verdict }
-  | { kind: "done"; outcome: Outcome; isSpent: boolean }
+  | { kind: "done"; outcome: Outcome; needsReplacement: boolean }
+  /** Python has crashed, or could not be loaded. The worker can do no further job. */
   | { kind: "ended"; verdict: Verdict };

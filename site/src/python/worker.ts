@@ -1,101 +1,183 @@
-/** Python in a worker: loads it once, then does one job after another. */
+/** The worker that runs Python. It loads Python once, and then does one job after another. */
 
-import greenlet from "./greenlet.py";
-import { COURSE, loadPython } from "./loading.js";
-import { isBloated, limitMemory, releaseReserve } from "./memory.js";
-import type { Job, Place, Report, Verdict } from "./messages.js";
-import { Printer } from "./printing.js";
-import start from "./start.py";
+import { EXERCISES_FOLDER, formatLocation } from "../paths.js";
+import greenletSource from "./greenlet.py";
+import { COURSE_FOLDER, loadPython, type OutputStream, type Pyodide } from "./loading.js";
+import { isUsingTooMuchMemory, limitMemory, releaseReserve } from "./memory.js";
+import type { Job, SourceLocation, Verdict, WorkerMessage } from "./messages.js";
+import { OutputThrottle } from "./printing.js";
+import startupSource from "./start.py";
 
-/** The signal that Python gets every so many milliseconds; its handler is in `emulators/website/heartbeat.py`. */
+/** Python gets this signal as a heartbeat. Its handler is in `emulators/website/heartbeat.py`. */
 const SIGALRM = 14;
-const HEARTBEAT = 250;
+const NO_SIGNAL = 0;
+const HEARTBEAT_INTERVAL_MS = 250;
+/** The pause between two preloaded modules, in which a job can arrive. */
+const PRELOAD_PAUSE_MS = 10;
+const TRACEBACK_ENTRY = /File "(.*)", line (\d+)/g;
 
-const say = (report: Report) => postMessage(report);
-const bad = (text: string, hint = "", place: Place | null = null): Verdict => ({ text, tone: "bad", hint, place });
+/** The Python function that does a job. Its request, files, updates and outcome are all JSON. */
+interface JobFunction {
+  callPromising(
+    request: string,
+    files: string,
+    onUpdate: (update: string) => void,
+  ): Promise<string>;
+}
 
-/** The job that is being done. */
-let present: { job: Job; printer: Printer; nextHeartbeat: number } | null = null;
-/** The call stack that Python writes when it dies, the innermost call first. It is null before. */
-let lastWords: string | null = null;
+let runningJob: { job: Job; output: OutputThrottle; nextHeartbeatTime: number } | null = null;
+/** The traceback that Python writes as it crashes, innermost call first. It is null until then. */
+let crashTraceback: string | null = null;
 
-/** Python reads element 0 between its instructions, and takes a number other than 0 for a signal. */
-const signals = {
+/**
+ * Python polls element 0 of this buffer between instructions, and treats its value as a signal. A
+ * getter lets us run code at those times, although Python never returns to the event loop.
+ */
+const interruptBuffer = {
   get 0(): number {
     releaseReserve();
-    if (!present || Date.now() < present.nextHeartbeat) return 0;
-    present.nextHeartbeat = Date.now() + HEARTBEAT;
-    present.printer.flush();
-    say({ kind: "alive" });
+    if (!runningJob || Date.now() < runningJob.nextHeartbeatTime) return NO_SIGNAL;
+    runningJob.nextHeartbeatTime = Date.now() + HEARTBEAT_INTERVAL_MS;
+    runningJob.output.flush();
+    sendToPage({ kind: "alive" });
     return SIGALRM;
   },
-  set 0(_: number) {},
+  set 0(_signal: number) {
+    // Python clears the signal after reading it, but there is nothing to clear.
+  },
 };
 
-function stream(): { write(bytes: Uint8Array): number } {
+function sendToPage(message: WorkerMessage): void {
+  postMessage(message);
+}
+
+/** Create a stream for stdout or stderr, which feeds the job's output until Python crashes. */
+function createOutputStream(): OutputStream {
   const decoder = new TextDecoder();
   return {
     write(bytes) {
       const text = decoder.decode(bytes, { stream: true });
-      if (lastWords === null) present?.printer.write(text);
-      else lastWords += text;
+      if (crashTraceback === null) {
+        runningJob?.output.write(text);
+      } else {
+        crashTraceback += text;
+      }
       return bytes.length;
     },
   };
 }
 
-/** Return the innermost line of a program in Python's last words. */
-function lastPlace(): Place | null {
-  const places = Array.from((lastWords ?? "").matchAll(/File "(.*)", line (\d+)/g),
-    ([, file, line]) => ({ file: file!.replace(`${COURSE}/`, ""), line: Number(line) }));
-  return places.find(({ file }) => file.startsWith("exercises/") || file in (present?.job.files ?? {})) ?? null;
+/** Return the innermost line of the student's code in the traceback of a crash, if it has one. */
+function findCrashLocation(): SourceLocation | null {
+  if (crashTraceback === null) return null;
+  const jobFiles = runningJob?.job.files ?? {};
+  for (const [, path, line] of crashTraceback.matchAll(TRACEBACK_ENTRY)) {
+    const file = path!.replace(`${COURSE_FOLDER}/`, "");
+    if (file.startsWith(EXERCISES_FOLDER) || file in jobFiles) return { file, line: Number(line) };
+  }
+  return null;
 }
 
-/** Return what to say about an error that has ended Python in a job. */
-function verdictOf(error: unknown): Verdict {
-  const place = lastPlace();
-  const where = place ? ` in line ${place.line} of ${place.file.split("/").pop()}` : "";
-  const isOverflow = error instanceof RangeError || (error instanceof Error && error.name === "InternalError");
-  return isOverflow
-    ? bad(`Python stopped${where}: the recursion is too deep for the browser`, "make the recursion shallower, or use a loop", place)
-    : bad(`Python stopped${where}: ${String(error).trim().split("\n").pop()}`, "", place);
+/** Return the verdict on an error that has killed Python during a job. */
+function describeCrash(error: unknown): Verdict {
+  const place = findCrashLocation();
+  const opening = place ? `Python stopped in ${formatLocation(place)}` : "Python stopped";
+  // A stack overflow is an InternalError in Firefox, and a RangeError in other browsers.
+  const isStackOverflow =
+    error instanceof RangeError || (error instanceof Error && error.name === "InternalError");
+  if (isStackOverflow) {
+    const text = `${opening}: the recursion is too deep for the browser`;
+    return { text, tone: "bad", hint: "make the recursion shallower, or use a loop", place };
+  }
+  const lastLine = String(error).trim().split("\n").at(-1);
+  return { text: `${opening}: ${lastLine}`, tone: "bad", hint: "", place };
 }
 
-function end(verdict: Verdict): void {
-  present?.printer.end();
-  say({ kind: "ended", verdict });
+/** Tell the page that this worker can do no more, after sending it the remaining output. */
+function reportEnd(verdict: Verdict): void {
+  runningJob?.output.finish();
+  sendToPage({ kind: "ended", verdict });
 }
 
-async function load(): Promise<(job: Job) => Promise<void>> {
+/**
+ * Report fatal errors to the page, since the job's promise may never settle after one. Pyodide
+ * first logs such an error, then writes Python's traceback, and finally calls `on_fatal`.
+ */
+function watchForCrashes(python: Pyodide): void {
+  const originalLogError = console.error;
+  console.error = (...values: unknown[]) => {
+    if (String(values[0]).includes("fatal error")) crashTraceback ??= "";
+    originalLogError(...values);
+  };
+  python._api.on_fatal = (error) => reportEnd(describeCrash(error));
+}
+
+/** Call `preloadNextModule` whenever no job is running, until it says that no modules are left. */
+function preloadWhileIdle(preloadNextModule: () => boolean): void {
+  function step(): void {
+    if (runningJob) {
+      setTimeout(step, HEARTBEAT_INTERVAL_MS);
+      return;
+    }
+    const hasMoreModules = preloadNextModule();
+    if (hasMoreModules) setTimeout(step, PRELOAD_PAUSE_MS);
+  }
+  setTimeout(step, HEARTBEAT_INTERVAL_MS);
+}
+
+/** Load and set up Python, and return its function that does a job. */
+async function startPython(): Promise<JobFunction> {
   limitMemory();
-  const python = await loadPython({ stdin: () => null, env: { HOME: COURSE, PYTHONHASHSEED: "0" } });
-  python.setStdout(stream());
-  python.setStderr(stream());
-  python.globals.set("GREENLET_SOURCE", greenlet);
-  await python.runPythonAsync(start);
-  const [work, importMore] = ["work", "preload_next_module"].map((name) => python.globals.get(name));
-  python.setInterruptBuffer(signals);
-  // Pyodide reports a fatal error on the console, then writes the call stack, then calls this. No promise may ever tell.
-  const complain = console.error;
-  console.error = (...words: unknown[]) => {
-    if (String(words[0]).includes("fatal error")) lastWords ??= "";
-    complain(...words);
-  };
-  python._api.on_fatal = (error) => end(verdictOf(error));
-  const warmUp = () => (present || importMore()) && setTimeout(warmUp, present ? HEARTBEAT : 10);
-  setTimeout(warmUp, HEARTBEAT);
-
-  return async (job) => {
-    const printer = new Printer((text) => say({ kind: "printed", text }));
-    present = { job, printer, nextHeartbeat: Date.now() + HEARTBEAT };
-    const tell = (news: string) => say(JSON.parse(news));
-    const outcome = await work.callPromising(JSON.stringify(job.request), JSON.stringify(job.files), tell);
-    printer.end();
-    present = null;
-    say({ kind: "done", outcome: JSON.parse(outcome), isSpent: isBloated() });
-  };
+  const python = await loadPython({
+    stdin: () => null,
+    env: { HOME: COURSE_FOLDER, PYTHONHASHSEED: "0" },
+  });
+  python.setStdout(createOutputStream());
+  python.setStderr(createOutputStream());
+  python.globals.set("GREENLET_SOURCE", greenletSource);
+  await python.runPythonAsync(startupSource);
+  const jobFunction = python.globals.get("work");
+  const preloadNextModule = python.globals.get("preload_next_module");
+  python.setInterruptBuffer(interruptBuffer);
+  watchForCrashes(python);
+  preloadWhileIdle(preloadNextModule);
+  return jobFunction;
 }
 
-const loaded = load();
-loaded.then(() => say({ kind: "ready" }), (error) => end(bad(`Python cannot be loaded: ${error.message ?? error}`, "check your connection and try again")));
-onmessage = ({ data }: MessageEvent<Job>) => loaded.then((work) => work(data)).catch((error) => end(verdictOf(error)));
+/** Have Python do a job, and send its updates, its output and its outcome to the page. */
+async function runJob(jobFunction: JobFunction, job: Job): Promise<void> {
+  const output = new OutputThrottle((text) => sendToPage({ kind: "printed", text }));
+  runningJob = { job, output, nextHeartbeatTime: Date.now() + HEARTBEAT_INTERVAL_MS };
+  const outcomeJson = await jobFunction.callPromising(
+    JSON.stringify(job.request),
+    JSON.stringify(job.files),
+    (updateJson) => sendToPage(JSON.parse(updateJson)),
+  );
+  output.finish();
+  runningJob = null;
+  sendToPage({
+    kind: "done",
+    outcome: JSON.parse(outcomeJson),
+    needsReplacement: isUsingTooMuchMemory(),
+  });
+}
+
+function reportLoadFailure(error: Error): void {
+  reportEnd({
+    text: `Python cannot be loaded: ${error.message ?? error}`,
+    tone: "bad",
+    hint: "check your connection and try again",
+    place: null,
+  });
+}
+
+const startup = startPython();
+startup.then(() => sendToPage({ kind: "ready" }), reportLoadFailure);
+
+onmessage = async (event: MessageEvent<Job>) => {
+  try {
+    await runJob(await startup, event.data);
+  } catch (error) {
+    reportEnd(describeCrash(error));
+  }
+};

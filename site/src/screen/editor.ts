@@ -1,136 +1,224 @@
-/** The editor: Python, with the framework's names and marks at the lines that a run is at. */
+/** The CodeMirror editors: one for the student's program, and a read-only one for given code. */
 
-import { autocompletion, type Completion, type CompletionContext } from "@codemirror/autocomplete";
+import {
+  autocompletion,
+  type Completion,
+  type CompletionContext,
+  type CompletionResult,
+} from "@codemirror/autocomplete";
 import { indentWithTab, isolateHistory } from "@codemirror/commands";
-import { globalCompletion, localCompletionSource, python, pythonLanguage } from "@codemirror/lang-python";
+import {
+  globalCompletion,
+  localCompletionSource,
+  python,
+  pythonLanguage,
+} from "@codemirror/lang-python";
 import { HighlightStyle, indentUnit, syntaxHighlighting } from "@codemirror/language";
-import { EditorState } from "@codemirror/state";
-import { EditorView, keymap } from "@codemirror/view";
+import { EditorState, type Extension } from "@codemirror/state";
+import { type BlockInfo, EditorView, keymap } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { basicSetup } from "codemirror";
-import type { Names } from "../course/course.js";
-import { hangingIndent, markedLines, setMarks, type LineMark } from "./editor_lines.js";
+import type { CompletionTable } from "../course/course.js";
+import { findChange } from "../work/program_text.js";
+import { type EditorMark, hangingIndent, markedLines, setMarks } from "./editor_lines.js";
 
-const colours = HighlightStyle.define([
+/** Matches the name that is being typed, with what qualifies it: `self.medium.se`, for example. */
+const DOTTED_NAME = /(?:\w+\.)*\w*/;
+const ATTRIBUTE_OF_SELF = /\bself\.(\w+)/g;
+/** Matches a text that has more than just a line break. */
+const SEVERAL_LINES = /.\r?\n|\n./;
+/** How many pixels must be visible below a line for it to count as in view. */
+const SCROLL_MARGIN = 8;
+const MAX_SCROLL_RETRIES = 3;
+
+const highlightStyle = HighlightStyle.define([
   { tag: [tags.keyword, tags.self], color: "var(--accent)", fontWeight: "600" },
   { tag: [tags.string, tags.number, tags.bool, tags.null], color: "var(--good)" },
   { tag: [tags.comment], color: "var(--soft)", fontStyle: "italic" },
   { tag: [tags.definition(tags.variableName), tags.className], fontWeight: "600" },
 ]);
-const look = EditorView.theme({
+
+const theme = EditorView.theme({
   "&": { color: "var(--ink)", backgroundColor: "var(--card)" },
   ".cm-scroller": { fontFamily: "var(--code)", lineHeight: "1.45" },
   ".cm-content": { caretColor: "var(--ink)" },
   ".cm-gutters": { backgroundColor: "var(--card)", color: "var(--soft)", border: "0" },
-  ".cm-activeLine, .cm-activeLineGutter": { backgroundColor: "color-mix(in srgb, var(--accent) 6%, transparent)" },
+  ".cm-activeLine, .cm-activeLineGutter": {
+    backgroundColor: "color-mix(in srgb, var(--accent) 6%, transparent)",
+  },
   ".cm-cursor": { borderLeftColor: "var(--ink)" },
   "&.cm-focused .cm-selectionBackground, .cm-selectionBackground": {
-    backgroundColor: "color-mix(in srgb, var(--accent) 30%, transparent) !important" },
-  ".cm-tooltip, .cm-panels": { backgroundColor: "var(--card)", color: "var(--ink)", borderColor: "var(--line)" },
+    backgroundColor: "color-mix(in srgb, var(--accent) 30%, transparent) !important",
+  },
+  ".cm-tooltip, .cm-panels": {
+    backgroundColor: "var(--card)",
+    color: "var(--ink)",
+    borderColor: "var(--line)",
+  },
 });
 
-const completions = (names: Names) => (context: CompletionContext) => {
-  const before = context.matchBefore(/(?:\w+\.)*\w*/);
-  if (!before || (before.from === before.to && !context.explicit)) return null;
-  const owner = before.text.slice(0, Math.max(0, before.text.lastIndexOf(".")));
-  const options: Completion[] = (names[owner] ?? []).map((name) => ({ ...name, type: "method" }));
-  if (owner === "self") {
-    const own = new Set(Array.from(context.state.doc.toString().matchAll(/\bself\.(\w+)/g), (found) => found[1]!));
-    for (const name of names.self ?? []) own.delete(name.label);
-    options.push(...Array.from(own, (label) => ({ label, type: "property" })));
-  }
-  return options.length ? { from: before.to - (before.text.length - (owner ? owner.length + 1 : 0)), options } : null;
-};
+const sharedExtensions = [
+  basicSetup,
+  python(),
+  indentUnit.of("    "),
+  theme,
+  syntaxHighlighting(highlightStyle),
+  EditorView.lineWrapping,
+  hangingIndent,
+];
 
-const reading = [basicSetup, python(), indentUnit.of("    "), look, syntaxHighlighting(colours), EditorView.lineWrapping, hangingIndent];
-
-/** Take several lines that come as typed text, as from the keyboard of a phone: left to the browser, other lines may be joined. */
-function insertLines({ inputType, data, isComposing }: InputEvent, view: EditorView): boolean {
-  if (inputType !== "insertText" || isComposing || !data || !/.\r?\n|\n./.test(data)) return false;
-  view.dispatch(view.state.replaceSelection(data), { scrollIntoView: true, userEvent: "input.paste" });
-  return true;
-}
-
-/** Return how much of an element is above the end of the screen, as on a phone, where a button lies over that end. */
-function heightInSight(element: HTMLElement): number {
-  const end = innerHeight - (parseFloat(getComputedStyle(document.documentElement).scrollPaddingBottom) || 0);
-  return Math.max(0, Math.min(element.clientHeight, end - element.getBoundingClientRect().top));
-}
-
-export class Editor {
+/** The editor for the student's program. */
+export class CodeEditor {
   readonly #view: EditorView;
-  readonly #extensions;
+  readonly #extensions: Extension;
 
-  constructor(place: HTMLElement, names: Names, changed: () => void) {
+  /** `onEdit` is called after each change of the text, except one by `open`. */
+  constructor(parent: HTMLElement, completions: CompletionTable, onEdit: () => void) {
+    // The page handles Ctrl+Enter. This binding only keeps the editor from inserting a line.
+    const ignoreControlEnter = { key: "Mod-Enter", run: () => true };
+    const completeFramework = (context: CompletionContext) => completeMember(context, completions);
     this.#extensions = [
-      keymap.of([{ key: "Mod-Enter", run: () => true }, indentWithTab]), // the page takes Ctrl+Enter
-      reading, markedLines,
-      autocompletion({ override: [completions(names), localCompletionSource, globalCompletion] }),
+      keymap.of([ignoreControlEnter, indentWithTab]),
+      sharedExtensions,
+      markedLines,
+      autocompletion({ override: [completeFramework, localCompletionSource, globalCompletion] }),
       pythonLanguage.data.of({ closeBrackets: { brackets: ["(", "[", "{", "'", '"'] } }),
-      EditorView.contentAttributes.of({ "aria-label": "Program. To leave it, press Escape and then Tab", tabindex: "0" }),
-      EditorView.domEventHandlers({ beforeinput: insertLines }),
-      EditorView.updateListener.of((update) => { if (update.docChanged) changed(); }),
+      EditorView.contentAttributes.of({
+        "aria-label": "Program. To leave it, press Escape and then Tab",
+        tabindex: "0",
+      }),
+      EditorView.domEventHandlers({ beforeinput: handleMultilineInput }),
+      EditorView.updateListener.of((update) => {
+        if (update.docChanged) onEdit();
+      }),
     ];
-    this.#view = new EditorView({ parent: place });
+    this.#view = new EditorView({ parent });
   }
 
   get text(): string {
     return this.#view.state.doc.toString();
   }
 
-  /** Show a program, with an empty history. */
+  /** Show a program, with an empty undo history. */
   open(text: string): void {
     this.#view.setState(EditorState.create({ doc: text, extensions: this.#extensions }));
   }
 
-  /** Show another program, as one change that can be undone. The cursor stays where the texts are equal. */
+  /** Replace the text as one undoable change. A cursor outside the changed part stays in place. */
   replace(text: string): void {
-    const [before, after] = [this.text, this.#view.state.toText(text).toString()];
-    const most = Math.min(before.length, after.length);
-    let [head, tail] = [0, 0];
-    while (head < most && before[head] === after[head]) head++;
-    while (tail < most - head && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
+    const normalizedText = this.#view.state.toText(text).toString();
+    const { start, removed, inserted } = findChange(this.text, normalizedText);
     this.#view.dispatch({
-      changes: { from: head, to: before.length - tail, insert: after.slice(head, after.length - tail) },
+      changes: { from: start, to: start + removed.length, insert: inserted },
       annotations: isolateHistory.of("full"),
     });
   }
 
-  /** Put the cursor into a line, and show that line. */
-  goTo(line: number): void {
-    const { to } = this.#view.state.doc.line(line);
-    this.#view.dispatch({ selection: { anchor: to }, effects: EditorView.scrollIntoView(to, { y: "center" }) });
+  /** Put the cursor at the end of a line, and scroll that line to the middle. */
+  goToLine(lineNumber: number): void {
+    const lineEnd = this.#view.state.doc.line(lineNumber).to;
+    this.#view.dispatch({
+      selection: { anchor: lineEnd },
+      effects: EditorView.scrollIntoView(lineEnd, { y: "center" }),
+    });
   }
 
-  /** Mark some lines, or none. Only the editor scrolls to the `target`, and not the page. */
-  mark(marks: LineMark[], target?: LineMark): void {
-    const view = this.#view;
-    view.dispatch({ effects: setMarks.of(marks) });
-    if (!target) return;
-    const position = view.state.doc.line(target.line).from;
-    const show = (tries: number) => view.requestMeasure({
-      read: () => view.lineBlockAt(Math.min(position, view.state.doc.length)),
-      write: ({ top, bottom }) => {
-        const [{ scrollTop }, height] = [view.scrollDOM, heightInSight(view.scrollDOM)];
-        if (top >= scrollTop && bottom + 8 <= scrollTop + height) return;
-        view.scrollDOM.scrollTop = Math.min(top, (top + bottom - height) / 2);
-        if (tries) requestAnimationFrame(() => show(tries - 1)); // the heights of wrapped lines are estimates until they are drawn
-      },
-    });
-    show(3);
+  /** Replace all marks on lines. */
+  setMarks(marks: EditorMark[]): void {
+    this.#view.dispatch({ effects: setMarks.of(marks) });
+  }
+
+  /** Scroll a line into view if it is not. Only the editor scrolls, and never the page. */
+  scrollToLine(lineNumber: number): void {
+    const position = this.#view.state.doc.line(lineNumber).from;
+    scrollToPosition(this.#view, position, MAX_SCROLL_RETRIES);
   }
 }
 
-/** A file that can only be read. */
-export class Viewer {
+/** A read-only editor for the code that a lecture provides. */
+export class CodeViewer {
   readonly #view: EditorView;
 
-  constructor(place: HTMLElement) {
-    this.#view = new EditorView({ parent: place });
+  constructor(parent: HTMLElement) {
+    this.#view = new EditorView({ parent });
   }
 
   open(text: string): void {
-    const attributes = EditorView.contentAttributes.of({ "aria-label": "Given code", tabindex: "0" });
-    this.#view.setState(EditorState.create({ doc: text, extensions: [reading, EditorState.readOnly.of(true), attributes] }));
+    const extensions = [
+      sharedExtensions,
+      EditorState.readOnly.of(true),
+      EditorView.contentAttributes.of({ "aria-label": "Given code", tabindex: "0" }),
+    ];
+    this.#view.setState(EditorState.create({ doc: text, extensions }));
   }
+}
+
+/** Complete a member of a framework object. After `self.`, offer the program's attributes too. */
+function completeMember(
+  context: CompletionContext,
+  table: CompletionTable,
+): CompletionResult | null {
+  const typed = context.matchBefore(DOTTED_NAME);
+  if (!typed || (typed.text === "" && !context.explicit)) return null;
+  const lastDot = typed.text.lastIndexOf(".");
+  const owner = lastDot < 0 ? "" : typed.text.slice(0, lastDot);
+
+  const members = table[owner] ?? [];
+  const options: Completion[] = members.map((member) => ({ ...member, type: "method" }));
+  if (owner === "self") {
+    for (const label of findAttributesOfSelf(context.state.doc.toString())) {
+      const isFrameworkMember = members.some((member) => member.label === label);
+      if (!isFrameworkMember) options.push({ label, type: "property" });
+    }
+  }
+  return options.length > 0 ? { from: typed.from + lastDot + 1, options } : null;
+}
+
+/** Return the names that follow `self.` anywhere in a program. */
+function findAttributesOfSelf(program: string): Set<string> {
+  return new Set(Array.from(program.matchAll(ATTRIBUTE_OF_SELF), (match) => match[1]!));
+}
+
+/**
+ * Insert several lines that arrive as typed text, as from a phone's keyboard, like a paste. The
+ * browser's own handling can join other lines. Return whether the event was handled.
+ */
+function handleMultilineInput(event: InputEvent, view: EditorView): boolean {
+  const text = event.data;
+  const isTypedText = event.inputType === "insertText" && !event.isComposing;
+  if (!isTypedText || !text || !SEVERAL_LINES.test(text)) return false;
+  view.dispatch(view.state.replaceSelection(text), {
+    scrollIntoView: true,
+    userEvent: "input.paste",
+  });
+  return true;
+}
+
+/**
+ * Centre the line at a position of the document, unless it is in view. The heights of wrapped lines
+ * are estimates until they are drawn, so check again after scrolling, up to `retries` times.
+ */
+function scrollToPosition(view: EditorView, position: number, retries: number): void {
+  const scroller = view.scrollDOM;
+  function scrollIfNeeded({ top, bottom }: BlockInfo): void {
+    const visibleHeight = measureVisibleHeight(scroller);
+    const isInView =
+      top >= scroller.scrollTop && bottom + SCROLL_MARGIN <= scroller.scrollTop + visibleHeight;
+    if (isInView) return;
+    const centredScrollTop = (top + bottom - visibleHeight) / 2;
+    scroller.scrollTop = Math.min(top, centredScrollTop); // of a very tall line, show the top
+    if (retries > 0) requestAnimationFrame(() => scrollToPosition(view, position, retries - 1));
+  }
+  view.requestMeasure({
+    read: () => view.lineBlockAt(Math.min(position, view.state.doc.length)),
+    write: scrollIfNeeded,
+  });
+}
+
+/** Return how much of an element lies above the screen's bottom, or above a phone's button bar. */
+function measureVisibleHeight(element: HTMLElement): number {
+  const { scrollPaddingBottom } = getComputedStyle(document.documentElement);
+  const buttonBarHeight = parseFloat(scrollPaddingBottom) || 0;
+  const availableHeight = innerHeight - buttonBarHeight - element.getBoundingClientRect().top;
+  return Math.max(0, Math.min(element.clientHeight, availableHeight));
 }

@@ -1,72 +1,141 @@
-/** How the editor draws lines: a wrapped line keeps its indentation, and a marked one has a note below it. */
+/** Two extensions for the editor: wrapped lines keep their indentation, and lines can be marked. */
 
-import { StateEffect, StateField, type EditorState } from "@codemirror/state";
-import { Decoration, EditorView, ViewPlugin, WidgetType, type DecorationSet } from "@codemirror/view";
+import {
+  type EditorState,
+  type Line,
+  type Range,
+  StateEffect,
+  StateField,
+} from "@codemirror/state";
+import {
+  Decoration,
+  type DecorationSet,
+  EditorView,
+  ViewPlugin,
+  WidgetType,
+} from "@codemirror/view";
 import { findBreakOffsets } from "../../../player/src/code_breaks.js";
-import { make } from "../elements.js";
+import { createElement } from "../elements.js";
 
-export interface LineMark { line: number; note: string; isFailure: boolean; isFaint?: boolean }
-
-/** The most characters by which the rest of a wrapped line is indented: a phone has few. */
-const DEEPEST = 14;
-const indentOf = (text: string) => Math.min(DEEPEST, text.length - text.trimStart().length);
-
-/** A line does not wrap behind its indentation or within an arrow, but may between two names. */
-const UNBROKEN = Decoration.mark({ class: "unbroken" });
-const BEFORE_BREAK = Decoration.mark({ class: "before-break" });
-
-function indents({ state, viewport }: EditorView): DecorationSet {
-  const found = [];
-  for (let position = viewport.from; position <= viewport.to;) {
-    const { from, to, text } = state.doc.lineAt(position);
-    const width = indentOf(text) + 2;
-    found.push(Decoration.line({ attributes: { style: `padding-left: calc(${width}ch + 4px); text-indent: -${width}ch` } }).range(from));
-    const start = text.search(/\S/);
-    if (start > 0) found.push(UNBROKEN.range(from, from + start + (text.codePointAt(start)! > 0xffff ? 2 : 1)));
-    for (const { index } of text.matchAll(/->/g)) found.push(UNBROKEN.range(from + index, from + index + 2));
-    for (const offset of findBreakOffsets(text)) found.push(BEFORE_BREAK.range(from + offset - 1, from + offset));
-    position = to + 1;
-  }
-  return Decoration.set(found, true);
+/** A highlighted line of the editor's text, with a note below it unless that is empty. */
+export interface EditorMark {
+  line: number;
+  note: string;
+  isFailure: boolean;
+  isFaint?: boolean;
 }
 
-export const hangingIndent = ViewPlugin.define((view) => ({
-  lines: indents(view),
-  update({ docChanged, viewportChanged }) {
-    if (docChanged || viewportChanged) this.lines = indents(view);
-  },
-}), { decorations: ({ lines }) => lines });
+/** The limit on how many columns a note or a wrapped line is indented, since a phone has few. */
+const MAX_INDENT = 14;
+/** How many columns further than its line a continuation is indented. */
+const CONTINUATION_INDENT = 2;
+const ARROW = /->/g;
+/** Matches a line's indentation together with the first character after it. */
+const INDENT_AND_FIRST_CHARACTER = /^\s+\S/u;
 
-const lookOf = ({ isFailure, isFaint }: LineMark) => (isFailure ? " failure" : isFaint ? " faint" : "");
+const NO_BREAK_INSIDE = Decoration.mark({ class: "unbroken" });
+const BREAK_ALLOWED_AFTER = Decoration.mark({ class: "before-break" });
 
-class Note extends WidgetType {
-  constructor(private readonly mark: LineMark, private readonly indent: number) {
+/** Return a line's indentation in columns, up to `MAX_INDENT`. */
+function measureIndent(text: string): number {
+  return Math.min(MAX_INDENT, text.length - text.trimStart().length);
+}
+
+/** Return the decorations that control how the lines in the viewport wrap. */
+function decorateWrapping({ state, viewport }: EditorView): DecorationSet {
+  const decorations = [];
+  let position = viewport.from;
+  while (position <= viewport.to) {
+    const line = state.doc.lineAt(position);
+    decorations.push(createHangingIndent(line), ...createBreakRules(line));
+    position = line.to + 1;
+  }
+  return Decoration.set(decorations, /* sort */ true);
+}
+
+/** Indent the continuation rows of a line a little more than the line itself. */
+function createHangingIndent(line: Line): Range<Decoration> {
+  const columns = measureIndent(line.text) + CONTINUATION_INDENT;
+  const style = `padding-left: calc(${columns}ch + 4px); text-indent: -${columns}ch`;
+  return Decoration.line({ attributes: { style } }).range(line.from);
+}
+
+/** Forbid a line to wrap after its indentation or inside `->`, and allow it between two names. */
+function createBreakRules({ from, text }: Line): Range<Decoration>[] {
+  const rules = [];
+  const opening = INDENT_AND_FIRST_CHARACTER.exec(text)?.[0];
+  if (opening) rules.push(NO_BREAK_INSIDE.range(from, from + opening.length));
+  for (const match of text.matchAll(ARROW)) {
+    const start = from + match.index;
+    rules.push(NO_BREAK_INSIDE.range(start, start + match[0].length));
+  }
+  for (const offset of findBreakOffsets(text)) {
+    rules.push(BREAK_ALLOWED_AFTER.range(from + offset - 1, from + offset));
+  }
+  return rules;
+}
+
+export const hangingIndent = ViewPlugin.define(
+  (view) => ({
+    decorations: decorateWrapping(view),
+    update({ docChanged, viewportChanged }) {
+      if (docChanged || viewportChanged) this.decorations = decorateWrapping(view);
+    },
+  }),
+  { decorations: (plugin) => plugin.decorations },
+);
+
+/**
+ * Return the CSS classes for a marked line or its note: `baseClass`, and one for the mark's kind.
+ */
+function getMarkClasses(baseClass: string, mark: EditorMark): string {
+  if (mark.isFailure) return `${baseClass} failure`;
+  if (mark.isFaint) return `${baseClass} faint`;
+  return baseClass;
+}
+
+/** The note below a marked line. */
+class NoteWidget extends WidgetType {
+  constructor(
+    private readonly mark: EditorMark,
+    private readonly indent: number,
+  ) {
     super();
   }
 
   toDOM(): HTMLElement {
-    const note = make("div", { className: `line-note${lookOf(this.mark)}` }, `↑ ${this.mark.note}`);
-    note.style.paddingLeft = `calc(${this.indent}ch + 4px)`;
-    return note;
+    const className = getMarkClasses("line-note", this.mark);
+    const element = createElement("div", { className }, `↑ ${this.mark.note}`);
+    element.style.paddingLeft = `calc(${this.indent}ch + 4px)`;
+    return element;
   }
 }
 
-function decorated(state: EditorState, marks: LineMark[]): DecorationSet {
-  return Decoration.set(marks.flatMap((mark) => {
-    const { from, to, text } = state.doc.line(mark.line);
-    const note = Decoration.widget({ widget: new Note(mark, indentOf(text)), block: true, side: 1 });
-    return [Decoration.line({ class: `marked-line${lookOf(mark)}` }).range(from), ...mark.note ? [note.range(to)] : []];
-  }), true);
+/** Return the decorations that highlight the marked lines and show their notes. */
+function decorateMarks(state: EditorState, marks: EditorMark[]): DecorationSet {
+  const decorations = [];
+  for (const mark of marks) {
+    const line = state.doc.line(mark.line);
+    const highlight = Decoration.line({ class: getMarkClasses("marked-line", mark) });
+    decorations.push(highlight.range(line.from));
+    if (mark.note) {
+      const widget = new NoteWidget(mark, measureIndent(line.text));
+      decorations.push(Decoration.widget({ widget, block: true, side: 1 }).range(line.to));
+    }
+  }
+  return Decoration.set(decorations, /* sort */ true);
 }
 
-export const setMarks = StateEffect.define<LineMark[]>();
+export const setMarks = StateEffect.define<EditorMark[]>();
 
-/** The marked lines. An edit takes the marks away: what they say may no longer be true. */
+/** Holds the marked lines. An edit removes all marks, because their notes may no longer be true. */
 export const markedLines = StateField.define<DecorationSet>({
   create: () => Decoration.none,
-  update(before, { effects, state, docChanged }) {
-    const effect = effects.find((found) => found.is(setMarks));
-    return effect ? decorated(state, effect.value) : docChanged ? Decoration.none : before;
+  update(decorations, transaction) {
+    for (const effect of transaction.effects) {
+      if (effect.is(setMarks)) return decorateMarks(transaction.state, effect.value);
+    }
+    return transaction.docChanged ? Decoration.none : decorations;
   },
   provide: (field) => EditorView.decorations.from(field),
 });

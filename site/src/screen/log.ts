@@ -1,37 +1,61 @@
-/** The log: what a command prints, and the line in which commands are typed. */
+/** The output pane: what a command prints, and the input in which commands are typed. */
 
-import { get } from "../elements.js";
+import { getElement } from "../elements.js";
 
-const [FIRST_LINES, LAST_LINES] = [2000, 50];
+/** Of a long output, only this many lines at its beginning and at its end are kept. */
+const MAX_HEAD_LINES = 2000;
+const MAX_TAIL_LINES = 50;
 
-export class Log {
-  #first: string[] = [];
-  #last: string[] = [];
-  #count = 0;
+export class OutputLog {
+  #head: string[] = [];
+  #tail: string[] = [];
+  #lineCount = 0;
 
-  /** Begin the log of a command. */
-  begin(words: string[]): void {
-    [this.#first, this.#last, this.#count] = [[], [], 0];
-    this.showCommand(words);
-    this.add([]);
+  /** Clear the output for a new command, and show that command's words. */
+  reset(commandWords: string[] = []): void {
+    this.#head = [];
+    this.#tail = [];
+    this.#lineCount = 0;
+    this.showCommand(commandWords);
+    this.#render();
   }
 
-  /** Show the command of this log, so that it can be changed and given again. */
+  /** Put a command into the input, so that the student can edit it and run it again. */
   showCommand(words: string[]): void {
-    const quoted = (word: string) => !/[^\w./:=@,-]/.test(word) ? word : word.includes("'") ? `"${word}"` : `'${word}'`;
-    get<HTMLInputElement>("command").value = words.map(quoted).join(" ");
+    getElement<HTMLInputElement>("command").value = words.map(quoteForShell).join(" ");
   }
 
-  /** Add lines. Of very many the middle is left out. */
-  add(lines: string[]): void {
-    const room = FIRST_LINES - this.#first.length;
-    this.#first.push(...lines.slice(0, room));
-    this.#last = this.#last.concat(lines.slice(room)).slice(-LAST_LINES);
-    this.#count += lines.length;
-    const missing = this.#count - this.#first.length - this.#last.length;
-    const output = get("output");
-    output.textContent = [...this.#first, ...missing ? [`… ${missing.toLocaleString("en")} more lines`] : [], ...this.#last].join("\n");
-    output.scrollTop = output.scrollHeight;
-    get("lines").textContent = this.#count ? `${this.#count.toLocaleString("en")} line${this.#count === 1 ? "" : "s"}` : "";
+  append(lines: string[]): void {
+    const freeHeadLines = MAX_HEAD_LINES - this.#head.length;
+    this.#head.push(...lines.slice(0, freeHeadLines));
+    this.#tail = this.#tail.concat(lines.slice(freeHeadLines)).slice(-MAX_TAIL_LINES);
+    this.#lineCount += lines.length;
+    this.#render();
   }
+
+  /** Show the output, scrolled to its end, and its number of lines on the button that opens it. */
+  #render(): void {
+    const lines = [...this.#head];
+    const omittedCount = this.#lineCount - this.#head.length - this.#tail.length;
+    if (omittedCount > 0) lines.push(`… ${omittedCount.toLocaleString("en")} more lines`);
+    lines.push(...this.#tail);
+
+    const output = getElement("output");
+    output.textContent = lines.join("\n");
+    output.scrollTop = output.scrollHeight;
+    getElement("lines").textContent = formatLineCount(this.#lineCount);
+  }
+}
+
+/** Put quotes around a word if it has characters that are special to a shell. */
+function quoteForShell(word: string): string {
+  const needsQuotes = /[^\w./:=@,-]/.test(word);
+  if (!needsQuotes) return word;
+  return word.includes("'") ? `"${word}"` : `'${word}'`;
+}
+
+/** Return a text such as "1,200 lines", or an empty one for no lines. */
+function formatLineCount(count: number): string {
+  if (count === 0) return "";
+  return count === 1 ? "1 line" : `${count.toLocaleString("en")} lines`;
 }

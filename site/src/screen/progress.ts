@@ -1,96 +1,178 @@
-/** How far a student is in a lecture: the last result of each case, kept in the browser. */
+/** A student's progress in a lecture, which the browser stores: mainly each case's last result. */
 
 import type { Task, TaskOutline } from "../course/course.js";
 import type { CaseResult } from "../python/messages.js";
-import { stored } from "../work/storage.js";
+import { hashText } from "../work/program_text.js";
+import { courseStorage } from "../work/storage.js";
 
-/** The last result of a case, and the fingerprint of the program that had it. `points` are those that it keeps
- * without passing, because only a rule is broken. */
-export interface Known { state: CaseResult["state"]; blocker: string; program: string; points?: number }
-/** `task` is the one at hand, `done` are those without cases that the student has ticked, `hints` counts those that are
- * shown of each task, and `points` have no bonus. */
-interface Kept { task: string; done: string[]; hints: Record<string, number>; cases: Record<string, Known>; points: number }
-
-/** Return a short text that differs for different programs (FNV-1a). */
-export function fingerprint(program: string): string {
-  let hash = 0x811c9dc5;
-  for (let index = 0; index < program.length; index++) hash = Math.imul(hash ^ program.charCodeAt(index), 0x01000193);
-  return `${program.length}-${(hash >>> 0).toString(36)}`;
+/** What is stored of a case's last result. */
+export interface StoredResult {
+  state: CaseResult["state"];
+  blocker: string;
+  /** The program that was graded, as `identifyProgram` identifies it. */
+  program: string;
+  /** The points that a case earns without passing, because the program only breaks a rule. */
+  points?: number;
 }
 
-const keyOf = (lecture: number) => `progress:${lecture}`;
+/** What is stored for a lecture, as JSON. Tasks are identified by their labels. */
+interface ProgressRecord {
+  /** The task that the student was at last. */
+  task: string;
+  /** The tasks without cases that the student has ticked off. */
+  done: string[];
+  /** How many hints of each task are shown. */
+  hints: Record<string, number>;
+  cases: Record<string, StoredResult>;
+  /** The points earned, without bonus points. */
+  points: number;
+}
 
-function read(lecture: number): Kept {
-  try {
-    const { task, done, hints, cases, points } = JSON.parse(stored.get(keyOf(lecture)) ?? "");
-    return { task: String(task), done: [...done], hints: { ...hints }, cases: { ...cases }, points: Number(points) || 0 };
-  } catch {
-    return { task: "", done: [], hints: {}, cases: {}, points: 0 };
+export interface Score {
+  earned: number;
+  max: number;
+}
+
+/**
+ * Return a short string that identifies a program in stored results. Its format must not change.
+ */
+export function identifyProgram(program: string): string {
+  return `${program.length}-${hashText(program)}`;
+}
+
+/** Round points to two decimals, which hides the errors of floating-point sums. */
+export function roundPoints(points: number): number {
+  return Number(points.toFixed(2));
+}
+
+export function sumPoints(points: number[]): number {
+  return roundPoints(points.reduce((total, value) => total + value, 0));
+}
+
+/** Call `onChange` whenever another tab changes the progress in a lecture. */
+export function watchProgress(lectureNumber: number, onChange: () => void): void {
+  courseStorage.watch(getProgressKey(lectureNumber), onChange);
+}
+
+/**
+ * Reads and updates the progress in one lecture. It caches nothing, since other tabs write to the
+ * same record. The front page uses it with mere outlines of the tasks.
+ */
+export class LectureProgress<TaskType extends TaskOutline = Task> {
+  /** The cases of all tasks. */
+  readonly cases: TaskType["cases"][number][];
+
+  constructor(readonly lecture: { number: number; tasks: TaskType[] }) {
+    this.cases = lecture.tasks.flatMap((task): TaskType["cases"][number][] => task.cases);
+  }
+
+  /** The last result of each case that has been graded, by the case's name. */
+  get results(): Record<string, StoredResult | undefined> {
+    return this.#read().cases;
+  }
+
+  /** The task that the student was at last, or else the first task. */
+  get currentTask(): TaskType {
+    const label = this.#read().task;
+    return this.lecture.tasks.find((task) => task.label === label) ?? this.lecture.tasks[0]!;
+  }
+
+  setCurrentTask(task: Task): void {
+    this.#update((record) => {
+      record.task = task.label;
+    });
+  }
+
+  /** Return the task that a case belongs to. A case that tests given code may have none. */
+  findTaskOfCase(caseName: string): TaskType | undefined {
+    return this.lecture.tasks.find((task) => task.cases.some(({ name }) => name === caseName));
+  }
+
+  /** Return whether all cases of a task pass, or if it has none, whether it was ticked off. */
+  isDone(task: TaskType): boolean {
+    const record = this.#read();
+    if (task.cases.length === 0) return record.done.includes(task.label);
+    return task.cases.every(({ name }) => record.cases[name]?.state === "passed");
+  }
+
+  /** Tick off a task that has no cases, or take that back. */
+  setTicked(task: Task, isTicked: boolean): void {
+    this.#update((record) => {
+      record.done = record.done.filter((label) => label !== task.label);
+      if (isTicked) record.done.push(task.label);
+    });
+  }
+
+  countRegularPoints(results = this.results): Score {
+    const regularCases = this.cases.filter((testCase) => !testCase.bonus);
+    return computeScore(regularCases, results);
+  }
+
+  countBonusPoints(results = this.results): Score {
+    const bonusCases = this.cases.filter((testCase) => testCase.bonus);
+    return computeScore(bonusCases, results);
+  }
+
+  getShownHintCount(task: Task): number {
+    const storedCount = this.#read().hints[task.label] ?? 0;
+    return Math.min(storedCount, task.hints.length); // a new edition may have fewer hints
+  }
+
+  setShownHintCount(task: Task, count: number): void {
+    this.#update((record) => {
+      record.hints[task.label] = count;
+    });
+  }
+
+  /** Store the result that a program has had in a case. */
+  recordResult(caseName: string, result: CaseResult, program: string): void {
+    const { state, blocker, points } = result;
+    const storedResult: StoredResult = { state, blocker, program: identifyProgram(program) };
+    if (state !== "passed" && points) storedResult.points = points;
+    this.#update((record) => {
+      record.cases[caseName] = storedResult;
+    });
+  }
+
+  /** Read the lecture's record. A missing or damaged one counts as no progress. */
+  #read(): ProgressRecord {
+    try {
+      const json = courseStorage.get(getProgressKey(this.lecture.number)) ?? "";
+      const { task, done, hints, cases, points } = JSON.parse(json);
+      return {
+        task: String(task),
+        done: [...done],
+        hints: { ...hints },
+        cases: { ...cases },
+        points: Number(points) || 0,
+      };
+    } catch {
+      return { task: "", done: [], hints: {}, cases: {}, points: 0 };
+    }
+  }
+
+  /** Read the record afresh, let `modify` change it in place, and store it with its new points. */
+  #update(modify: (record: ProgressRecord) => void): void {
+    const record = this.#read();
+    modify(record);
+    record.points = this.countRegularPoints(record.cases).earned;
+    courseStorage.set(getProgressKey(this.lecture.number), JSON.stringify(record));
   }
 }
 
-export const watchProgress = (lecture: number, changed: () => void): void => stored.watch(keyOf(lecture), changed);
+function getProgressKey(lectureNumber: number): string {
+  return `progress:${lectureNumber}`;
+}
 
-/** The progress in a lecture. The front page has only the outlines of its tasks. */
-export class Progress<Own extends TaskOutline = Task> {
-  readonly cases: Own["cases"][number][];
-
-  constructor(readonly lecture: { number: number; tasks: Own[] }) {
-    this.cases = lecture.tasks.flatMap((task): Own["cases"][number][] => task.cases);
-  }
-
-  get known(): Record<string, Known | undefined> {
-    return read(this.lecture.number).cases;
-  }
-
-  /** The task that the student was at last; at first, the first one. */
-  get task(): Own {
-    const { task } = read(this.lecture.number);
-    return this.lecture.tasks.find(({ label }) => label === task) ?? this.lecture.tasks[0]!;
-  }
-
-  taskOf(name: string): Own | undefined {
-    return this.lecture.tasks.find((task) => task.cases.some((own) => own.name === name));
-  }
-
-  isDone(task: Own): boolean {
-    const { done, cases } = read(this.lecture.number);
-    return task.cases.length ? task.cases.every(({ name }) => cases[name]?.state === "passed") : done.includes(task.label);
-  }
-
-  /** Return the points that were earned and those that are possible, either the bonus or the others. */
-  points(bonus: boolean, known = this.known): [number, number] {
-    const cases = this.cases.filter((own) => own.bonus === bonus);
-    const sum = (numbers: number[]) => Number(numbers.reduce((total, number) => total + number, 0).toFixed(2));
-    const earned = sum(cases.map(({ name, points }) => known[name]?.state === "passed" ? points : known[name]?.points ?? 0));
-    return [earned, sum(cases.map(({ points }) => points))];
-  }
-
-  hintsOf({ label, hints }: Task): number {
-    return Math.min(hints.length, read(this.lecture.number).hints[label] ?? 0);
-  }
-
-  noteHints({ label }: Task, shown: number): void {
-    this.#change((kept) => { kept.hints[label] = shown; });
-  }
-
-  choose({ label }: Task): void {
-    this.#change((kept) => { kept.task = label; });
-  }
-
-  tick({ label }: Task, isDone: boolean): void {
-    this.#change((kept) => { kept.done = [...kept.done.filter((other) => other !== label), ...isDone ? [label] : []]; });
-  }
-
-  enter(name: string, { state, blocker, points }: CaseResult, program: string): void {
-    const partial = state !== "passed" && points ? { points } : {};
-    this.#change((kept) => { kept.cases[name] = { state, blocker, program: fingerprint(program), ...partial }; });
-  }
-
-  /** Change what is stored now, which another tab may have written. */
-  #change(change: (kept: Kept) => void): void {
-    const kept = read(this.lecture.number);
-    change(kept);
-    stored.set(keyOf(this.lecture.number), JSON.stringify({ ...kept, points: this.points(false, kept.cases)[0] }));
-  }
+/** Add up the points that some cases have earned in their last results, and those they can earn. */
+function computeScore(
+  cases: TaskOutline["cases"],
+  results: Record<string, StoredResult | undefined>,
+): Score {
+  const earnedPoints = cases.map(({ name, points }) => {
+    const result = results[name];
+    if (result?.state === "passed") return points;
+    return result?.points ?? 0;
+  });
+  return { earned: sumPoints(earnedPoints), max: sumPoints(cases.map(({ points }) => points)) };
 }

@@ -1,89 +1,110 @@
-/** The words above the picture: the last verdict with its advice, how far Python is, and a table of figures. */
+/** The report above the player: the latest verdict with its advice, and Python's progress. */
 
 import { SIGNS } from "../../../player/src/names.js";
-import { get, make } from "../elements.js";
-import type { Located, Table, Tone, WithOptions } from "../python/messages.js";
-import "./report.css";
+import { createElement, getElement } from "../elements.js";
+import { toSentence } from "../phrases.js";
+import type { LineSearchResult, Tone } from "../python/messages.js";
 
-/** Say something, in the colour and with the sign of its tone. A `remark` follows it in grey. */
-export function say(text: string | Node, tone: Tone | null, advice: (string | Node)[] = [], remark = ""): void {
-  get("verdict").replaceChildren(make("b", {}, text), " ", make("span", {}, remark));
-  get("verdict").dataset.tone = tone ?? "";
-  get("verdict").style.setProperty("--sign", tone && `"${SIGNS[tone]} "`);
-  get("advice").replaceChildren(...advice.filter(Boolean).flatMap((part) => [part, " "]));
-  get("next-task").hidden = true;
-  get("said").scrollTop = 0;
+/** A part of the advice below a verdict. An empty string is left out. */
+export type Advice = string | Node;
+
+interface MessageOptions {
+  /** Gives the text a colour and a sign. */
+  tone?: Tone;
+  /** Is shown below the text. */
+  advice?: Advice[];
+  /** Follows the text in grey. */
+  remark?: string;
 }
 
-export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+/** Show a verdict or another message, in place of the previous one and of its follow-up button. */
+export function showMessage(text: string, options: MessageOptions = {}): void {
+  const { tone, advice = [], remark = "" } = options;
+  const headline = getElement("verdict");
+  headline.replaceChildren(createElement("b", {}, text), " ", createElement("span", {}, remark));
+  headline.dataset.tone = tone ?? "";
+  headline.style.setProperty("--sign", tone ? `"${SIGNS[tone]} "` : null);
 
-/** Return a text with a full stop, and with a capital if it begins with a plain word. */
-export function sentence(text: string): string {
-  return text && text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()) + (/[.?!…]$/.test(text) ? "" : ".");
+  const adviceElement = getElement("advice");
+  adviceElement.replaceChildren();
+  for (const part of advice) {
+    if (part) adviceElement.append(part, " ");
+  }
+  hideFollowUp();
+  getElement("said").scrollTop = 0;
 }
 
-/** Return a text in which what stands between backticks is code. All else stays as it is. */
-export function withCode(text: string): string | Node {
+/** Show a button beside the message, which suggests what to do next. */
+export function offerFollowUp(label: string, action: () => void): void {
+  const button = getElement("next-task");
+  button.hidden = false;
+  button.textContent = label;
+  button.onclick = action;
+}
+
+export function hideFollowUp(): void {
+  getElement("next-task").hidden = true;
+}
+
+/** Render the parts of a text that are between backticks as code. No other Markdown applies. */
+export function renderBackticks(text: string): Advice {
+  if (!text) return "";
+  // Because the pattern has a group, the parts alternate between plain text and code.
   const parts = text.split(/`([^`\n]+)`/);
-  return text && make("span", {}, ...parts.map((part, index) => (index % 2 ? make("code", {}, part) : part)));
+  const children = parts.map((part, index) =>
+    index % 2 === 0 ? part : createElement("code", {}, part),
+  );
+  return createElement("span", {}, ...children);
 }
 
-/** Return what to try as a part of the advice. */
-export function hintOf(text: string): string | Node {
-  return text && make("span", { className: "aside" }, withCode(`Hint: ${sentence(text)}`));
+/** Render a hint about a failure. An empty hint stays empty. */
+export function renderHint(hint: string): Advice {
+  if (!hint) return "";
+  return renderAside(renderBackticks(`Hint: ${toSentence(hint)}`));
 }
 
-/** Return the result of a search for a line as a part of the advice. */
-export function locatedOf({ text, listing }: Located): Node {
-  return make("span", { id: "located" }, text, listing && make("code", {}, listing));
+/** Render a less important part of the advice, in grey. */
+export function renderAside(content: Advice): Advice {
+  return createElement("span", { className: "aside" }, content);
 }
 
-/** Offer a button beside what was said. */
-export function offer(label: string, action: () => void): void {
-  Object.assign(get("next-task"), { hidden: false, textContent: label, onclick: action });
+export function renderLineSearchResult({ text, listing }: LineSearchResult): Advice {
+  const element = createElement("span", { id: "located" }, text);
+  if (listing) element.append(createElement("code", {}, listing));
+  return element;
 }
 
-/** Show what Python is doing, and which share of it is done if that is known; or with null that it is idle. */
-export function showWorking(text: string | null, share: number | null = null): void {
-  const [main, stop] = [get("main"), get("stop")];
-  const hasFocus = document.activeElement === main || document.activeElement === stop;
-  get("working").hidden = stop.hidden = text === null;
-  main.hidden = text !== null;
-  if (hasFocus) (text === null ? main : stop).focus({ preventScroll: true });
-  get("doing").textContent = text;
-  if (share === null) get("share").removeAttribute("value");
-  else get<HTMLProgressElement>("share").value = share;
+/** Show what Python is doing. `share` is the fraction that is done, or null if that is unknown. */
+export function showProgress(text: string, share: number | null = null): void {
+  setWorking(true);
+  updateProgressBar(text, share);
 }
 
-/** Show why a check fails as a text, in the place of a table; an empty one leaves a table alone. */
-export function showChain(text: string): void {
-  if (!text && !get("chain")) return;
-  get("table").hidden = !text;
-  get("table").replaceChildren(...text ? [make("pre", { id: "chain", tabIndex: 0 }, text)] : []);
+export function hideProgress(): void {
+  setWorking(false);
+  updateProgressBar("", null);
 }
 
-export function showTable(table: Table | null, run: (request: WithOptions) => void): void {
-  get("table").hidden = !table;
-  get("table").classList.remove("folded");
-  if (!table) return get("table").replaceChildren();
-  // Only a low screen shows this button, and folds the table: it has room for the table or for the picture.
-  const toggle = make("button", { id: "fold-table", onclick: () => fold(!get("table").classList.contains("folded")) }, "Show the picture");
-  const fold = (isFolded: boolean) => {
-    get("table").classList.toggle("folded", isFolded);
-    toggle.textContent = isFolded ? "Show the table" : "Show the picture";
-    if (toggle.offsetParent) toggle.focus();
-  };
-  const showRunOf = (request: WithOptions) => {
-    fold(true);
-    run(request);
-  };
-  const rows = table.rows.map(({ cells: [first = "", ...others], tone, request }) => {
-    const name = `${SIGNS[tone]} ${first}`;
-    const head = request ? make("button", { className: "plain", title: "Show an example run", onclick: () => showRunOf(request) }, name) : name;
-    const row = make("tr", {}, make("th", { scope: "row" }, head), ...others.map((cell) => make("td", {}, cell)));
-    row.dataset.tone = tone;
-    return row;
-  });
-  const head = make("tr", {}, ...table.columns.map((column) => make("th", { scope: "col" }, column)));
-  get("table").replaceChildren(make("table", {}, make("thead", {}, head), make("tbody", {}, ...rows)), toggle);
+/**
+ * While Python works, show the progress bar, and let Stop take the main button's place and focus.
+ */
+function setWorking(isWorking: boolean): void {
+  const mainButton = getElement("main");
+  const stopButton = getElement("stop");
+  const hadFocus = document.activeElement === mainButton || document.activeElement === stopButton;
+  getElement("working").hidden = !isWorking;
+  stopButton.hidden = !isWorking;
+  mainButton.hidden = isWorking;
+  const visibleButton = isWorking ? stopButton : mainButton;
+  if (hadFocus) visibleButton.focus({ preventScroll: true });
+}
+
+function updateProgressBar(text: string, share: number | null): void {
+  getElement("doing").textContent = text;
+  const bar = getElement<HTMLProgressElement>("share");
+  if (share === null) {
+    bar.removeAttribute("value"); // this makes the bar indeterminate
+  } else {
+    bar.value = share;
+  }
 }

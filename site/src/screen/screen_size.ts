@@ -1,7 +1,11 @@
-/** The sizes of screen at which the page is arranged differently. The style sheets have the same numbers. */
+/** The screen sizes at which the layout changes. The style sheets use the same breakpoints. */
 
-/** There the lecture's text has a column of its own. */
-export const isWide = (): boolean => matchMedia("(min-width: 1700px)").matches;
+/** Return whether the screen is wide enough to give the lecture's text a column of its own. */
+export function isWideScreen(): boolean {
+  return matchMedia("(min-width: 1700px)").matches;
+}
 
-/** There all cards stand below each other. */
-export const isPhone = (): boolean => matchMedia("(max-width: 799px)").matches;
+/** Return whether the screen is so narrow that all cards are stacked in one column. */
+export function isPhoneScreen(): boolean {
+  return matchMedia("(max-width: 799px)").matches;
+}

@@ -1,135 +1,233 @@
-/** The stage: the frame in which the player shows a run, and what the two say to each other. */
+/** The stage holds the frame in which the player shows a run, and exchanges messages with it. */
 
-import { type FromPlayer, type LineMark, type Opening, FRAME_NAME_PREFIX, type ToPlayer } from "../../../player/src/site_messages.js";
-import { make } from "../elements.js";
+import {
+  FRAME_NAME_PREFIX,
+  type FromPlayer,
+  type LineMark,
+  type Opening,
+  type ToPlayer,
+} from "../../../player/src/site_messages.js";
+import { createButton, createElement } from "../elements.js";
 import { fetchText } from "../offline/files.js";
 import type { Action, Answer, Run } from "../python/messages.js";
-import "./stage.css";
 
-export type { LineMark };
-
-/** Milliseconds for which the run before stays, if a loaded page does not say that it is drawn. */
-const PATIENCE = 1000;
+/** How long the previous run stays on top, if a loaded player never reports that it has drawn. */
+const DRAW_TIMEOUT_MS = 1000;
+/** On a phone, the stage is taller for a run with more devices than this. */
+const MAX_UNCROWDED_DEVICES = 4;
 
 export interface StageListener {
-  /** The step at hand is about these lines. The first is the one to look at; it `isChosen` if the student has clicked on it. */
-  moved(marks: LineMark[], isChosen: boolean): void;
-  /** The student asks why something is as it is at a step. */
-  ask(step: number, question: string): Promise<Answer>;
-  /** The student wants something done to the network after so many steps. */
-  act(step: number, action: Action): Promise<void>;
+  /**
+   * The player's current step is about these lines, the most important one first. `isChosen` says
+   * that the student has clicked on that line in the player.
+   */
+  onMove(marks: LineMark[], isChosen: boolean): void;
+  /** The student asks why something is the case at a step. */
+  onAsk(step: number, question: string): Promise<Answer>;
+  /** The student does something to the network after a number of steps. */
+  onAct(step: number, action: Action): Promise<void>;
 }
 
 export class Stage {
-  private frame: HTMLIFrameElement | null = null;
-  private canAct = false;
-  private isBusy = false;
-  /** Counts what was asked for, so that a slow page does not replace a later one. */
-  private turn = 0;
-  /** How the player looked when the student acted in it. */
-  private view = "";
+  #frame: HTMLIFrameElement | null = null;
+  #canAct = false;
+  #isBusy = false;
+  /** Counts the requests to show a page, so that a slow download cannot replace a later page. */
+  #requestCount = 0;
+  /** The player's view at the student's pending action. The next run's player restores it. */
+  #savedView = "";
 
-  constructor(private readonly place: HTMLElement, private readonly listener: StageListener) {
-    place.classList.add("stage");
-    addEventListener("message", ({ data, source }) => {
-      if (source && source === this.frame?.contentWindow) this.hear(data);
+  constructor(
+    private readonly container: HTMLElement,
+    private readonly listener: StageListener,
+  ) {
+    container.classList.add("stage");
+    addEventListener("message", (event) => {
+      const isFromPlayer = event.source !== null && event.source === this.#frame?.contentWindow;
+      if (isFromPlayer) this.#handleMessage(event.data);
     });
   }
 
-  /** Show a run. `verdictLine` is the line that its verdict names; if that `verdictShowsFailure`, the player does not repeat it. */
-  show({ page, step, handle }: Run, verdictLine: LineMark | null, verdictShowsFailure: boolean): void {
-    this.turn++;
-    this.open(page, { step, verdictLine, verdictShowsFailure, canAct: handle !== "", autoplay: false, view: step === null ? "" : this.view });
+  /**
+   * Show a run of the student's program. `verdictLine` is the line that its verdict is about. If
+   * the verdict already describes the run's failure, the player does not repeat it.
+   */
+  showRun(run: Run, verdictLine: LineMark | null, verdictShowsFailure: boolean): void {
+    this.#requestCount++;
+    this.#openPlayer(run.page, {
+      step: run.step,
+      verdictLine,
+      verdictShowsFailure,
+      canAct: run.handle !== "",
+      autoplay: false,
+      view: run.step === null ? "" : this.#savedView,
+    });
   }
 
-  /** Show a page of the site. With `autoplay`, it moves by itself. */
-  async watch(address: string, autoplay: boolean): Promise<void> {
-    const turn = ++this.turn;
-    const page = await fetchText(address).catch(() => null);
-    if (turn !== this.turn) return;
-    if (page !== null) return this.open(page, { step: null, verdictLine: null, verdictShowsFailure: false, canAct: false, autoplay, view: "" });
-    this.frame = null;
-    this.listener.moved([], false);
-    this.place.replaceChildren(make("p", { role: "status" }, "The run cannot be loaded. Check your connection. ",
-      make("button", { type: "button", onclick: () => this.watch(address, autoplay) }, "Try again")));
+  /** Fetch the page of an example run from the site's files, and play it. */
+  async showExample(file: string): Promise<void> {
+    this.#requestCount++;
+    const requestNumber = this.#requestCount;
+    const page = await fetchText(file).catch(() => null);
+    if (requestNumber !== this.#requestCount) return;
+    if (page === null) {
+      this.#showLoadFailure(() => this.showExample(file));
+      return;
+    }
+    this.#openPlayer(page, {
+      step: null,
+      verdictLine: null,
+      verdictShowsFailure: false,
+      canAct: false,
+      autoplay: true,
+      view: "",
+    });
   }
 
-  /** While the next run is made, the picture stays and nobody can act in it. */
-  set busy(isBusy: boolean) {
-    this.isBusy = isBusy;
-    this.tell({ kind: "busy", isBusy });
+  /** While Python is busy, the current run stays visible, but the student cannot act in it. */
+  setBusy(isBusy: boolean): void {
+    this.#isBusy = isBusy;
+    this.#send({ kind: "busy", isBusy });
   }
 
-  /** Let the player say what has gone wrong in its run: the verdict no longer does. */
-  forgetVerdict(): void {
-    this.tell({ kind: "verdict gone" });
+  /** Tell the player that the report no longer describes its run's failure, so it has to itself. */
+  detachVerdict(): void {
+    this.#send({ kind: "verdict gone" });
   }
 
-  focus(): void {
-    this.frame?.focus();
-    this.tell({ kind: "focus" });
+  #showLoadFailure(retry: () => void): void {
+    this.#frame = null;
+    this.listener.onMove([], false);
+    const text = "The run cannot be loaded. Check your connection. ";
+    const retryButton = createButton("Try again", retry);
+    this.container.replaceChildren(createElement("p", { role: "status" }, text, retryButton));
   }
 
-  /** Load a page behind the one before, which stays until it is drawn. So nothing flickers, and both share
-   * a process of the browser, which takes longer to start than a run. */
-  private open(page: string, opening: Opening): void {
-    const frame = make("iframe", { title: "The run, step by step", name: FRAME_NAME_PREFIX + JSON.stringify(opening) });
+  /**
+   * Load a player's HTML behind the previous player, which stays until the new one has drawn. So
+   * nothing flickers, and both share one browser process, which takes longer to start than a run.
+   */
+  #openPlayer(html: string, opening: Opening): void {
+    const frame = createElement("iframe", {
+      title: "The run, step by step",
+      name: FRAME_NAME_PREFIX + JSON.stringify(opening),
+    });
     frame.setAttribute("sandbox", "allow-scripts");
-    frame.srcdoc = page;
+    frame.srcdoc = html;
     frame.onload = () => {
-      this.busy = this.isBusy;
-      setTimeout(() => { if (frame === this.frame) this.uncover(); }, PATIENCE);
+      this.#send({ kind: "busy", isBusy: this.#isBusy });
+      setTimeout(() => {
+        if (frame === this.#frame) this.#removeOlderContent();
+      }, DRAW_TIMEOUT_MS);
     };
-    this.frame?.removeAttribute("id");
+    this.#frame?.removeAttribute("id");
     frame.id = "player";
-    [this.frame, this.canAct, this.view] = [frame, opening.canAct, ""];
-    this.place.prepend(frame);
+    this.#frame = frame;
+    this.#canAct = opening.canAct;
+    this.#savedView = "";
+    this.container.prepend(frame);
   }
 
-  /** Take away what lies on the newest frame, which inherits the focus. */
-  private uncover(): void {
-    const others = [...this.place.children].filter((other) => other !== this.frame);
-    if (others.some((other) => other.contains(document.activeElement))) this.focus();
-    for (const other of others) other.remove();
-  }
-
-  private tell(message: ToPlayer): void {
-    this.frame?.contentWindow?.postMessage(message, "*");
-  }
-
-  /** Take a message of the frame. Its page is made where a student's program runs, so nothing is taken on trust. */
-  private hear(message: FromPlayer | null): void {
-    if (message?.kind === "drawn") {
-      this.place.classList.toggle("crowded", message.devices > 4);
-      this.uncover();
-    } else if (message?.kind === "moved" && Array.isArray(message.marks) && message.marks.every(isMark))
-      this.listener.moved(message.marks, message.isChosen === true);
-    else if (message?.kind === "explaining") this.place.classList.toggle("explaining", message.isOn === true);
-    else if (message?.kind === "ask" && this.canAct && isCount(message.step) && typeof message.question === "string")
-      void this.answer(message.step, message.question);
-    else if (message?.kind === "enter" && document.activeElement === this.frame)
-      dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", ctrlKey: true, shiftKey: message.shiftKey === true, cancelable: true }));
-    else if (message?.kind === "act" && this.canAct && !this.isBusy && isCount(message.step) && isAction(message.action)) {
-      this.view = typeof message.view === "string" ? message.view : "";
-      void this.listener.act(message.step, { kind: message.action.kind, subjects: message.action.subjects, text: message.action.text ?? "" })
-        .then(() => { this.view = ""; });
+  /** Remove whatever covers the newest player. If that had the focus, the player inherits it. */
+  #removeOlderContent(): void {
+    const olderElements = Array.from(this.container.children).filter(
+      (child) => child !== this.#frame,
+    );
+    if (olderElements.some((element) => element.contains(document.activeElement))) {
+      this.#frame?.focus();
+      this.#send({ kind: "focus" });
+    }
+    for (const element of olderElements) {
+      element.remove();
     }
   }
 
-  private async answer(step: number, question: string): Promise<void> {
-    const { frame } = this;
-    const answer = await this.listener.ask(step, question);
-    if (frame === this.frame) this.tell({ kind: "answer", ...answer });
+  #send(message: ToPlayer): void {
+    this.#frame?.contentWindow?.postMessage(message, "*");
+  }
+
+  /**
+   * Handle a message from the player. Its page was generated next to a student's program, which may
+   * have come from a link, so every field is validated despite its type.
+   */
+  #handleMessage(message: FromPlayer | null): void {
+    switch (message?.kind) {
+      case "drawn":
+        this.container.classList.toggle("crowded", message.devices > MAX_UNCROWDED_DEVICES);
+        this.#removeOlderContent();
+        break;
+      case "moved":
+        if (Array.isArray(message.marks) && message.marks.every(isValidMark)) {
+          this.listener.onMove(message.marks, message.isChosen === true);
+        }
+        break;
+      case "explaining":
+        this.container.classList.toggle("explaining", message.isOn === true);
+        break;
+      case "ask":
+        if (this.#canAct && isNaturalNumber(message.step) && typeof message.question === "string") {
+          void this.#answerQuestion(message.step, message.question);
+        }
+        break;
+      case "act":
+        if (isNaturalNumber(message.step) && isValidAction(message.action)) {
+          const view = typeof message.view === "string" ? message.view : "";
+          void this.#forwardAction(message.step, message.action, view);
+        }
+        break;
+      case "enter":
+        this.#forwardControlEnter(message.shiftKey === true);
+        break;
+    }
+  }
+
+  /**
+   * Get the answer to a player's question, and send it back unless that player has been replaced.
+   */
+  async #answerQuestion(step: number, question: string): Promise<void> {
+    const askingFrame = this.#frame;
+    const answer = await this.listener.onAsk(step, question);
+    if (askingFrame === this.#frame) this.#send({ kind: "answer", ...answer });
+  }
+
+  /**
+   * Pass on an action if one is allowed now, and keep the player's `view` for the resulting run.
+   */
+  async #forwardAction(step: number, action: Action, view: string): Promise<void> {
+    if (!this.#canAct || this.#isBusy) return;
+    const { kind, subjects } = action; // copy only the fields that were validated
+    this.#savedView = view;
+    await this.listener.onAct(step, { kind, subjects, text: action.text ?? "" });
+    this.#savedView = "";
+  }
+
+  /** Replay a Ctrl+Enter from the player on the page, since key events do not leave a frame. */
+  #forwardControlEnter(shiftKey: boolean): void {
+    if (document.activeElement !== this.#frame) return;
+    dispatchEvent(
+      new KeyboardEvent("keydown", { key: "Enter", ctrlKey: true, shiftKey, cancelable: true }),
+    );
   }
 }
 
-const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
-
-function isMark(mark: LineMark | undefined): boolean {
-  return typeof mark?.place?.file === "string" && isCount(mark.place.line) && typeof mark.note === "string" && typeof mark.isFailure === "boolean";
+function isNaturalNumber(value: unknown): boolean {
+  return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
 }
 
-function isAction(action: Action | undefined): boolean {
-  return typeof action?.kind === "string" && typeof (action.text ?? "") === "string" &&
-    Array.isArray(action.subjects) && action.subjects.every(isCount);
+function isValidMark(mark: LineMark | undefined): boolean {
+  return (
+    typeof mark?.place?.file === "string" &&
+    isNaturalNumber(mark.place.line) &&
+    typeof mark.note === "string" &&
+    typeof mark.isFailure === "boolean"
+  );
+}
+
+function isValidAction(action: Action | undefined): boolean {
+  return (
+    typeof action?.kind === "string" &&
+    typeof (action.text ?? "") === "string" &&
+    Array.isArray(action.subjects) &&
+    action.subjects.every(isNaturalNumber)
+  );
 }

@@ -1,40 +1,98 @@
-/** The top of the page: the tasks of a lecture with a box for each check, and its points. */
+/**
+ * The bar at the top of a lecture: a tab for each task with a box for each case, and the points.
+ */
 
 import { COMMANDS, SIGNS } from "../../../player/src/names.js";
 import type { Task } from "../course/course.js";
-import { inline } from "../course/text.js";
-import { get, make } from "../elements.js";
-import type { Progress } from "./progress.js";
-import "./task_bar.css";
+import { toPlainText } from "../course/markdown.js";
+import { createElement, getElement } from "../elements.js";
+import type { LectureProgress, Score, StoredResult } from "./progress.js";
 
-/** Show a button for each task. `showTaskBar` fills them. */
-export function listTasks(tasks: Task[], choose: (task: Task) => void): void {
-  get("tasks").replaceChildren(...tasks.map((task) => make("button", { onclick: () => choose(task) })));
+/** The state of a case's last result, or undefined if it has not been graded. */
+type BoxState = StoredResult["state"] | undefined;
+
+/** Create an empty tab for each task. `updateTaskBar` fills them in. */
+export function createTaskTabs(tasks: Task[], onSelect: (task: Task) => void): void {
+  const tabs = tasks.map((task) => createElement("button", { onclick: () => onSelect(task) }));
+  getElement("tasks").replaceChildren(...tabs);
 }
 
-/** Show how far the tasks are. Points are green only if all were earned by the program with this fingerprint. */
-export function showTaskBar(progress: Progress, current: Task, program: string): void {
-  const { known, lecture } = progress;
-  lecture.tasks.forEach((task, index) => {
-    const states = task.cases.length ? task.cases.map(({ name }) => known[name]?.state) : [progress.isDone(task) ? "passed" : undefined];
-    const passed = states.filter((state) => state === "passed").length;
-    const title = inline(task.title).textContent ?? "";
-    const count = task.cases.length ? `${passed} of ${states.length}` : passed ? "done" : "";
-    const button = get("tasks").children[index] as HTMLElement;
-    const sign = passed === states.length ? `${SIGNS.good} ` : "";
-    const name = [make("b", {}, sign + task.label), make("span", { className: "name" }, ` ${title.split(":")[0]}`)];
-    const boxes = states.map((state) => make("i", { className: state === "passed" || state === "failed" ? state : "" }));
-    button.replaceChildren(make("span", { className: "label" }, ...name), make("span", { className: "boxes" }, ...boxes));
-    button.title = `Task ${task.label}: ${title}${task.cases.length ? ` (${count} cases pass)` : ""}`;
-    button.setAttribute("aria-description", button.title);
-    button.dataset.task = task.label;
-    button.setAttribute("aria-current", task === current ? "step" : "false");
+/** Show the progress in each task, and the points. `programId` identifies the editor's program. */
+export function updateTaskBar(
+  progress: LectureProgress,
+  currentTask: Task,
+  programId: string,
+): void {
+  const tabs = getElement("tasks").querySelectorAll("button");
+  for (const [index, task] of progress.lecture.tasks.entries()) {
+    const tab = tabs[index]!;
+    fillTab(tab, task, getBoxStates(task, progress));
+    tab.setAttribute("aria-current", task === currentTask ? "step" : "false");
+  }
+  updatePointsButton(progress, programId);
+}
+
+/** Return the state of each case of a task. A task without cases has one box, for its tick. */
+function getBoxStates(task: Task, progress: LectureProgress): BoxState[] {
+  if (task.cases.length === 0) return [progress.isDone(task) ? "passed" : undefined];
+  const { results } = progress;
+  return task.cases.map(({ name }) => results[name]?.state);
+}
+
+/** Give a task's tab its label, its short title, its row of boxes and its tooltip. */
+function fillTab(tab: HTMLElement, task: Task, states: BoxState[]): void {
+  const passedCount = states.filter((state) => state === "passed").length;
+  const label = passedCount === states.length ? `${SIGNS.good} ${task.label}` : task.label;
+  const title = toPlainText(task.title);
+  const [shortTitle] = title.split(":");
+  const caption = createElement(
+    "span",
+    { className: "label" },
+    createElement("b", {}, label),
+    createElement("span", { className: "name" }, ` ${shortTitle}`),
+  );
+  const boxes = createElement("span", { className: "boxes" }, ...states.map(createBox));
+  tab.replaceChildren(caption, boxes);
+
+  let tooltip = `Task ${task.label}: ${title}`;
+  if (task.cases.length > 0) tooltip += ` (${passedCount} of ${states.length} cases pass)`;
+  tab.title = tooltip;
+  tab.setAttribute("aria-description", tooltip);
+  tab.dataset.task = task.label;
+}
+
+function createBox(state: BoxState): HTMLElement {
+  const isColoured = state === "passed" || state === "failed";
+  return createElement("i", { className: isColoured ? state : "" });
+}
+
+/**
+ * Show the points. They are green only if they are full, and the editor's program earned them all.
+ */
+function updatePointsButton(progress: LectureProgress, programId: string): void {
+  const { results } = progress;
+  const regular = progress.countRegularPoints(results);
+  const bonus = progress.countBonusPoints(results);
+  const mainScore = regular.max > 0 ? regular : bonus;
+  const hasFullPoints = mainScore.earned === mainScore.max && regular.earned + bonus.earned > 0;
+  const isOutdated = progress.cases.some(({ name }) => {
+    const result = results[name];
+    return result?.state === "passed" && result.program !== programId;
   });
-  const [[earned, most], [bonus, mostBonus]] = [progress.points(false, known), progress.points(true, known)];
-  const isFull = most ? earned === most : bonus === mostBonus;
-  const isCurrent = progress.cases.every(({ name }) => known[name]?.state !== "passed" || known[name].program === program);
-  const words = most ? `${earned} of ${most} points${bonus ? ` + ${bonus}` : ""}` : `${bonus} of ${mostBonus} bonus points`;
-  get("points").hidden = !progress.cases.length;
-  get("points").dataset.tone = isFull && isCurrent && earned + bonus > 0 ? "good" : "";
-  get("points").replaceChildren(make("b", {}, words), " ", make("small", {}, isCurrent ? COMMANDS.grade_all : "Edited: grade all"));
+
+  const button = getElement("points");
+  button.hidden = progress.cases.length === 0;
+  button.dataset.tone = hasFullPoints && !isOutdated ? "good" : "";
+  button.replaceChildren(
+    createElement("b", {}, describePoints(regular, bonus)),
+    " ",
+    createElement("small", {}, isOutdated ? "Edited: grade all" : COMMANDS.grade_all),
+  );
+}
+
+/** Return a text such as "7 of 11 points + 2". */
+function describePoints(regular: Score, bonus: Score): string {
+  if (regular.max === 0) return `${bonus.earned} of ${bonus.max} bonus points`;
+  const text = `${regular.earned} of ${regular.max} points`;
+  return bonus.earned > 0 ? `${text} + ${bonus.earned}` : text;
 }

@@ -1,93 +1,154 @@
-/** Fits the card of a task above the editor without cutting or scrolling anything.
+/**
+ * Fits the task's card above the editor without clipping or scrolling anything.
  *
- * What has no room is folded away, in whole paragraphs and rows. A button then shows the whole task beside the editor,
- * in the place of the picture. A phone scrolls the page as a whole, so nothing is folded there. */
+ * Whatever has no room is folded away, in whole paragraphs and rows. A button then shows the whole
+ * task beside the editor, in place of the player. A phone scrolls the whole page, so it folds
+ * nothing.
+ */
 
-import { get } from "../elements.js";
-import { isPhone } from "./screen_size.js";
+import { getElement, isDisplayed } from "../elements.js";
+import { isPhoneScreen } from "./screen_size.js";
 
-type Part = "text" | "checks";
+type CardPart = "text" | "checks";
 
-/** The share of the column that the card may take. While checks are at hand, the editor shows their lines and needs more of it. */
-const MAX_SHARE: Record<Part, number> = { text: 0.56, checks: 0.42 };
+/**
+ * The share of the column's height that the card may take, by the part that has priority. When that
+ * is the checks, the editor shows the lines of their results, and so needs more room.
+ */
+const MAX_HEIGHT_SHARE: Record<CardPart, number> = { text: 0.56, checks: 0.42 };
 
-/** The part that is folded last: the text while a student reads the task, and the checks once it is graded. */
-let preferred: Part = "text";
+let priorityPart: CardPart = "text";
 
-export function prefer(part: Part): void {
-  preferred = part;
+/**
+ * Choose the part to fold last: the text while a task is read, and the checks once it is graded.
+ */
+export function prioritize(part: CardPart): void {
+  priorityPart = part;
 }
 
-const isWhole = () => document.body.classList.contains("whole-task");
+/** Show the whole task beside the editor, in place of the player. */
+export function showWholeTask(): void {
+  setWholeTaskShown(true);
+}
 
-export function showWholeTask(isShown: boolean): void {
-  if (isShown === isWhole()) return;
+/** Put the task's card back above the editor. */
+export function hideWholeTask(): void {
+  setWholeTaskShown(false);
+}
+
+function isWholeTaskShown(): boolean {
+  return document.body.classList.contains("whole-task");
+}
+
+function setWholeTaskShown(isShown: boolean): void {
+  if (isShown === isWholeTaskShown()) return;
   document.body.classList.toggle("whole-task", isShown);
   if (isShown) document.dispatchEvent(new Event("whole-task-shown"));
-  get("whole-task").setAttribute("aria-expanded", String(isShown));
-  get("task-body").tabIndex = isShown ? 0 : -1; // to scroll it with keys
-  fitTask();
+  getElement("whole-task").setAttribute("aria-expanded", String(isShown));
+  getElement("task-body").tabIndex = isShown ? 0 : -1; // so that the keyboard can scroll it
+  fitTaskCard();
 }
 
-/** Connect the button, and fit the card whenever its room or a picture in it changes. `makeRoom` clears the place of the picture. */
-export function connectWholeTask(makeRoom: () => void): void {
-  get("whole-task").onclick = () => showWholeTask(!isWhole());
-  document.addEventListener("whole-task-shown", makeRoom);
+/**
+ * Connect the button that shows the whole task, and refit the card whenever its room or its content
+ * changes size. `clearPlayerArea` must hide anything else that covers the player's place.
+ */
+export function connectTaskFitting(clearPlayerArea: () => void): void {
+  getElement("whole-task").onclick = () => setWholeTaskShown(!isWholeTaskShown());
+  document.addEventListener("whole-task-shown", clearPlayerArea);
+
   const observer = new ResizeObserver(() => {
-    if (isPhone()) showWholeTask(false);
-    fitTask();
+    if (isPhoneScreen()) hideWholeTask();
+    fitTaskCard();
   });
-  for (const id of ["workplace", "run"]) observer.observe(get(id));
-  for (const kind of ["load", "toggle"]) get("task-text").addEventListener(kind, revealOrFit, true);
+  observer.observe(getElement("workplace"));
+  observer.observe(getElement("run"));
+
+  // A picture's `load` and a section's `toggle` do not bubble.
+  const text = getElement("task-text");
+  text.addEventListener("load", handleContentChange, { capture: true });
+  text.addEventListener("toggle", handleContentChange, { capture: true });
 }
 
-/** A section that the student has opened must not be folded away for being too long. */
-function revealOrFit({ target }: Event): void {
-  fitTask();
-  if (target instanceof HTMLDetailsElement && target.open && !target.offsetParent) showWholeTask(true);
+/**
+ * Refit the card. If that folds away a section that the student has just opened, show everything.
+ */
+function handleContentChange({ target }: Event): void {
+  fitTaskCard();
+  if (target instanceof HTMLDetailsElement && target.open && !isDisplayed(target)) showWholeTask();
 }
 
-export function fitTask(): void {
-  const card = get("task");
-  const toggle = get("whole-task");
-  const focused = card.contains(document.activeElement) ? document.activeElement as HTMLElement : null;
-  for (const element of card.querySelectorAll(".folded")) element.classList.remove("folded");
-  toggle.textContent = "Back to the run";
-  toggle.hidden = !isWhole();
-  const maxHeight = MAX_SHARE[preferred] * get("workplace").clientHeight;
-  const fits = () => card.scrollHeight <= maxHeight;
-  if (!isWhole() && !isPhone() && !fits()) {
-    toggle.hidden = false;
-    for (const element of foldingOrder()) {
-      element.classList.add("folded");
-      toggle.textContent = describeFolded();
-      if (fits()) break;
-    }
+/** Unfold the whole card, and then fold as much as is necessary. The focus stays inside it. */
+export function fitTaskCard(): void {
+  const card = getElement("task");
+  const focusedElement = document.activeElement as HTMLElement;
+  const hadFocus = card.contains(focusedElement);
+
+  for (const element of card.querySelectorAll(".folded")) {
+    element.classList.remove("folded");
   }
-  get("fold").setAttribute("aria-expanded", String(!get("task-text").matches("[hidden], .folded")));
-  if (focused) (focused.offsetParent ? focused : get("task-body")).focus({ preventScroll: true });
-}
+  const button = getElement("whole-task");
+  button.textContent = "Back to the run";
+  button.hidden = !isWholeTaskShown();
+  if (!isWholeTaskShown() && !isPhoneScreen()) foldToFit(card, button);
 
-/** Return what can be folded, the least important first. The row whose result is shown always stays. */
-function foldingOrder(): Element[] {
-  const text = get("task-text");
-  const checklist = get("checklist");
-  if (preferred === "text" && !text.hidden) {
-    const blocks = [...text.querySelectorAll(":scope > *, :scope > :is(ul, ol) > li:not(:first-child)")];
-    blocks.reverse();
-    return checklist.querySelector("button") ? [checklist, ...blocks] : blocks; // a task without checks keeps its tick box
+  const isTextVisible = !getElement("task-text").matches("[hidden], .folded");
+  getElement("fold").setAttribute("aria-expanded", String(isTextVisible));
+  if (hadFocus) {
+    const focusTarget = isDisplayed(focusedElement) ? focusedElement : getElement("task-body");
+    focusTarget.focus({ preventScroll: true });
   }
-  const rows = [...checklist.children].filter((row) => !row.querySelector("[aria-current=true]")).reverse();
-  const hasPassed = (row: Element) => row.querySelector("[data-state=passed]") !== null;
-  return [...text.hidden ? [] : [text], ...rows.filter(hasPassed), ...rows.filter((row) => !hasPassed(row))];
 }
 
-function describeFolded(): string {
-  const checklist = get("checklist");
-  const isTextFolded = get("task-body").querySelector("#task-text.folded, #task-text .folded") !== null;
-  const count = checklist.querySelectorAll("button").length;
-  const hasFoldedChecks = count > 0 && (checklist.matches(".folded") || checklist.querySelector(".folded") !== null);
-  if (!hasFoldedChecks) return "Show the whole task";
-  const checks = { 1: "its check", 2: "both checks" }[count] ?? `all ${count} checks`;
+/** Fold parts of the card until it is low enough. The button that unfolds them takes room too. */
+function foldToFit(card: HTMLElement, unfoldButton: HTMLElement): void {
+  const maxHeight = MAX_HEIGHT_SHARE[priorityPart] * getElement("workplace").clientHeight;
+  if (card.scrollHeight <= maxHeight) return;
+  unfoldButton.hidden = false;
+  const keepsText = priorityPart === "text" && !getElement("task-text").hidden;
+  const foldableElements = keepsText ? listFoldablesKeepingText() : listFoldablesKeepingChecks();
+  for (const element of foldableElements) {
+    element.classList.add("folded");
+    unfoldButton.textContent = getUnfoldLabel();
+    if (card.scrollHeight <= maxHeight) return;
+  }
+}
+
+/** Return what to fold, in order: the checklist, and then the text's blocks from the bottom up. */
+function listFoldablesKeepingText(): Element[] {
+  const blockSelector = ":scope > *, :scope > :is(ul, ol) > li:not(:first-child)";
+  const blocks = Array.from(getElement("task-text").querySelectorAll(blockSelector)).reverse();
+  const checklist = getElement("checklist");
+  // A task without cases has only a tick box there, which always stays.
+  const hasCases = checklist.querySelector("button") !== null;
+  return hasCases ? [checklist, ...blocks] : blocks;
+}
+
+/**
+ * Return what to fold, in order: the text, the passed rows, and the others but the selected one.
+ */
+function listFoldablesKeepingChecks(): Element[] {
+  const rowsBottomUp = Array.from(getElement("checklist").children).reverse();
+  const rows = rowsBottomUp.filter((row) => !row.querySelector("[aria-current=true]"));
+  const passedRows = rows.filter((row) => row.querySelector("[data-state=passed]"));
+  const otherRows = rows.filter((row) => !passedRows.includes(row));
+  const text = getElement("task-text");
+  return text.hidden ? [...passedRows, ...otherRows] : [text, ...passedRows, ...otherRows];
+}
+
+/** Return the label for the button that shows what is folded now. */
+function getUnfoldLabel(): string {
+  const body = getElement("task-body");
+  const isTextFolded = body.querySelector("#task-text.folded, #task-text .folded") !== null;
+  const isChecklistFolded = body.querySelector("#checklist.folded, #checklist .folded") !== null;
+  const caseCount = getElement("checklist").querySelectorAll("button").length;
+  if (caseCount === 0 || !isChecklistFolded) return "Show the whole task";
+  const checks = describeAllChecks(caseCount);
   return isTextFolded ? `Show the whole task and ${checks}` : `Show ${checks}`;
+}
+
+function describeAllChecks(count: number): string {
+  if (count === 1) return "its check";
+  if (count === 2) return "both checks";
+  return `all ${count} checks`;
 }

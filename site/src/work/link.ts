@@ -1,53 +1,124 @@
-/** A program in a link: `program` is its text, deflated and in Base64 for addresses; `sum`, which may be missing, its fingerprint. */
+/**
+ * Shares a program as a link. The parameter `program` holds its text, deflated and in URL-safe
+ * Base64. `sum` holds its fingerprint, to detect a damaged link; links of earlier releases lack it.
+ */
 
-import { fingerprint, MOST_BYTES, Refusal, withNewlines } from "./text.js";
+import {
+  computeFingerprint,
+  MAX_PROGRAM_BYTES,
+  normalizeNewlines,
+  UnusableProgramError,
+} from "./program_text.js";
 
-/** The longest link that is made, and the longest `program` that is opened. */
-const MOST_MADE = 32_000;
-const MOST_OPENED = 200_000;
-/** Deflate packs at most a thousandfold, so a piece unpacks to a megabyte at most. */
-const PIECE = 1000;
+/** The length of the longest link that the site creates. */
+const MAX_LINK_LENGTH = 32_000;
+/** The length of the longest `program` parameter that the site accepts. */
+const MAX_ENCODED_LENGTH = 200_000;
+/** Deflate compresses a thousandfold at most, so one chunk inflates to no more than a megabyte. */
+const CHUNK_BYTES = 1000;
+/** Matches punctuation that has been copied along from the sentence around a link. */
+const TRAILING_PUNCTUATION = /[.,;:!?)\]>"']{1,4}$/;
 
-/** Return the address of a page with these parameters and, if there is one, this program. */
-export async function linkTo(page: string, parameters: URLSearchParams, program: string | null): Promise<string> {
-  const all = new URLSearchParams(parameters);
-  const text = new Blob([program ?? ""]);
+const TOO_LONG_TO_SHARE = "This program is too long for a link: use “Save as file” to share it.";
+const TOO_LONG_TO_OPEN = "The program in this link is too long to be opened: ask for the file.";
+const DAMAGED_LINK =
+  "This link is damaged or cut off, so its program was not opened: " +
+  "ask for the whole link or the file.";
+
+/**
+ * Return a link to a page with some parameters and, unless it is null, a program. Throws an
+ * `UnusableProgramError` if the program is too long.
+ */
+export async function createLink(
+  pageUrl: string,
+  parameters: URLSearchParams,
+  program: string | null,
+): Promise<string> {
+  const linkParameters = new URLSearchParams(parameters);
   if (program !== null) {
-    const bytes = new Uint8Array(await new Response(text.stream().pipeThrough(new CompressionStream("deflate-raw"))).arrayBuffer());
-    all.set("sum", fingerprint(await text.text()));
-    all.set("program", btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join("")).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, ""));
+    const utf8 = new Blob([program]);
+    if (utf8.size > MAX_PROGRAM_BYTES) throw new UnusableProgramError(TOO_LONG_TO_SHARE);
+    // Encoding replaces lone surrogates, so take the fingerprint of the text that will arrive.
+    linkParameters.set("sum", computeFingerprint(await utf8.text()));
+    linkParameters.set("program", encodeBase64Url(await deflate(utf8)));
   }
-  const address = `${page.split("#")[0]}#${all}`;
-  if (address.length > MOST_MADE || text.size > MOST_BYTES) throw new Refusal("This program is too long for a link: use “Save as file” to share it.");
-  return address;
+  const [urlWithoutHash] = pageUrl.split("#");
+  const link = `${urlWithoutHash}#${linkParameters}`;
+  if (link.length > MAX_LINK_LENGTH) throw new UnusableProgramError(TOO_LONG_TO_SHARE);
+  return link;
 }
 
-/** Return the program of a link, or null if it has none. */
-export async function programIn(parameters: URLSearchParams): Promise<string | null> {
-  if (!parameters.has("program") && !parameters.has("sum")) return null;
-  const text = await unpacked(parameters.get("program") ?? "").catch((error) => (error instanceof Refusal ? Promise.reject(error) : null));
-  if (text === null || (parameters.has("sum") && parameters.get("sum") !== fingerprint(text)))
-    throw new Refusal("This link is damaged or cut off, so its program was not opened: ask for the whole link or the file.");
-  return withNewlines(text);
+/**
+ * Return the program in a link's parameters, or null if there is none. Throws an
+ * `UnusableProgramError` if it is damaged or too long.
+ */
+export async function readProgramFromLink(parameters: URLSearchParams): Promise<string | null> {
+  const expectedFingerprint = parameters.get("sum");
+  if (!parameters.has("program") && expectedFingerprint === null) return null;
+  const text = await decodeProgram(parameters.get("program") ?? "");
+  if (expectedFingerprint !== null && expectedFingerprint !== computeFingerprint(text)) {
+    throw new UnusableProgramError(DAMAGED_LINK);
+  }
+  return normalizeNewlines(text);
 }
 
-async function unpacked(code: string): Promise<string> {
-  const tooLong = new Refusal("The program in this link is too long to be opened: ask for the file.");
-  if (code.length > MOST_OPENED) throw tooLong;
-  const withoutPunctuation = code.replace(/[.,;:!?)\]>"']{1,4}$/, ""); // of the sentence in which the link stood
-  const bytes = Uint8Array.from(atob(withoutPunctuation.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
-  let start = 0;
-  const pieces = new ReadableStream<BufferSource>({ pull: (stream) => (start < bytes.length ? stream.enqueue(bytes.slice(start, start += PIECE)) : stream.close()) });
-  const reader = pieces.pipeThrough(new DecompressionStream("deflate-raw")).getReader();
+/** Decode the `program` parameter of a link. Any failure becomes an `UnusableProgramError`. */
+async function decodeProgram(encodedProgram: string): Promise<string> {
+  if (encodedProgram.length > MAX_ENCODED_LENGTH) throw new UnusableProgramError(TOO_LONG_TO_OPEN);
+  try {
+    return await inflate(decodeBase64Url(encodedProgram.replace(TRAILING_PUNCTUATION, "")));
+  } catch (error) {
+    if (error instanceof UnusableProgramError) throw error;
+    throw new UnusableProgramError(DAMAGED_LINK);
+  }
+}
+
+function encodeBase64Url(bytes: Uint8Array): string {
+  const binaryString = Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
+  return btoa(binaryString).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
+}
+
+function decodeBase64Url(text: string): Uint8Array {
+  const binaryString = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
+  return Uint8Array.from(binaryString, (character) => character.charCodeAt(0));
+}
+
+async function deflate(content: Blob): Promise<Uint8Array> {
+  const stream = content.stream().pipeThrough(new CompressionStream("deflate-raw"));
+  return new Uint8Array(await new Response(stream).arrayBuffer());
+}
+
+/** Inflate a UTF-8 text bit by bit, and give up as soon as it is too large to be a program. */
+async function inflate(bytes: Uint8Array): Promise<string> {
+  const reader = streamInChunks(bytes)
+    .pipeThrough(new DecompressionStream("deflate-raw"))
+    .getReader();
   const decoder = new TextDecoder("utf-8", { fatal: true });
-  let text = "", size = 0;
-  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
-    size += piece.value.length;
-    if (size > MOST_BYTES) {
+  let text = "";
+  let totalBytes = 0;
+  while (true) {
+    const { done, value: chunk } = await reader.read();
+    if (done) return text + decoder.decode();
+    totalBytes += chunk.length;
+    if (totalBytes > MAX_PROGRAM_BYTES) {
       await reader.cancel().catch(() => undefined);
-      throw tooLong;
+      throw new UnusableProgramError(TOO_LONG_TO_OPEN);
     }
-    text += decoder.decode(piece.value, { stream: true });
+    text += decoder.decode(chunk, { stream: true });
   }
-  return text + decoder.decode();
+}
+
+/** Return a stream that delivers some bytes in small chunks, each only when it is asked for. */
+function streamInChunks(bytes: Uint8Array): ReadableStream<BufferSource> {
+  let offset = 0;
+  return new ReadableStream({
+    pull(controller) {
+      if (offset >= bytes.length) {
+        controller.close();
+        return;
+      }
+      controller.enqueue(bytes.slice(offset, offset + CHUNK_BYTES));
+      offset += CHUNK_BYTES;
+    },
+  });
 }

@@ -1,27 +1,43 @@
-/** A student's changes, carried over to a newer template. */
+/** Merges a student's changes into a newer template. */
 
 import { diff3Merge } from "node-diff3";
 
-/** `clashes` are the lines of `text` at which both had changed the same place; there it has the student's lines. */
-export interface Merged { text: string; clashes: number[] }
-
-/** A template that has lost this many lines was rewritten, and not just corrected. */
-const REWRITTEN_LINES = 20;
-
-/** Return whether a template has changed so much that a merge of lines could break a program, even without a clash. */
-export function isRewritten(origin: string, template: string): boolean {
-  const remaining = new Set(template.split("\n"));
-  return origin.split("\n").filter((line) => !remaining.has(line)).length >= REWRITTEN_LINES;
+export interface MergeResult {
+  text: string;
+  /** The line of `text` at which each conflict begins. There it has the student's version. */
+  conflictLines: number[];
 }
 
-export function merged(own: string, origin: string, template: string): Merged {
-  const lines: string[][] = [];
-  const clashes: number[] = [];
-  let line = 1;
-  for (const { ok, conflict } of diff3Merge<string>(own.split("\n"), origin.split("\n"), template.split("\n"))) {
-    if (conflict) clashes.push(line);
-    lines.push(conflict ? conflict.a : ok);
-    line += lines.at(-1)!.length;
+/** A template that has lost this many lines was rewritten, and not just corrected. */
+const MIN_REWRITTEN_LINES = 20;
+
+/** Return whether a template has changed so much that even a clean merge could break a program. */
+export function isRewritten(oldTemplate: string, newTemplate: string): boolean {
+  const newLines = new Set(newTemplate.split("\n"));
+  const lostLines = oldTemplate.split("\n").filter((line) => !newLines.has(line));
+  return lostLines.length >= MIN_REWRITTEN_LINES;
+}
+
+/** Do a three-way merge of lines. In a conflict, the student's program wins. */
+export function mergeWithTemplate(
+  program: string,
+  oldTemplate: string,
+  newTemplate: string,
+): MergeResult {
+  const regions = diff3Merge<string>(
+    program.split("\n"),
+    oldTemplate.split("\n"),
+    newTemplate.split("\n"),
+  );
+  let lines: string[] = [];
+  const conflictLines: number[] = [];
+  for (const { ok: mergedLines, conflict } of regions) {
+    if (conflict) {
+      conflictLines.push(lines.length + 1);
+      lines = lines.concat(conflict.a); // `a` is the first of the three texts
+    } else {
+      lines = lines.concat(mergedLines);
+    }
   }
-  return { text: lines.flat().join("\n"), clashes };
+  return { text: lines.join("\n"), conflictLines };
 }

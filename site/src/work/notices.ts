@@ -1,50 +1,64 @@
-/** Short notices above the editor, at most one on each subject. */
+/** Short notices above the editor. There is at most one on each subject. */
 
-import { get, make } from "../elements.js";
+import { createButton, createElement, getElement } from "../elements.js";
 
-/** Buttons: what each does, by its label. */
-export type Choices = Record<string, () => void>;
+/** Some buttons, as the action of each by its label. */
+export type ButtonTable = Record<string, () => void>;
 
-export const buttons = (choices: Choices): HTMLButtonElement[] =>
-  Object.entries(choices).map(([label, choose]) => make("button", { type: "button", onclick: () => choose() }, label));
+/** An `answer` is the response to something that the student has just done. */
+type NoticeSubject = "answer" | "incident" | "storage" | "template";
 
-export class Notices {
-  readonly #place = make("div", { ariaLive: "polite" });
-  readonly #shown = new Map<string, { sentence: string; element: HTMLElement }>();
+interface NoticeOptions {
+  buttons?: ButtonTable;
+  isClosable?: boolean;
+}
 
-  /** `home` gets the focus when a notice goes that had it. */
-  constructor(private readonly home: HTMLElement) {
-    get("notices").append(this.#place);
+export function createButtons(buttons: ButtonTable): HTMLButtonElement[] {
+  return Object.entries(buttons).map(([label, action]) => createButton(label, action));
+}
+
+export class NoticeArea {
+  readonly #container = createElement("div", { ariaLive: "polite" });
+  /** The latest notice on each subject. It stays listed after the student has closed it. */
+  readonly #notices = new Map<NoticeSubject, { text: string; element: HTMLElement }>();
+
+  /** `fallbackFocus` gets the focus when a notice that has it is removed. */
+  constructor(private readonly fallbackFocus: HTMLElement) {
+    getElement("notices").append(this.#container);
   }
 
-  /** Say something that the student can close. */
-  say(subject: string, sentence: string, choices: Choices = {}): void {
+  /** Show a notice, in place of any earlier one on the same subject. */
+  show(subject: NoticeSubject, text: string, options: NoticeOptions = {}): void {
+    const { buttons = {}, isClosable = true } = options;
     this.hide(subject);
-    this.#show(subject, sentence, choices, true);
-  }
-
-  /** Say how things are, if that is news. Without a sentence the notice goes. */
-  state(subject: string, sentence: string, choices: Choices, canClose: boolean): void {
-    if (this.#shown.get(subject)?.sentence === sentence) return;
-    this.hide(subject);
-    if (sentence) this.#show(subject, sentence, choices, canClose);
-  }
-
-  hide(subject: string): void {
-    this.#remove(this.#shown.get(subject)?.element);
-    this.#shown.delete(subject);
-  }
-
-  #show(subject: string, sentence: string, choices: Choices, canClose: boolean): void {
-    const element = make("div", { className: "work-notice" }, make("p", {}, sentence), ...buttons(choices));
+    const element = createElement("div", { className: "work-notice" });
     element.dataset.subject = subject;
-    if (canClose) element.append(make("button", { type: "button", className: "work-close", ariaLabel: "Close this notice", onclick: () => this.#remove(element) }, "×"));
-    this.#shown.set(subject, { sentence, element });
-    this.#place.append(element);
+    element.append(createElement("p", {}, text), ...createButtons(buttons));
+    if (isClosable) element.append(this.#createCloseButton(element));
+    this.#notices.set(subject, { text, element });
+    this.#container.append(element);
   }
 
-  #remove(element?: HTMLElement): void {
-    if (element?.contains(document.activeElement)) this.home.focus();
-    element?.remove();
+  /** Show a notice about a lasting condition. The same text is not repeated, even once closed. */
+  showIfNew(subject: NoticeSubject, text: string, options: NoticeOptions): void {
+    if (this.#notices.get(subject)?.text !== text) this.show(subject, text, options);
+  }
+
+  hide(subject: NoticeSubject): void {
+    const notice = this.#notices.get(subject);
+    if (notice) this.#removeElement(notice.element);
+    this.#notices.delete(subject);
+  }
+
+  #createCloseButton(notice: HTMLElement): HTMLButtonElement {
+    const button = createButton("×", () => this.#removeElement(notice));
+    button.className = "work-close";
+    button.ariaLabel = "Close this notice";
+    return button;
+  }
+
+  #removeElement(notice: HTMLElement): void {
+    if (notice.contains(document.activeElement)) this.fallbackFocus.focus();
+    notice.remove();
   }
 }

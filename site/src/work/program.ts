@@ -1,217 +1,356 @@
-/** A student's program of one file, as one of several tabs knows it. Every change is stored at once. */
+/**
+ * A student's program for one lecture, as one tab sees it. Every change is stored at once. Other
+ * tabs may change the program too, so a text that would otherwise be lost is saved as a version.
+ */
 
-import { fieldsOf, type Store } from "./storage.js";
-import { fingerprint, randomName, withNewlines } from "./text.js";
-import { WORTH, type Version, type Versions } from "./versions.js";
+import { computeFingerprint, findChange, normalizeNewlines } from "./program_text.js";
+import { createRandomId, parseStoredObject, type PrefixedStorage } from "./storage.js";
+import { type Version, VERSION_WORTH, type VersionStore } from "./versions.js";
 
-/** Where programs are kept. */
-export interface Shelf { stored: Store; inherited: Pick<Store, "get">; versions: Versions }
+/** The places in which programs are stored. */
+export interface ProgramStores {
+  courseStorage: PrefixedStorage;
+  legacyStorage: Pick<PrefixedStorage, "get">;
+  versions: VersionStore;
+}
 
-/** What the student should hear of: both tabs had changed the program, a site of an earlier release has stored another one,
- * the stored one was damaged, or a full storage had no room for the one that was replaced. Each has left a version. */
-export type Incident = "clash" | "inherited" | "damaged" | "crowded";
+/** An event that the student should be told about. Each one has left a version behind. */
+export type StorageIncident =
+  /** This tab and another one have both changed the program. */
+  | "conflict"
+  /** An earlier release of the site has stored a different program. */
+  | "legacy program"
+  /** The stored program could not be parsed. */
+  | "damaged"
+  /** The storage had no space for the program that has just been replaced. */
+  | "storage full";
 
-/** What is stored. `template` is the fingerprint of the template that the text began from, and `passed` has those
- * that were declined or left behind. `clock` is a vector clock: how many changes of each tab the text has seen. */
-interface State { text: string; template: string; passed: string[]; clock: Record<string, number> }
+/** What the browser stores of a program, as JSON. */
+interface ProgramState {
+  text: string;
+  /** The fingerprint of the template that the text is based on. */
+  template: string;
+  /** The fingerprints of templates not to offer, because they were declined or left behind. */
+  passed: string[];
+  /** A vector clock: how many changes of each tab the text includes. */
+  clock: Record<string, number>;
+}
 
-const TYPING_INTERVAL = 3 * 60_000;
+/** While the student types, a version is saved this often. */
+const TYPING_VERSION_INTERVAL_MS = 3 * 60_000;
+/** A deletion of this many characters is large. So is one of half the text, unless it is tiny. */
 const LARGE_DELETION = 150;
-const MOST_TABS = 50;
+const TINY_DELETION = 10;
+/** How many other tabs the vector clock remembers. */
+const MAX_CLOCK_ENTRIES = 50;
 
-const keyOf = (file: string) => `program ${file}`;
-const isUntouched = ({ text, template }: State) => fingerprint(text) === template;
+export class StudentProgram {
+  /** The template that the site has now. */
+  readonly template: string;
+  readonly #templateFingerprint: string;
+  readonly #tabId = createRandomId();
+  #changeCount = 0;
+  #state: ProgramState;
+  /** The JSON that this tab has last read from the storage, or written to it. */
+  #lastSeenJson: string | null = null;
+  #isSaved = true;
+  /** The text before the current series of deletions, or null once that is saved as a version. */
+  #textBeforeDeletions: string | null = null;
+  #lastVersionTime = 0;
+  /**
+   * The template of each text on either side of a replacement, to which Undo or Redo may return.
+   */
+  readonly #templateByText = new Map<string, string>();
 
-function stateOf(value: string | null): State | null {
-  const { text, template, passed, clock } = fieldsOf(value);
-  if (typeof text !== "string") return null;
-  return { text: withNewlines(text), template: typeof template === "string" ? template : "", passed: Array.isArray(passed) ? passed : [],
-    clock: typeof clock === "object" ? { ...clock } : {} };
-}
-
-/** Return what the student has written of a file; null if that is only its template. */
-export function storedProgram({ stored, inherited }: Pick<Shelf, "stored" | "inherited">, file: string): string | null {
-  const state = stateOf(stored.get(keyOf(file)));
-  if (!state) return inherited.get(file);
-  return isUntouched(state) ? null : state.text;
-}
-
-/** Return what a change removes and what it inserts: the two texts without their common beginning and end. */
-function change(before: string, after: string): [string, string] {
-  let start = 0, end = 0;
-  const shorter = Math.min(before.length, after.length);
-  while (start < shorter && before[start] === after[start]) start++;
-  while (start + end < shorter && before.at(-1 - end) === after.at(-1 - end)) end++;
-  return [before.slice(start, before.length - end), after.slice(start, after.length - end)];
-}
-
-/** Return whether a change drops much of a text. Lines that are only indented or made comments are not dropped. */
-function dropsMuch(before: string, after: string): boolean {
-  const [removed, inserted] = change(before, after).map((text) => text.split("\n").map((line) => line.replace(/^[\s#]+/, "")));
-  const staying = new Set(inserted);
-  return removed!.filter((line) => !staying.has(line)).join("").length >= Math.min(LARGE_DELETION, Math.max(before.length / 2, 10));
-}
-
-export class Program {
-  /** The template of this edition. */
-  readonly source: string;
-  readonly #edition: string;
-  readonly #tab = randomName();
-  #changes = 0;
-  #state: State;
-  /** The stored value that this tab has read or written last. */
-  #known: string | null = null;
-  #isStored = true;
-  /** The text with which the present series of deletions began; null once that is kept. */
-  #beforeDeletions: string | null = null;
-  #lastVersion = 0;
-  /** The templates of texts that were replaced or put in, to which Undo and Redo lead back. */
-  readonly #templates = new Map<string, string>();
-
-  constructor(private readonly shelf: Shelf, readonly file: string, source: string, private readonly tell: (incident: Incident, version: string) => void) {
-    this.source = withNewlines(source);
-    this.#edition = fingerprint(this.source);
-    this.#state = { text: this.source, template: this.#edition, passed: [], clock: {} };
+  /** Start with the template. Call `synchronize` to load what the browser has stored. */
+  constructor(
+    private readonly stores: ProgramStores,
+    readonly file: string,
+    template: string,
+    private readonly onIncident: (incident: StorageIncident, versionKey: string) => void,
+  ) {
+    this.template = normalizeNewlines(template);
+    this.#templateFingerprint = computeFingerprint(this.template);
+    this.#state = {
+      text: this.template,
+      template: this.#templateFingerprint,
+      passed: [],
+      clock: {},
+    };
   }
 
   get text(): string {
     return this.#state.text;
   }
 
-  /** Whether the student has changed the template. */
-  get isOwn(): boolean {
-    return this.text !== this.source;
+  /** Whether the program differs from the site's template. */
+  get isModified(): boolean {
+    return this.text !== this.template;
   }
 
-  /** Whether there is work that would be gone with the page. */
-  get isAtRisk(): boolean {
-    return this.isOwn && !this.#isStored;
+  /** Whether there is work that would be lost with the page. */
+  get hasUnsavedWork(): boolean {
+    return this.isModified && !this.#isSaved;
   }
 
+  /** The earlier versions of the program, the newest first. */
   get versions(): Version[] {
-    return this.shelf.versions.of(this.file);
+    return this.stores.versions.list(this.file);
   }
 
-  /** Whether the work began from another template than that of this edition. */
-  get isBehind(): boolean {
-    return this.isOwn && ![this.#edition, ""].includes(this.#state.template);
+  /** Whether the work is known to be based on another template than the one the site has now. */
+  get hasOutdatedTemplate(): boolean {
+    const baseFingerprint = this.#state.template;
+    return (
+      this.isModified && baseFingerprint !== "" && baseFingerprint !== this.#templateFingerprint
+    );
   }
 
-  get hasOffer(): boolean {
-    return this.isBehind && !this.#state.passed.includes(this.#edition);
+  /** Whether the site has a newer template that the student has not declined. */
+  get shouldOfferTemplate(): boolean {
+    return this.hasOutdatedTemplate && !this.#state.passed.includes(this.#templateFingerprint);
   }
 
-  /** The template that the work began from, if that is still known. */
-  get origin(): string | null {
-    const source = this.shelf.stored.get(`template ${this.#state.template}`);
-    return source !== null && fingerprint(source) === this.#state.template ? source : null;
+  /** The text of the template that the work is based on, or null if it is no longer stored. */
+  get baseTemplate(): string | null {
+    const baseFingerprint = this.#state.template;
+    const text = this.stores.courseStorage.get(getTemplateKey(baseFingerprint));
+    const isIntact = text !== null && computeFingerprint(text) === baseFingerprint;
+    return isIntact ? text : null;
   }
 
-  /** Hear when another tab stores this program. */
-  watch(changed: () => void): void {
-    this.shelf.stored.watch(keyOf(this.file), changed);
+  /** Call `onChange` whenever another tab stores this program. */
+  watch(onChange: () => void): void {
+    this.stores.courseStorage.watch(getProgramKey(this.file), onChange);
   }
 
-  /** Take in what others have stored, and store again what the browser has refused or dropped. */
-  catchUp(): void {
-    this.#follow();
-    this.#inherit();
-    if (!this.#isStored) this.#save({});
+  /** Load what others have stored, and store again what the browser has refused or dropped. */
+  synchronize(): void {
+    this.#loadChanges();
+    this.#importLegacyProgram();
+    if (!this.#isSaved) this.#save();
   }
 
-  /** Take a typed text. If it was typed into an outdated program it becomes a version, and the newer program stays. */
+  /**
+   * Store a text that the student has typed. If another tab has changed the program in the
+   * meantime, that tab's text stays, and the typed one becomes a version.
+   */
   edit(text: string): void {
-    const before = this.text;
-    this.#follow();
+    const previousText = this.text;
+    this.#loadChanges();
     if (text === this.text) return;
-    if (before !== this.text) return this.tell("clash", this.#keep("Typed while another tab had newer work", WORTH.replaced, text));
-    const full = [before, this.#beforeDeletions ?? before].find((earlier) => dropsMuch(earlier, text));
-    if (full !== undefined) {
-      this.#keep("Before a large deletion", WORTH.deleted, full);
-      this.#beforeDeletions = null;
-    } else if (Date.now() - this.#lastVersion >= TYPING_INTERVAL) this.#keep("While typing", WORTH.typed);
-    if (change(before, text)[1]) this.#beforeDeletions = text;
-    this.#save({ text, template: this.#templates.get(text) ?? this.#state.template });
-  }
-
-  /** Put another text in place of the program, which becomes a version. */
-  replace(text: string, reason: string, template = this.#state.template): void {
-    this.#follow();
-    const version = text === this.text ? "" : this.#keep(reason, WORTH.replaced);
-    this.#templates.set(this.text, this.#state.template).set(text, template);
-    this.#beforeDeletions = text;
-    this.#save({ text, template });
-    if (this.shelf.stored.isHeld(version) && !this.shelf.stored.isBlocked) this.tell("crowded", version);
-  }
-
-  /** Put in a text that builds on the template of this edition. */
-  renew(text: string, reason: string): void {
-    this.replace(text, reason, this.#edition);
-  }
-
-  /** Do not offer the template of this edition again. */
-  decline(): void {
-    this.#follow();
-    this.#save({ passed: [...this.#state.passed, this.#edition] });
-  }
-
-  remember(reason: string, text: string): void {
-    this.#keep(reason, WORTH.reached, text);
-  }
-
-  #follow(): void {
-    const value = this.shelf.stored.get(keyOf(this.file));
-    if (value === this.#known) return;
-    const theirs = stateOf(value);
-    if (!theirs) {
-      if (value) this.tell("damaged", this.#keep("Damaged in the browser's storage", WORTH.replaced, value));
-      return this.#save({});
+    if (this.text !== previousText) {
+      const reason = "Typed while another tab had newer work";
+      this.onIncident("conflict", this.#saveVersion(reason, VERSION_WORTH.replacement, text));
+      return;
     }
-    const hasSeenMine = (theirs.clock[this.#tab] ?? 0) >= (this.#state.clock[this.#tab] ?? 0);
-    if (!hasSeenMine && this.isOwn && theirs.text !== this.text) this.tell("clash", this.#keep("Changed in two tabs at once", WORTH.replaced));
-    this.#known = value;
-    this.#isStored = true;
-    this.#state = isUntouched(theirs) ? { ...theirs, text: this.source, template: this.#edition } : theirs;
-    this.#beforeDeletions = this.text;
+    this.#saveVersionBeforeEdit(text);
+    this.#save({ text, template: this.#templateByText.get(text) ?? this.#state.template });
   }
 
-  /** Take a program of an earlier release once: as the program if there is none, and otherwise as a version.
-   * Its template is unknown, so only what changes after this edition counts as newer. */
-  #inherit(): void {
-    const { stored, inherited } = this.shelf;
-    const text = withNewlines(inherited.get(this.file) ?? "");
-    const mark = `inherited ${this.file}`;
-    if (!text || stored.get(mark) === fingerprint(text)) return;
-    let holder = keyOf(this.file);
-    if (this.#known === null) {
-      this.#beforeDeletions = text;
+  /**
+   * Replace the whole text, and save the old one as a version with the given `reason`.
+   * `baseFingerprint` identifies the template that the new text is based on.
+   */
+  replace(text: string, reason: string, baseFingerprint = this.#state.template): void {
+    this.#loadChanges();
+    let versionKey = "";
+    if (text !== this.text) {
+      versionKey = this.#saveVersion(reason, VERSION_WORTH.replacement, this.text);
+    }
+    this.#templateByText.set(this.text, this.#state.template);
+    this.#templateByText.set(text, baseFingerprint);
+    this.#textBeforeDeletions = text;
+    this.#save({ text, template: baseFingerprint });
+
+    const { courseStorage } = this.stores;
+    if (courseStorage.isUnsaved(versionKey) && !courseStorage.isBlocked) {
+      this.onIncident("storage full", versionKey);
+    }
+  }
+
+  /** Replace the whole text with one that is based on the site's current template. */
+  switchToCurrentTemplate(text: string, reason: string): void {
+    this.replace(text, reason, this.#templateFingerprint);
+  }
+
+  /** Stop offering the site's current template. */
+  declineTemplate(): void {
+    this.#loadChanges();
+    this.#save({ passed: [...this.#state.passed, this.#templateFingerprint] });
+  }
+
+  /** Save a text as a long-lived version, for a reason such as "Task 1 passed". */
+  saveMilestone(reason: string, text: string): void {
+    this.#saveVersion(reason, VERSION_WORTH.milestone, text);
+  }
+
+  /**
+   * Save a version if an edit completes a large deletion, or if the last version is some time ago.
+   */
+  #saveVersionBeforeEdit(newText: string): void {
+    // A deletion can be large in one step, or add up over many keystrokes.
+    const earlierTexts = [this.text, this.#textBeforeDeletions ?? this.text];
+    const lostText = earlierTexts.find((earlierText) => isLargeDeletion(earlierText, newText));
+    if (lostText !== undefined) {
+      this.#saveVersion("Before a large deletion", VERSION_WORTH.deletion, lostText);
+      this.#textBeforeDeletions = null;
+    } else if (Date.now() - this.#lastVersionTime >= TYPING_VERSION_INTERVAL_MS) {
+      this.#saveVersion("While typing", VERSION_WORTH.typing, this.text);
+    }
+    const endsDeletions = findChange(this.text, newText).inserted !== "";
+    if (endsDeletions) this.#textBeforeDeletions = newText;
+  }
+
+  /**
+   * Adopt the stored program if another tab has changed it. Rewrite it if it is gone or damaged.
+   */
+  #loadChanges(): void {
+    const json = this.stores.courseStorage.get(getProgramKey(this.file));
+    if (json === this.#lastSeenJson) return;
+    const storedState = parseState(json);
+    if (storedState) {
+      this.#adoptState(storedState);
+      this.#lastSeenJson = json;
+      return;
+    }
+    if (json) {
+      const reason = "Damaged in the browser's storage";
+      this.onIncident("damaged", this.#saveVersion(reason, VERSION_WORTH.replacement, json));
+    }
+    this.#save();
+  }
+
+  /** Take over another tab's state. If that lacks changes of this tab, save those as a version. */
+  #adoptState(otherState: ProgramState): void {
+    const ownChanges = this.#state.clock[this.#tabId] ?? 0;
+    const includedChanges = otherState.clock[this.#tabId] ?? 0;
+    if (includedChanges < ownChanges && this.isModified && otherState.text !== this.text) {
+      const reason = "Changed in two tabs at once";
+      this.onIncident("conflict", this.#saveVersion(reason, VERSION_WORTH.replacement, this.text));
+    }
+    if (isUnchangedTemplate(otherState)) {
+      // There is no work to lose, so move on to the site's current template.
+      this.#state = { ...otherState, text: this.template, template: this.#templateFingerprint };
+    } else {
+      this.#state = otherState;
+    }
+    this.#isSaved = true;
+    this.#textBeforeDeletions = this.text;
+  }
+
+  /**
+   * Import a program that an earlier release has stored: as the program if there is none yet, and
+   * otherwise as a version. Its template is unknown, so it counts as based on the current one.
+   */
+  #importLegacyProgram(): void {
+    const { courseStorage, legacyStorage } = this.stores;
+    const text = normalizeNewlines(legacyStorage.get(this.file) ?? "");
+    const importMarkerKey = `inherited ${this.file}`;
+    if (!text || courseStorage.get(importMarkerKey) === computeFingerprint(text)) return;
+
+    let destinationKey = getProgramKey(this.file);
+    if (this.#lastSeenJson === null) {
+      this.#textBeforeDeletions = text;
       this.#save({ text });
-    } else if (text !== this.text && text !== this.source) {
-      const isNew = !this.versions.some((version) => version.text === text);
-      holder = this.#keep("Written in an older version of the site", WORTH.replaced, text);
-      if (isNew) this.tell("inherited", holder);
+    } else if (text !== this.text && text !== this.template) {
+      const isKnown = this.versions.some((version) => version.text === text);
+      const reason = "Written in an older version of the site";
+      destinationKey = this.#saveVersion(reason, VERSION_WORTH.replacement, text);
+      if (!isKnown) this.onIncident("legacy program", destinationKey);
     }
-    if (!stored.isHeld(holder)) stored.set(mark, fingerprint(text));
+    // If the copy exists only in memory, the next visit has to import the program again.
+    if (!courseStorage.isUnsaved(destinationKey)) {
+      courseStorage.set(importMarkerKey, computeFingerprint(text));
+    }
   }
 
-  /** Keep a text as a version, unless there is no work in it; return the version's name. */
-  #keep(reason: string, worth: number, text = this.text): string {
-    if (text === this.source || !text.trim()) return "";
-    this.#lastVersion = Date.now();
-    return this.shelf.versions.keep({ file: this.file, reason, worth, text, template: this.#state.template });
+  /** Save a text as a version, and return its key. A text without work is skipped, and gives "". */
+  #saveVersion(reason: string, worth: number, text: string): string {
+    if (text === this.template || !text.trim()) return "";
+    this.#lastVersionTime = Date.now();
+    const { template } = this.#state;
+    return this.stores.versions.add({ file: this.file, reason, worth, text, template });
   }
 
-  #save(news: Partial<State>): void {
-    const { stored } = this.shelf;
-    const state = { ...this.#state, ...news };
-    if (state.text === this.source) state.template = this.#edition;
-    if (state.template !== this.#state.template)
-      state.passed = state.template === this.#edition ? [...state.passed, this.#state.template] : [];
-    const others = Object.entries(state.clock).filter(([tab]) => tab !== this.#tab).slice(-MOST_TABS);
-    state.clock = Object.fromEntries([...others, [this.#tab, ++this.#changes]]);
+  /** Apply some changes to the state, and write it to the storage. */
+  #save(changes: Partial<ProgramState> = {}): void {
+    const previousTemplate = this.#state.template;
+    const state = { ...this.#state, ...changes };
+    if (state.text === this.template) state.template = this.#templateFingerprint;
+    const usesCurrentTemplate = state.template === this.#templateFingerprint;
+    if (state.template !== previousTemplate) {
+      // After a switch, a tab of an older edition must not offer its template as the newer one.
+      // When a switch is undone, the current template is to be offered again.
+      state.passed = usesCurrentTemplate ? [...state.passed, previousTemplate] : [];
+    }
+    state.clock = this.#advanceClock(state.clock);
+
+    const { courseStorage } = this.stores;
     this.#state = state;
-    this.#known = JSON.stringify(state);
-    this.#isStored = stored.set(keyOf(this.file), this.#known);
-    if (state.template === this.#edition && this.origin === null) stored.set(`template ${this.#edition}`, this.source);
+    this.#lastSeenJson = JSON.stringify(state);
+    this.#isSaved = courseStorage.set(getProgramKey(this.file), this.#lastSeenJson);
+    // A later edition needs this template as the base for a merge.
+    if (usesCurrentTemplate && this.baseTemplate === null) {
+      courseStorage.set(getTemplateKey(this.#templateFingerprint), this.template);
+    }
   }
+
+  /**
+   * Count a change of this tab in a vector clock, and drop the tabs that have been idle longest.
+   */
+  #advanceClock(clock: Record<string, number>): Record<string, number> {
+    this.#changeCount++;
+    const otherTabs = Object.entries(clock).filter(([tabId]) => tabId !== this.#tabId);
+    const recentTabs = Object.fromEntries(otherTabs.slice(-MAX_CLOCK_ENTRIES));
+    return { ...recentTabs, [this.#tabId]: this.#changeCount };
+  }
+}
+
+/** Return the student's stored program for a file, or null if nothing but a template is stored. */
+export function readStoredProgram(
+  stores: Omit<ProgramStores, "versions">,
+  file: string,
+): string | null {
+  const state = parseState(stores.courseStorage.get(getProgramKey(file)));
+  if (!state) return stores.legacyStorage.get(file);
+  return isUnchangedTemplate(state) ? null : state.text;
+}
+
+function getProgramKey(file: string): string {
+  return `program ${file}`;
+}
+
+function getTemplateKey(fingerprint: string): string {
+  return `template ${fingerprint}`;
+}
+
+/** Parse a stored program. Return null without a text; other damaged fields get default values. */
+function parseState(json: string | null): ProgramState | null {
+  const { text, template, passed, clock } = parseStoredObject(json);
+  if (typeof text !== "string") return null;
+  return {
+    text: normalizeNewlines(text),
+    template: typeof template === "string" ? template : "",
+    passed: Array.isArray(passed) ? passed : [],
+    clock: typeof clock === "object" ? { ...clock } : {},
+  };
+}
+
+function isUnchangedTemplate(state: ProgramState): boolean {
+  return computeFingerprint(state.text) === state.template;
+}
+
+/** Return whether an edit loses much of a text. Indenting or commenting out lines loses nothing. */
+function isLargeDeletion(before: string, after: string): boolean {
+  const { removed, inserted } = findChange(before, after);
+  const remainingLines = new Set(splitIntoBareLines(inserted));
+  const lostLines = splitIntoBareLines(removed).filter((line) => !remainingLines.has(line));
+  const halfOfText = Math.max(before.length / 2, TINY_DELETION);
+  return lostLines.join("").length >= Math.min(LARGE_DELETION, halfOfText);
+}
+
+/** Split a text into lines, without their indentation and their leading comment signs. */
+function splitIntoBareLines(text: string): string[] {
+  return text.split("\n").map((line) => line.replace(/^[\s#]+/, ""));
 }

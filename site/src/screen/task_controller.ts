@@ -1,0 +1,438 @@
+/**
+ * Manages the tasks of one lecture: selects one, has it graded, and explains each case's result.
+ */
+
+import { COMMANDS, OUTCOMES } from "../../../player/src/names.js";
+import type { Case, Lecture, Task } from "../course/course.js";
+import { toPlainText } from "../course/markdown.js";
+import type { TextActions } from "../course/text.js";
+import { getElement } from "../elements.js";
+import { getProgramPath } from "../paths.js";
+import { capitalize, toSentence } from "../phrases.js";
+import type {
+  CaseResult,
+  Job,
+  LineSearchResult,
+  Outcome,
+  ProgramFiles,
+  Run,
+  Verdict,
+} from "../python/messages.js";
+import type { CodeMark } from "./code_card.js";
+import { revealRun } from "./panes.js";
+import { identifyProgram, LectureProgress } from "./progress.js";
+import {
+  type Advice,
+  hideFollowUp,
+  offerFollowUp,
+  renderBackticks,
+  renderHint,
+  renderLineSearchResult,
+  showMessage,
+} from "./report.js";
+import { FAILURE_NOTE, type RunController } from "./run_controller.js";
+import { isPhoneScreen } from "./screen_size.js";
+import { hideCauseChain, hideTableCard, showCauseChain } from "./table_card.js";
+import { createTaskTabs, updateTaskBar } from "./task_bar.js";
+import {
+  collapseTaskText,
+  type GradingStatus,
+  showTaskCard,
+  updateChecklist,
+} from "./task_card.js";
+import { prioritize } from "./task_fitting.js";
+
+/** A case's full result. Unlike the stored progress, it lasts only while the page is open. */
+interface GradedCase {
+  result: CaseResult;
+  /** The programs that were graded. */
+  files: ProgramFiles;
+  lineSearch?: LineSearchResult;
+}
+
+/** One request to grade some cases, which are identified by their names. */
+interface GradingJob {
+  /** The task that is graded, or null if all tasks are. */
+  task: Task | null;
+  files: ProgramFiles;
+  requestedCases: string[];
+  /** The cases with a result so far, in order. They include those that the others depend on. */
+  finishedCases: Set<string>;
+}
+
+/** The states of cases that have not passed, starting with the one that is explained first. */
+const PROBLEM_STATES: CaseResult["state"][] = ["failed", "could not run", "to do", "blocked"];
+const HAND_IN_ADVICE = "To hand in your program, choose “Save as file” in the File menu.";
+const LOCATED_LINE_NOTE = "one small change here makes the cases pass";
+const OUTDATED_NOTE = "This was before your last edit.";
+
+export class TaskController {
+  currentTask!: Task;
+  /** Whether the page shows this lecture. Grading goes on after the student has left it. */
+  #isVisible = false;
+  readonly #progress: LectureProgress;
+  readonly #gradedCases = new Map<string, GradedCase>();
+  readonly #status: GradingStatus = {
+    waitingCases: new Set(),
+    runningCase: null,
+    selectedCase: null,
+    describeFailedRuns: (name) => this.#gradedCases.get(name)?.result.runs ?? "",
+  };
+
+  constructor(
+    readonly lecture: Lecture,
+    private readonly runs: RunController,
+    private readonly textActions: TextActions,
+    private readonly onSelectTask: (task: Task) => void,
+  ) {
+    this.#progress = new LectureProgress(lecture);
+  }
+
+  /** Show the lecture's tasks. Select the one with a label, or else the one of the last visit. */
+  show(taskLabel: string | null): void {
+    this.#isVisible = true;
+    this.#status.selectedCase = null;
+    const { tasks } = this.lecture;
+    createTaskTabs(tasks, (task) => this.selectTask(task));
+    this.selectTask(tasks.find((task) => task.label === taskLabel) ?? this.#progress.currentTask);
+  }
+
+  /** Stop updating the page, because it is about to show another lecture. */
+  hide(): void {
+    this.#isVisible = false;
+  }
+
+  /** Show a task in the card, and let the main button grade it, or run it if it has no cases. */
+  selectTask(task: Task): void {
+    const isSwitch = this.currentTask !== undefined && task !== this.currentTask;
+    if (this.#isVisible && isSwitch) this.runs.clearVerdict();
+    this.currentTask = task;
+    this.#progress.setCurrentTask(task);
+    showTaskCard(task, this.#progress, this.textActions, {
+      onSelectCase: (testCase) => this.#selectCase(testCase),
+      onTick: () => this.refresh(),
+    });
+    const hasCases = task.cases.length > 0;
+    getElement("main").textContent = hasCases ? COMMANDS.grade : COMMANDS.run;
+    getElement("go").hidden = !hasCases;
+    hideFollowUp();
+    this.refresh();
+    this.onSelectTask(task);
+  }
+
+  /** Update the task bar and the checklist, for the program that is in the editor now. */
+  refresh(): void {
+    if (!this.#isVisible) return;
+    const programId = identifyProgram(this.runs.codeCard?.text ?? "");
+    updateTaskBar(this.#progress, this.currentTask, programId);
+    updateChecklist(this.currentTask, this.#progress, this.#status, programId);
+  }
+
+  gradeCurrentTask(): Promise<void> {
+    const task = this.currentTask;
+    return this.#grade(task.cases, task, `Grading task ${task.label}`);
+  }
+
+  gradeAllTasks(): Promise<void> {
+    const { cases } = this.#progress;
+    return this.#grade(cases, null, cases.length > 1 ? "Grading all tasks" : "Grading");
+  }
+
+  /**
+   * Grade the cases of a task, or of all tasks if `task` is null. Each row shows its result as soon
+   * as it is known. If this completes the current task, the program is saved as a milestone.
+   */
+  async #grade(cases: Case[], task: Task | null, title: string): Promise<void> {
+    if (!this.runs.checkAvailability()) return;
+    const files = this.runs.collectPrograms();
+    const requestedCases = cases.map(({ name }) => name);
+    const grading: GradingJob = { task, files, requestedCases, finishedCases: new Set() };
+    const taskAtStart = this.currentTask;
+    const wasDone = this.#progress.isDone(taskAtStart);
+
+    this.#showGradingStart(requestedCases);
+    const request = { kind: "check", lecture: this.lecture.number, cases: requestedCases } as const;
+    const outcome = await this.runs.runJob({ request, files }, title, (update) => {
+      if (update.kind !== "case") return;
+      if (update.result) {
+        this.#handleCaseResult(grading, update.name, update.result);
+      } else {
+        this.#handleCaseStart(grading, update.name);
+      }
+      this.refresh();
+    });
+    this.#status.waitingCases.clear();
+    this.#status.runningCase = null;
+
+    if (outcome) {
+      this.#concludeGrading(grading, outcome);
+      if (!wasDone && this.#progress.isDone(taskAtStart)) this.#saveMilestone(taskAtStart, files);
+    }
+    this.refresh();
+  }
+
+  /** Mark some cases as waiting, and make room for their results. */
+  #showGradingStart(caseNames: string[]): void {
+    this.#status.waitingCases = new Set(caseNames);
+    this.#status.selectedCase = null;
+    hideTableCard();
+    prioritize("checks");
+    if (isPhoneScreen()) {
+      collapseTaskText();
+      scrollTo(0, 0);
+    }
+    this.refresh();
+  }
+
+  #handleCaseStart(grading: GradingJob, caseName: string): void {
+    this.#status.runningCase = caseName;
+    const shareDone = 1 - this.#status.waitingCases.size / grading.requestedCases.length;
+    this.runs.showJobProgress(
+      this.lecture,
+      this.#describeRunningCase(grading, caseName),
+      shareDone,
+    );
+  }
+
+  /**
+   * Name a case for the progress bar. One that the requested cases only depend on comes "first".
+   */
+  #describeRunningCase(grading: GradingJob, caseName: string): string {
+    const testCase = this.#findCase(caseName);
+    const task = this.#progress.findTaskOfCase(caseName);
+    if (!testCase || !task) return "First, the given code";
+    const opening = grading.requestedCases.includes(caseName) ? "Task" : "First, task";
+    return `${opening} ${task.label}: ${toPlainText(testCase.sentence)}`;
+  }
+
+  /** Record a case's result. A failure is shown at once, unless another case is being shown. */
+  #handleCaseResult(grading: GradingJob, caseName: string, result: CaseResult): void {
+    const status = this.#status;
+    status.runningCase = null;
+    status.waitingCases.delete(caseName);
+    grading.finishedCases.add(caseName);
+    this.#gradedCases.set(caseName, { result, files: grading.files });
+    this.#progress.recordResult(caseName, result, this.#getProgram(grading.files));
+
+    const showsOtherCase = status.selectedCase !== null && status.selectedCase !== caseName;
+    if (result.state === "failed" && this.#isVisible && !showsOtherCase) this.#showCase(caseName);
+  }
+
+  /** Show how grading has ended: with the first problem, or else with Python's overall verdict. */
+  #concludeGrading(grading: GradingJob, outcome: Outcome): void {
+    const isComplete = grading.requestedCases.every((name) => grading.finishedCases.has(name));
+    const problemCase = this.#findFirstProblem(grading);
+    if (problemCase && isComplete && !outcome.verdict) {
+      if (this.#status.selectedCase === problemCase) {
+        this.#offerLineSearch(problemCase); // Python was still busy when the case was shown
+      } else {
+        this.#showCase(problemCase, outcome.run);
+      }
+      return;
+    }
+    this.#status.selectedCase = null;
+    const verdict = outcome.verdict ? this.#amendVerdict(outcome.verdict, grading) : null;
+    this.runs.showOutcome(
+      { ...outcome, verdict },
+      grading.files,
+      this.#noteIfOutdated(grading.files),
+    );
+    if (isComplete && !problemCase && grading.task === this.currentTask) this.#offerNextTask();
+  }
+
+  /** Return the name of the case to explain after grading, or undefined if all have passed. */
+  #findFirstProblem(grading: GradingJob): string | undefined {
+    for (const state of PROBLEM_STATES) {
+      for (const name of grading.finishedCases) {
+        if (this.#gradedCases.get(name)!.result.state === state) return name;
+      }
+    }
+    return undefined;
+  }
+
+  /** Name the graded task if the student has left it, and say how to hand in at full points. */
+  #amendVerdict(verdict: Verdict, { task, files }: GradingJob): Verdict {
+    let { text, hint } = verdict;
+    if (task && task !== this.currentTask) text = `Task ${task.label}: ${text}`;
+    const { earned, max } = this.#progress.countRegularPoints();
+    const hasFullPoints = max > 0 && earned === max;
+    if (verdict.tone === "good" && hasFullPoints && !this.#isOutdated(files)) {
+      hint += ` ${HAND_IN_ADVICE}`;
+    }
+    return { ...verdict, text, hint };
+  }
+
+  #offerNextTask(): void {
+    const { tasks } = this.lecture;
+    const nextTask = tasks[tasks.indexOf(this.currentTask) + 1];
+    if (!nextTask) return;
+    offerFollowUp(`Next: task ${nextTask.label}`, () => {
+      this.selectTask(nextTask);
+      getElement("task-body").focus();
+    });
+  }
+
+  /** Keep the program with which a task has passed as a long-lived version. */
+  #saveMilestone(task: Task, files: ProgramFiles): void {
+    const program = this.runs.codeCard?.workspace.currentProgram;
+    program?.saveMilestone(`Task ${task.label} passed`, this.#getProgram(files));
+  }
+
+  /**
+   * Handle a click on a case: show its result or that of its blocker, or grade it if it has none.
+   */
+  #selectCase({ name }: Case): void {
+    const gradedCase = this.#gradedCases.get(name);
+    if (!gradedCase || this.#status.waitingCases.has(name)) {
+      void this.gradeCurrentTask();
+      return;
+    }
+    revealRun();
+    const { blocker } = gradedCase.result;
+    this.#showCase(this.#gradedCases.has(blocker) ? blocker : name);
+  }
+
+  /** Offer to search for the line that makes a case fail, if such a search can help now. */
+  #offerLineSearch(caseName: string): void {
+    const { result, files, lineSearch } = this.#gradedCases.get(caseName)!;
+    const isWorthSearching =
+      result.state === "failed" && !lineSearch?.place && !this.#isOutdated(files);
+    if (isWorthSearching && this.lecture.locate && !this.runs.isBusy) {
+      offerFollowUp("Find the line", () => this.#searchForLine(caseName));
+    }
+  }
+
+  /** Search for the line that makes a case fail, and show the case again with the result. */
+  async #searchForLine(caseName: string): Promise<void> {
+    const gradedCase = this.#gradedCases.get(caseName);
+    if (!gradedCase || !this.runs.checkAvailability()) return;
+    const job: Job = {
+      request: { kind: "locate", lecture: this.lecture.number, case: caseName },
+      files: gradedCase.files,
+    };
+    const outcome = await this.runs.runJob(job, "Trying small changes to your lines");
+    if (!outcome) return;
+    gradedCase.lineSearch = outcome.located ?? describeAbortedSearch(outcome);
+    this.#showCase(caseName);
+  }
+
+  /** Select a graded case, and show its result. If it has no run of its own, play `fallbackRun`. */
+  #showCase(caseName: string, fallbackRun: Run | null = null): void {
+    const gradedCase = this.#gradedCases.get(caseName)!;
+    const { result } = gradedCase;
+    this.#status.selectedCase = caseName;
+    prioritize("checks");
+    this.refresh();
+    if (result.chain) {
+      showCauseChain(result.chain);
+    } else {
+      hideCauseChain();
+    }
+
+    if (result.state === "passed") {
+      this.#reportPass(caseName, gradedCase);
+      return;
+    }
+    const playerNote = this.runs.showResult({
+      run: result.run ?? fallbackRun,
+      files: gradedCase.files,
+      verdictMark: createResultMark(result),
+      verdictShowsFailure: result.run !== null,
+      locatedMark: createLocatedMark(gradedCase.lineSearch),
+    });
+    if (result.state === "to do") {
+      this.#reportUnimplemented(caseName, gradedCase, playerNote);
+    } else {
+      this.#reportProblem(caseName, gradedCase, playerNote);
+      this.#offerLineSearch(caseName);
+    }
+  }
+
+  /** Say in the report that a case has passed, and which runs were tried for it. */
+  #reportPass(caseName: string, { result, files }: GradedCase): void {
+    const coverage = result.lookedAt ? `Checked: ${result.lookedAt}.` : "";
+    showMessage(this.#getTaskPrefix(caseName) + this.#getCaseSentence(caseName), {
+      tone: "good",
+      advice: [coverage, result.happened],
+      remark: this.#noteIfOutdated(files),
+    });
+  }
+
+  /** Say in the report that a case has reached a `todo` in the program. */
+  #reportUnimplemented(caseName: string, { result, files }: GradedCase, playerNote: Advice): void {
+    const text = `${capitalize(OUTCOMES["to do"])}: ${result.happened}`;
+    showMessage(this.#getTaskPrefix(caseName) + text, {
+      tone: "open",
+      advice: [renderBackticks(result.hint), playerNote],
+      remark: this.#noteIfOutdated(files),
+    });
+  }
+
+  /** Say in the report why a case has failed, is blocked, or could not run. */
+  #reportProblem(caseName: string, gradedCase: GradedCase, playerNote: Advice): void {
+    const { result, files, lineSearch } = gradedCase;
+    const taskPrefix = this.#getTaskPrefix(caseName);
+    const remarks = [];
+    // A case of another task has no row in the checklist, so say here what it checks.
+    if (taskPrefix) remarks.push(`The check: ${this.#getCaseSentence(caseName)}`);
+    if (this.#isOutdated(files)) remarks.push(OUTDATED_NOTE);
+
+    const advice = [renderHint(result.hint), playerNote];
+    if (lineSearch) advice.unshift(renderLineSearchResult(lineSearch));
+    const tone = result.state === "blocked" ? "open" : "bad";
+    showMessage(taskPrefix + result.happened, { tone, advice, remark: remarks.join(" ") });
+  }
+
+  /** Return a prefix such as "Task 2: " for a case outside the current task, or else "". */
+  #getTaskPrefix(caseName: string): string {
+    const task = this.#progress.findTaskOfCase(caseName);
+    if (task === this.currentTask) return "";
+    return task ? `Task ${task.label}: ` : "Given code: ";
+  }
+
+  /** Return what a case checks, as plain text. A case that no task lists checks the given code. */
+  #getCaseSentence(caseName: string): string {
+    return toPlainText(this.#findCase(caseName)?.sentence ?? "The given code still works.");
+  }
+
+  #findCase(caseName: string): Case | undefined {
+    return this.#progress.cases.find(({ name }) => name === caseName);
+  }
+
+  /** Return this lecture's program from the files of a job. */
+  #getProgram(files: ProgramFiles): string {
+    return files[getProgramPath(this.lecture)] ?? "";
+  }
+
+  /** Return whether the student has edited the program since a job was given these files. */
+  #isOutdated(files: ProgramFiles): boolean {
+    return this.#getProgram(files) !== this.runs.codeCard?.text;
+  }
+
+  /** Return a remark for a result if the program has been edited since, or else "". */
+  #noteIfOutdated(files: ProgramFiles): string {
+    return this.#isOutdated(files) ? OUTDATED_NOTE : "";
+  }
+}
+
+/**
+ * Return the mark for the line at which a case has ended without passing, if it has such a line.
+ */
+function createResultMark({ state, place }: CaseResult): CodeMark | null {
+  if (!place) return null;
+  if (state === "to do") return { place, note: OUTCOMES[state], isFailure: false };
+  return { place, note: FAILURE_NOTE, isFailure: true };
+}
+
+/** Return the mark for the faulty line that a search has found, if it has found one. */
+function createLocatedMark(lineSearch: LineSearchResult | undefined): CodeMark | null {
+  if (!lineSearch?.place) return null;
+  return { place: lineSearch.place, note: LOCATED_LINE_NOTE, isFailure: true };
+}
+
+/** Make up the result of a search for a line that was stopped, or has ended with an error. */
+function describeAbortedSearch({ verdict, isStopped }: Outcome): LineSearchResult {
+  let text = "No line was found: the search was stopped.";
+  if (verdict && !isStopped) text = `No line was found. ${toSentence(verdict.text)}`;
+  return { text, place: null, listing: "" };
+}
