@@ -694,8 +694,10 @@ MOVED = {
     "stress.repetition": "stress.size",
     "stress.series": "stress.series_runner",
     "todo": "course.unfinished inspection.class_source inspection.fingerprints",
+    "visualization.diagram.background": "visualization.diagram.visible",
     "visualization.diagram.labels": "visualization.diagram.label_places "
     "visualization.diagram.line_breaking",
+    "visualization.diagram.layout": "visualization.diagram.visible visualization.diagram.arrows",
     "visualization.narration.guarded_calls": "simulation.read_only",
     "visualization.sentences": "base.device_names events.event_text",
     "website.messages": "checklists.results",

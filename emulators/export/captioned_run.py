@@ -113,9 +113,9 @@ def record_captioned_run(config: RunConfig, watched: WatchFile, path: Path) -> b
 
     content = {"run": _build_run_key(watched), "story": pack_story(story, steps)}
     header = {"format": FORMAT_VERSION, "checksum": _compute_checksum(content)}
-    encoded = _encode_compactly(header | content)
-    check_limit(len(encoded), MAX_TEXT_BYTES, f"bytes in the run of {path}")
-    return encoded + b"\n"
+    file_content = _encode_compactly(header | content)
+    check_limit(len(file_content), MAX_TEXT_BYTES, f"bytes in the run of {path}")
+    return file_content + b"\n"
 
 
 def _narrate_correct_run(config: RunConfig) -> Story:
@@ -180,9 +180,9 @@ def _compute_checksum(content: dict[str, Any]) -> int:
 
 def _read_stored_run(path: Path) -> tuple[list[Any], Story]:
     """Return the key of the run in a stored file, and its story. Raises `UsageError`."""
-    encoded = read_bytes(path, "captioned run")
+    file_content = read_bytes(path, "captioned run")
     with contextlib.suppress(*DAMAGE_ERRORS):
-        content = json.loads(encoded)
+        content = json.loads(file_content)
         if content.pop("format") > FORMAT_VERSION:
             raise UsageError(f"{path} is from a newer release: update the framework to watch it")
         stored_checksum = content.pop("checksum")

@@ -94,7 +94,7 @@ class _ClockCache(NamedTuple):
     """The logical clocks of the first events, and an iterator that computes the following ones."""
 
     clocks: list[Any]
-    remaining: Iterator[Any]
+    later_clocks: Iterator[Any]
 
 
 def find_lane_order(partitions: Sequence[Span], row: int) -> tuple[int, ...]:
@@ -252,16 +252,16 @@ class EventIndex:
 
         start = row
         if self.partitions and self.partitions[-1].end is None:
-            current = self.partitions[-1]
-            if partition == current.partition:
+            open_span = self.partitions[-1]
+            if partition == open_span.partition:
                 return
-            first_change = self.rows[current.start]
+            first_change = self.rows[open_span.start]
             if first_change.step == event.step and first_change.time == event.time:
                 # Changes that are made at the same time count as one.
                 self.partitions.pop()
-                start = current.start
+                start = open_span.start
             else:
-                current.end = row
+                open_span.end = row
         if partition:
             self._begin_partition(partition, start)
 
@@ -288,19 +288,19 @@ class EventIndex:
         A device at either end of a message takes over the lane of the device that was involved
         least recently. No other lane moves.
         """
-        unfolded = self.unfolded_devices[-1]
+        unfolded_devices = self.unfolded_devices[-1]
         folding_order = self._folding_orders[-1]
         if event.kind in MESSAGE_STEP_KINDS and self.is_crowd:
-            involved = self._list_involved_devices(row, event)
-            uninvolved = [device for device in folding_order if device not in involved]
-            lanes = list(unfolded)
-            for device in involved:
+            involved_devices = self._list_involved_devices(row, event)
+            other_devices = [device for device in folding_order if device not in involved_devices]
+            lanes = list(unfolded_devices)
+            for device in involved_devices:
                 if device not in lanes:
-                    folded_device = uninvolved.pop(0)
+                    folded_device = other_devices.pop(0)
                     lanes[lanes.index(folded_device)] = device
-            unfolded = tuple(lanes)
-            folding_order = (*uninvolved, *involved)
-        self.unfolded_devices.append(unfolded)
+            unfolded_devices = tuple(lanes)
+            folding_order = (*other_devices, *involved_devices)
+        self.unfolded_devices.append(unfolded_devices)
         self._folding_orders.append(folding_order)
 
     def _list_involved_devices(self, row: int, event: EventRow) -> list[int]:
@@ -408,8 +408,8 @@ class EventIndex:
         """Return the spans of devices that overlap a range of rows, which includes both ends."""
         start_index = bisect_left(self.spans, first_row, key=_get_start)
         end_index = bisect_right(self.spans, last_row, key=_get_start)
-        already_open = list(self._open_spans[first_row])
-        return already_open + self.spans[start_index:end_index]
+        open_spans = list(self._open_spans[first_row])
+        return open_spans + self.spans[start_index:end_index]
 
     def iter_arrows_in_transit(self, count: int) -> Iterator[Arrow]:
         """Yield the arrows that are in transit after the first `count` events, newest first."""
@@ -430,11 +430,11 @@ class EventIndex:
         if kind not in self._clock_caches:
             # Unlike an iterator over the list, this one can go on after more events are added.
             events = (self.rows[index] for index in itertools.count())
-            remaining = _CLOCK_GENERATORS[kind](events, self.find_send_row)
-            self._clock_caches[kind] = _ClockCache([], remaining)
+            later_clocks = _CLOCK_GENERATORS[kind](events, self.find_send_row)
+            self._clock_caches[kind] = _ClockCache([], later_clocks)
         cache = self._clock_caches[kind]
         while len(cache.clocks) <= row:
-            cache.clocks.append(next(cache.remaining))
+            cache.clocks.append(next(cache.later_clocks))
         return cache.clocks[row]
 
 

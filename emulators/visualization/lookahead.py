@@ -343,11 +343,11 @@ def _iter_turn_backward(trace: Trace, skip: int) -> Iterator[Event]:
     """
     events = (trace[index] for index in reversed(range(len(trace))))
     step_events = (event for event in events if is_step_event(event))
-    latest = None
+    latest_event = None
     for event in islice(step_events, skip, None):
-        if latest is None:
-            latest = event
-        elif event.device != latest.device or event.time != latest.time:
+        if latest_event is None:
+            latest_event = event
+        elif event.device != latest_event.device or event.time != latest_event.time:
             return
         yield event
 

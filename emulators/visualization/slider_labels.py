@@ -38,15 +38,15 @@ def place_slider_labels(
     The requests are tried in order, and one that does not fit is skipped. A later request for the
     same item replaces the earlier one, so a short text can be followed by a longer one.
     """
-    accepted: dict[int, SliderLabel] = {}
+    accepted_labels: dict[int, SliderLabel] = {}
     layout: list[SliderLabel] = []
     for request in requests:
         label = request._replace(width=measure_text(request.text))
-        trial = accepted | {label.number: label}
-        trial_layout = _spread_labels(trial.values(), slider_width)
+        trial_labels = accepted_labels | {label.number: label}
+        trial_layout = _spread_labels(trial_labels.values(), slider_width)
         fits_on_slider = trial_layout[0].left >= 0
         if fits_on_slider and all(_is_near_item(other, max_distance) for other in trial_layout):
-            accepted = trial
+            accepted_labels = trial_labels
             layout = trial_layout
     return layout
 

@@ -140,8 +140,8 @@ class Annotator:
         """Write each operation into its bar, and return the bars that are too small for that."""
         unlabeled_bars = []
         for bar in self._bars:
-            has_fit = self._label_bar_inside(bar)
-            if not has_fit:
+            fits_inside = self._label_bar_inside(bar)
+            if not fits_inside:
                 unlabeled_bars.append(bar)
         return unlabeled_bars
 

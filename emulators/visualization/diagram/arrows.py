@@ -80,8 +80,10 @@ def lay_out_arrows(visible: VisibleEvents) -> list[ArrowLine]:
     arrow_by_start = {arrow.start: arrow for arrow in visible.history.find_arrows(visible.rows)}
     if visible.rows and not grid.is_fitted and not grid.axis.is_dense:
         in_transit = visible.history.iter_arrows_in_transit(grid.axis.row_count)
-        overdue = (arrow for arrow in in_transit if grid.row_to_x(arrow.start) < grid.axis.left)
-        for arrow in islice(overdue, _MAX_OVERDUE_ARROWS):
+        overdue_arrows = (
+            arrow for arrow in in_transit if grid.row_to_x(arrow.start) < grid.axis.left
+        )
+        for arrow in islice(overdue_arrows, _MAX_OVERDUE_ARROWS):
             arrow_by_start[arrow.start] = arrow
 
     weights = _assign_weights(visible)

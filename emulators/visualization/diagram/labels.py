@@ -114,8 +114,10 @@ class LabelPlacer:
         cost = math.inf if placement is None else placement.cost
         if label.anchor is not None and cost >= COST_OF_NEEDLESS_TRUNCATION:
             anywhere = place_anywhere(label.anchor, self.area)
-            relaxed = label._replace(places=anywhere, max_cost=cost, max_covering_cost=math.inf)
-            distant_placement = self._find_cheapest(relaxed)
+            relaxed_label = label._replace(
+                places=anywhere, max_cost=cost, max_covering_cost=math.inf
+            )
+            distant_placement = self._find_cheapest(relaxed_label)
             if distant_placement is not None:
                 placement = distant_placement
                 self._draw_leader(placement.box, label.anchor, label.style)
@@ -156,7 +158,7 @@ class LabelPlacer:
         wrappings = list_wrappings(label.text, self.area.width - 2 * _PADDING, label.style.bold)
         if label.style.is_one_line:
             wrappings = wrappings[:1]
-        best = None
+        best_placement = None
         max_cost = label.max_cost
         for wrapping in wrappings:
             _, height = _measure_label(wrapping)
@@ -165,9 +167,9 @@ class LabelPlacer:
             candidates = self._list_candidates(wrapping, label.places, max_cost)
             placement = self._choose_candidate(candidates, wrapping, label, max_cost)
             if placement is not None:
-                best = placement
+                best_placement = placement
                 max_cost = placement.cost
-        return best
+        return best_placement
 
     def _list_candidates(
         self, wrapping: Wrapping, find_places: PlaceFinder, max_cost: float
@@ -205,7 +207,7 @@ class LabelPlacer:
         nearby_boxes = _find_nearby_boxes(self.occupied_boxes, surroundings, label.container)
         nearby_obstacles = None  # Often no candidate is free, so these are looked up lazily.
 
-        best = None
+        best_placement = None
         for x, y, cost in candidates:
             edges = (x, y, x + width, y + height)
             if cost >= max_cost - _COST_TOLERANCE or _overlaps_any(edges, nearby_boxes):
@@ -220,9 +222,11 @@ class LabelPlacer:
             total_cost = cost + covering_cost
             is_cheaper = total_cost < max_cost - _COST_TOLERANCE
             if is_cheaper and covering_cost <= label.max_covering_cost + _COST_TOLERANCE:
-                best = _Placement(box, wrapping.lines, total_cost, bool(covered_obstacles))
+                best_placement = _Placement(
+                    box, wrapping.lines, total_cost, bool(covered_obstacles)
+                )
                 max_cost = total_cost
-        return best
+        return best_placement
 
 
 def _measure_label(wrapping: Wrapping) -> tuple[float, float]:

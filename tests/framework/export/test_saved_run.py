@@ -147,5 +147,6 @@ def test_the_terminal_sets_bookmarks_and_saves_them(run, tmp_path, monkeypatch):
 def test_labels_that_would_overlap_stand_side_by_side_and_the_last_wishes_go_without():
     wishes = [SliderLabel(number, 50, "x" * 30) for number in range(4)]
     assert [
-        round(label.left) for label in place_slider_labels(wishes, len, room=100, reach=50)
+        round(label.left)
+        for label in place_slider_labels(wishes, len, slider_width=100, max_distance=50)
     ] == [5, 35, 65]

@@ -26,10 +26,10 @@ from tests.framework.visualization.diagrams import (
     REGISTER,
     TALK,
     aligned,
+    build_relation_lookup,
     drawn,
     failing,
     history_of,
-    relation_to,
     relay,
     story,
     talk,
@@ -44,7 +44,7 @@ def test_the_page_and_the_window_know_the_same_causal_past():
     history = history_of(TALK)
     events = [event for event in TALK.rows if TALK.pasts[event.row]]
     for later in events:
-        relation = relation_to(history, later.row)
+        relation = build_relation_lookup(history, later.row)
         known = list(TALK.pasts[later.row])
         known[later.device] = later.row - 1
         past = [event.row for event in events if event.row <= known[event.device]]

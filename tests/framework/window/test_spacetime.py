@@ -13,7 +13,7 @@ from emulators.events.causality import concurrent, happened_before, lamport_cloc
 from emulators.runs.run import prepared
 from emulators.scenarios.network import Network
 from tests.framework.visualization.diagram_defects import defects
-from tests.framework.visualization.diagrams import CONFLICT, relation_to
+from tests.framework.visualization.diagrams import CONFLICT, build_relation_lookup
 from tests.framework.window.pictures import compare, set_font
 from tests.framework.window.walking import TALK, sending, settled
 
@@ -51,7 +51,7 @@ def painted(shown):
 
 
 def relations(shown):
-    relation = relation_to(shown.session.history, shown.session.selected_row)
+    relation = build_relation_lookup(shown.session.history, shown.session.selected_row)
     return {row: relation(row) if relation else "" for row in painted(shown).points}
 
 
