@@ -1,17 +1,19 @@
-"""Drawings: lists of plain shapes, which every painter can paint.
+"""The primitive shapes that all diagrams consist of, and an estimate of the width of a text.
 
-Lengths are in em, the size of the usual letters; y grows downwards. player/src/drawing.ts has the
-same shapes.
+The window, the HTML player and the SVG export each paint these shapes in their own way.
+player/src/drawing.ts declares the same fields. Lengths are in em, the usual font size, and y grows
+downward.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import lru_cache
 from unicodedata import east_asian_width
 
 from msgspec import Struct
 
-_LETTERS = {
+_CHARACTERS_BY_WIDTH = {
     0.28: "'ijl",
     0.32: " ,.IJ·",
     0.36: "/:;\\f|",
@@ -31,21 +33,34 @@ _LETTERS = {
     0.96: "%",
     1.00: "@Wm…",
 }
-_WIDTHS = {letter: width for width, letters in _LETTERS.items() for letter in letters}
-"""Of a wide type, so that a text fits in any usual one."""
-_BOLD = 1.14
+"""The widths are those of a wide font, so that a text fits in any common one."""
+_CHARACTER_WIDTHS = {
+    character: width
+    for width, characters in _CHARACTERS_BY_WIDTH.items()
+    for character in characters
+}
+_EAST_ASIAN_WIDTH = 1.1
+_DEFAULT_CHARACTER_WIDTH = 0.75
+_BOLD_FACTOR = 1.14
+_DEFAULT_LINE_WIDTH = 0.1
 
 
 class Shape(Struct, frozen=True, gc=False):
-    """A shape of some `kind`, with the numbers `at` that it needs.
+    """A primitive shape. The names of the fields are also keys in the JSON for the player.
 
-    A box has x, y, width, height and the radius of its corners; a disc its center and radius; a
-    line and a polygon their points; a curve its start, control point and end; a text the x of its
-    `anchor` (start, middle or end) and the y of its middle.
-    `ink` is the color of a text or an outline, and `fill` that of the inside: a color of the theme
-    such as ``muted`` or ``on_color``, ``device 3``, ``#rrggbb``, or none.
-    `dash` is ``dashed``, ``dotted`` or none. A box with a `text` is not seen: it is the area in
-    which a click means the mark of that name.
+    The meaning of the numbers in `at` depends on the `kind`:
+
+    - ``box``: x, y, width, height, and the radius of the corners
+    - ``disc``: the center and the radius
+    - ``line`` and ``polygon``: the points
+    - ``curve``: the start, the control point and the end
+    - ``text``: the x of its `anchor` (``start``, ``middle`` or ``end``), and the y of its middle
+
+    `ink` is the color of a text or an outline, and `fill` is that of the inside. A color is empty,
+    ``#rrggbb``, or a name in the theme such as ``muted``, ``on_color`` or ``device 3``. `size` is
+    the font size, `width` is that of the line, and `dash` is ``dashed``, ``dotted`` or empty.
+
+    A box with a `text` is invisible. It is the area in which a click selects the mark of that name.
     """
 
     kind: str
@@ -56,16 +71,46 @@ class Shape(Struct, frozen=True, gc=False):
     bold: bool = False
     anchor: str = "start"
     size: float = 1.0
-    width: float = 0.1
+    width: float = _DEFAULT_LINE_WIDTH
     dash: str = ""
     opacity: float = 1.0
 
 
+def make_box(
+    bounds: Sequence[float],
+    *,
+    corner_radius: float,
+    ink: str = "",
+    fill: str = "",
+    line_width: float = _DEFAULT_LINE_WIDTH,
+    opacity: float = 1.0,
+) -> Shape:
+    """Return a rectangle with rounded corners. `bounds` are its x, y, width and height."""
+    return Shape("box", (*bounds, corner_radius), ink, fill, width=line_width, opacity=opacity)
+
+
+def make_centered_text(
+    text: str, x: float, y: float, *, ink: str = "", bold: bool = False, size: float = 1.0
+) -> Shape:
+    """Return a text whose center is at `x` and `y`."""
+    return Shape("text", (x, y), ink, text=text, bold=bold, anchor="middle", size=size)
+
+
+def get_device_color(index: int | None) -> str:
+    """Return the name under which the theme knows the color of a device."""
+    return f"device {index}"
+
+
 @lru_cache(maxsize=4096)
 def measure_text(text: str, bold: bool = False) -> float:
-    """Return how wide a text of size 1 is at most."""
-    widths = (
-        _WIDTHS.get(letter) or (1.1 if east_asian_width(letter) in "WF" else 0.75)
-        for letter in text
-    )
-    return sum(widths) * (_BOLD if bold else 1.0)
+    """Return an upper bound for the width of a text in em, without asking a real font."""
+    width = sum(_measure_character(character) for character in text)
+    scale = _BOLD_FACTOR if bold else 1.0
+    return width * scale
+
+
+def _measure_character(character: str) -> float:
+    if character in _CHARACTER_WIDTHS:
+        return _CHARACTER_WIDTHS[character]
+    is_full_width = east_asian_width(character) in ("W", "F")
+    return _EAST_ASIAN_WIDTH if is_full_width else _DEFAULT_CHARACTER_WIDTH

@@ -1,11 +1,12 @@
-"""Search for marks in the coming steps: conditions that are a word, such as ``leader``.
+"""Finds the next step that changes a mark, for a condition that is one word, such as ``leader``.
 
-A step shows a device as it is when it next stops, so these are read from a copy of the run.
+A step shows a device as it is when it next stops. The real run has not come that far yet, so the
+search reads the steps of a copy that runs ahead.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import closing
 
 from emulators.base.usage_error import UsageError, closest_match
@@ -15,68 +16,92 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.visualization.description import EventRow, Mark, Step
 from emulators.visualization.lookahead import Lookahead
 
-_MOST_STEPS = 3000
-"""Steps in which a mark is sought, since a live run may have no end."""
+_MAX_STEPS = 3000
+"""The search gives up after this many steps, because a live run may never end."""
 _KEY_MOMENT = "key moment"
-_MEANINGS = {"role": "a device becomes {}", "holds": "a device acquires “{}”"}
-
-
-def _word(mark: Mark) -> str:
-    return mark.text if mark.kind == "role" else mark.name
 
 
 def find_changed_marks(step: Step) -> dict[str, str]:
-    """Return the words of the roles and marks that a step changes, each with what it means."""
-    words = {
-        _word(mark).lower(): _MEANINGS.get(mark.kind, "“{}” changes at a device").format(
-            _word(mark)
-        )
-        for device in step.devices
-        for mark in device.marks
-        if mark.changed
-    }
+    """Return the search words for the marks that a step changes, each with an explanation."""
+    explanations = {}
+    for device in step.devices:
+        for mark in device.marks:
+            if mark.changed:
+                explanations[_get_search_word(mark)] = _explain_change(mark)
     if step.key_moment is not None and step.key_moment.step == step.number:
-        words[_KEY_MOMENT] = "the next key moment of the lecture"
-    return words
+        explanations[_KEY_MOMENT] = "the next key moment of the lecture"
+    return explanations
+
+
+def _get_search_word(mark: Mark) -> str:
+    """Return what a user types to search for a mark: the role itself, or else the mark's name."""
+    word = mark.text if mark.kind == "role" else mark.name
+    return word.lower()
+
+
+def _explain_change(mark: Mark) -> str:
+    if mark.kind == "role":
+        return f"a device becomes {mark.text}"
+    if mark.kind == "holds":
+        return f"a device acquires “{mark.name}”"
+    return f"“{mark.name}” changes at a device"
 
 
 def iter_coming_steps(
     config: RunConfig, stepper: Stepper
 ) -> Iterator[tuple[Step, Sequence[EventRow]]]:
-    """Yield the steps after the present one, each with the events so far. The run stays."""
+    """Yield each step after the current one, with the events so far, without advancing the run."""
+    first_number = stepper.position + 1
     with closing(Lookahead()) as lookahead:
-        for number in range(stepper.position + 1, stepper.position + 1 + _MOST_STEPS):
+        for number in range(first_number, first_number + _MAX_STEPS):
             step = lookahead.describe_step(config, stepper, number, hurried=True)
-            if step.number < number:
+            has_ended = step.number < number
+            if has_ended:
                 return
             yield step, lookahead.rows
 
 
 def seek_mark(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | None]:
-    """Yield None for each step that is passed, then the number of the first that changes a mark.
+    """Search for the next step that changes the mark `word`, and yield that step's number last.
 
-    Raises `UsageError` if there is none.
+    None is yielded for each step before it, so that the caller can show progress or cancel.
+    Raises `UsageError` if there is no such step.
     """
-    seen: dict[str, str] = {}
-    known: set[str] = set()
-    count = 0
+    changing_words: dict[str, str] = {}
+    known_words: set[str] = set()
+    step_count = 0
     for step, rows in iter_coming_steps(config, stepper):
-        seen |= find_changed_marks(step)
-        if word in seen:
+        changing_words |= find_changed_marks(step)
+        if word in changing_words:
             yield step.number
             return
-        known |= {_word(mark).lower() for device in step.devices for mark in device.marks}
-        known |= {rows[step.event].type} if step.event >= 0 else set()
-        count += 1
+        for device in step.devices:
+            known_words.update(_get_search_word(mark) for mark in device.marks)
+        if step.event >= 0:
+            known_words.add(rows[step.event].type)
+        step_count += 1
         yield None
-    reach = f"in the next {count:,} steps" if count == _MOST_STEPS else "from here on"
+
+    scope = f"in the next {step_count:,} steps" if step_count == _MAX_STEPS else "from here on"
     if word == _KEY_MOMENT:
-        raise UsageError(f"there is no key moment {reach}")
-    words = [other for other in seen if parse_mark_name(other)]
-    if word in known:
-        advice = "it does not change"
-    elif hint := closest_match(word, [*known, "failure", *CONDITION_NAMES], 0.75):
-        advice = f"did you mean {hint}?"
-    else:
-        advice = f"try {', '.join(words)}" if words else f"write a condition, {CONDITION_EXAMPLES}"
-    raise UsageError(f"no device gets a role or annotation {word!r} {reach}; {advice}")
+        raise UsageError(f"there is no key moment {scope}")
+    advice = _advise_on_failed_search(word, known_words, changing_words)
+    raise UsageError(f"no device gets a role or annotation {word!r} {scope}; {advice}")
+
+
+def _advise_on_failed_search(
+    word: str, known_words: Collection[str], changing_words: Iterable[str]
+) -> str:
+    """Say why the search for a word has found nothing, or what to search for instead.
+
+    `known_words` are all marks and message types that the search has seen, and `changing_words`
+    are the marks that have changed.
+    """
+    if word in known_words:
+        return "it does not change"
+    if suggestion := closest_match(word, [*known_words, "failure", *CONDITION_NAMES], cutoff=0.75):
+        return f"did you mean {suggestion}?"
+    alternatives = [candidate for candidate in changing_words if parse_mark_name(candidate)]
+    if alternatives:
+        return f"try {', '.join(alternatives)}"
+    return f"write a condition, {CONDITION_EXAMPLES}"

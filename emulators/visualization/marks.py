@@ -1,8 +1,13 @@
-"""Marks: what ``appearance()`` or a declaration says about a device, checked and compared."""
+"""Marks are the annotations of a device or a message, such as its role, its term or its log.
+
+They come from the dictionary that ``appearance()`` or a lecture's declaration returns. This module
+checks that dictionary and turns it into `Mark` values, finds out what a step has changed in them,
+and describes them in words. `network/mark_tiles.py` draws them.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from msgspec.structs import replace
@@ -11,14 +16,16 @@ from emulators.base.usage_error import closest_match
 from emulators.events.value_text import format_phrase
 from emulators.visualization.description import Cell, Mark
 
-KINDS = ("role", "holds", "values", "dots", "pips", "cells", "points")
+MARK_KINDS = ("role", "holds", "values", "dots", "pips", "cells", "points")
 STYLE_KEYS = ("text", "color", "shape", "name")
-"""Keys of an appearance that are no marks."""
+"""The keys of an appearance that are not marks, but change how the device itself looks."""
 NO_VALUE = "–"
-MOST_MARKS = 24
-MOST_CELLS = 200
-"""Of more cells the first ones are only counted."""
-_MOST_ITEMS = 12
+MAX_MARKS = 24
+MAX_CELLS = 200
+"""A mark keeps only its last cells, and counts the earlier ones."""
+_MAX_LISTED_ITEMS = 12
+_KINDS_WITH_DEVICES = ("dots", "points")
+"""The kinds of marks whose `numbers` are the indices of devices."""
 _EXAMPLES = {
     "holds": '["token"]',
     "values": '{"term": 4}',
@@ -29,175 +36,289 @@ _EXAMPLES = {
 }
 
 
-class WrongMark(ValueError):
-    """Raised for an appearance that is not in the form of marks; the text says how it should be."""
+class InvalidMarkError(ValueError):
+    """An appearance is malformed. The message tells its author what it should look like."""
 
 
 def parse_marks(appearance: object, devices: int | None = None) -> tuple[Mark, ...]:
-    """Return the marks of an appearance among so many devices, in its order. Raises `WrongMark`."""
+    """Return the marks in the result of ``appearance()``, or raise `InvalidMarkError`.
+
+    `devices` is the number of devices in the run. If it is given, marks must not name others.
+    """
     if not isinstance(appearance, Mapping):
-        raise WrongMark('it must return a dictionary, such as {"role": "leader"}')
+        raise InvalidMarkError('it must return a dictionary, such as {"role": "leader"}')
     marks: list[Mark] = []
-    for kind, said in appearance.items():
-        if kind not in KINDS:
-            known = (*KINDS, *STYLE_KEYS, "bold")
-            if kind not in known and (meant := closest_match(str(kind), KINDS)):
-                raise WrongMark(f'there is no key "{kind}"; did you mean "{meant}"?')
-        elif said is not None:
+    for key, value in appearance.items():
+        if key not in MARK_KINDS:
+            _reject_misspelled_key(key)
+        elif value is not None:
             try:
-                marks += _marks(kind, said, bool(appearance.get("bold")))
+                marks += _parse_entry(key, value, bold=bool(appearance.get("bold")))
             except (TypeError, ValueError, AttributeError):
-                raise WrongMark(f'"{kind}" must look like {_EXAMPLES[kind]}') from None
+                raise InvalidMarkError(f'"{key}" must look like {_EXAMPLES[key]}') from None
+    if devices is not None:
+        _reject_unknown_devices(marks, devices)
+    return tuple(marks[:MAX_MARKS])
+
+
+def _reject_misspelled_key(key: object) -> None:
+    """Raise an error if an unknown key resembles a kind of mark. Other keys are ignored."""
+    if key in STYLE_KEYS or key == "bold":
+        return
+    if suggestion := closest_match(str(key), MARK_KINDS):
+        raise InvalidMarkError(f'there is no key "{key}"; did you mean "{suggestion}"?')
+
+
+def _reject_unknown_devices(marks: Iterable[Mark], device_count: int) -> None:
     for mark in marks:
-        last = max(mark.numbers, default=0)
-        if devices is not None and mark.kind in ("dots", "points") and last >= devices:
-            raise WrongMark(f'"{mark.name}" names device {last}, which does not exist')
-    return tuple(marks[:MOST_MARKS])
+        highest_index = max(mark.numbers, default=0)
+        if mark.kind in _KINDS_WITH_DEVICES and highest_index >= device_count:
+            raise InvalidMarkError(
+                f'"{mark.name}" names device {highest_index}, which does not exist'
+            )
 
 
-def _marks(kind: str, said: Any, bold: bool) -> Iterator[Mark]:
+def _parse_entry(kind: str, entry: Any, bold: bool) -> list[Mark]:
+    """Return the marks in one entry of an appearance, such as ``"values": {"term": 4}``."""
     if kind == "role":
-        if said != "":
-            yield Mark(kind, kind, format_mark_value(said), bold=bold)
-    elif kind == "holds":
-        yield from (Mark(kind, format_mark_value(name)) for name in _several(said))
+        return [Mark("role", "role", format_mark_value(entry), bold=bold)] if entry != "" else []
+    if kind == "holds":
+        return [Mark("holds", format_mark_value(name)) for name in _to_list(entry)]
+    parse = _PARSERS[kind]
+    return [parse(format_mark_value(name), value) for name, value in entry.items()]
+
+
+def _parse_value(name: str, value: Any) -> Mark:
+    return Mark("values", name, format_mark_value(value))
+
+
+def _parse_dots(name: str, devices: Any) -> Mark:
+    indices = sorted(_parse_device_indices(devices))
+    return Mark("dots", name, numbers=tuple(indices))
+
+
+def _parse_pointers(name: str, targets: Any) -> Mark:
+    return Mark("points", name, numbers=_parse_device_indices(targets))
+
+
+def _parse_pips(name: str, progress: Any) -> Mark:
+    """Parse a pair such as ``(2, 5)``, which means "2 of 5"."""
+    count, total = (int(number) for number in progress)
+    if count < 0 or total < 0:
+        raise ValueError
+    return Mark("pips", name, numbers=(count, total))
+
+
+def _parse_cells(name: str, value: Any) -> Mark:
+    """Parse a collection of entries, or a pair of the entries and how many of them are final."""
+    if _has_final_count(value):
+        collection, final_count = value
     else:
-        yield from (_READERS[kind](format_mark_value(name), value) for name, value in said.items())
+        collection, final_count = value, None
+    # Each character of a string is an entry of its own.
+    entries = list(collection) if isinstance(collection, str) else _to_list(collection)
+    cells = tuple(_parse_cell(entry) for entry in entries[-MAX_CELLS:])
+    mark = Mark(
+        "cells",
+        name,
+        cells=cells,
+        skipped=len(entries) - len(cells),
+        is_set=isinstance(value, (set, frozenset)),
+    )
+    if final_count is None:
+        return mark
+    final_count = min(max(final_count, 0), len(entries))
+    return replace(mark, numbers=(final_count,))
+
+
+def _has_final_count(value: object) -> bool:
+    """Return whether a value has the form ``(entries, number of final entries)``."""
+    if not isinstance(value, tuple) or len(value) != 2:
+        return False
+    entries, final_count = value
+    return isinstance(entries, Iterable) and type(final_count) is int
+
+
+def _parse_cell(entry: object) -> Cell:
+    """Return the cell for an entry. A plain pair is a text with a caption."""
+    if type(entry) is tuple and len(entry) == 2:
+        text, caption = entry
+        return Cell(format_mark_value(text), format_mark_value(caption))
+    return Cell(format_mark_value(entry))
+
+
+_PARSERS: dict[str, Callable[[str, Any], Mark]] = {
+    "values": _parse_value,
+    "dots": _parse_dots,
+    "pips": _parse_pips,
+    "cells": _parse_cells,
+    "points": _parse_pointers,
+}
+
+
+def _parse_device_indices(value: Any) -> tuple[int, ...]:
+    """Return the distinct devices in an index or a collection of them. Negative ones mean none."""
+    items = _to_list(value)
+    are_indices = all(isinstance(item, int) and not isinstance(item, bool) for item in items)
+    if isinstance(value, Mapping) or not are_indices:
+        raise TypeError
+    distinct_indices = dict.fromkeys(int(item) for item in items)
+    return tuple(index for index in distinct_indices if index >= 0)
+
+
+def _to_list(value: Any) -> list[Any]:
+    """Return the items of a collection, a list with a single value, or an empty list for None.
+
+    A set is sorted, so that its order is the same in every run.
+    """
+    if value is None:
+        return []
+    if isinstance(value, (set, frozenset)):
+        return sorted(value, key=_make_sort_key)
+    if isinstance(value, str) or not isinstance(value, Iterable):
+        return [value]
+    return list(value)
+
+
+def _make_sort_key(value: object) -> tuple[int, str]:
+    """Return a key that sorts values of any type by their text, with ``9`` before ``10``."""
+    text = format_mark_value(value)
+    return len(text), text
 
 
 def format_mark_value(value: object) -> str:
-    """Return a value as a short text in one line."""
+    """Return a value as a short text of one line. None becomes a dash."""
     if value is None:
         return NO_VALUE
     return format_phrase(value)
 
 
-def _several(said: Any) -> list[Any]:
-    """Return the things of a collection, those of a set in order; or the one thing."""
-    if said is None:
-        return []
-    if isinstance(said, (set, frozenset)):
-        return sorted(
-            said, key=lambda thing: (len(format_mark_value(thing)), format_mark_value(thing))
-        )
-    return [said] if isinstance(said, str) or not isinstance(said, Iterable) else list(said)
+def count_cells(mark: Mark) -> int:
+    """Return the length of a log or queue, including the early cells that its mark has skipped."""
+    return mark.skipped + len(mark.cells)
 
 
-def _devices(said: Any) -> tuple[int, ...]:
-    found = _several(said)
-    if isinstance(said, Mapping) or any(
-        isinstance(index, bool) or not isinstance(index, int) for index in found
-    ):
-        raise TypeError
-    return tuple(index for index in dict.fromkeys(map(int, found)) if index >= 0)
+def is_log(mark: Mark) -> bool:
+    """Return whether a mark is a log, whose cells can become final, unlike those of a queue."""
+    return mark.kind == "cells" and bool(mark.numbers)
 
 
-def _pips(name: str, said: Any) -> Mark:
-    count, wanted = map(int, said)
-    if min(count, wanted) < 0:
-        raise ValueError
-    return Mark("pips", name, numbers=(count, wanted))
+def count_final_cells(mark: Mark) -> int:
+    """Return how many cells at the start of a log are final. In a queue or a set, none is."""
+    return mark.numbers[0] if is_log(mark) else 0
 
 
-def _cells(name: str, said: Any) -> Mark:
-    has_final = isinstance(said, tuple) and len(said) == 2 and isinstance(said[0], Iterable)
-    has_final = has_final and type(said[1]) is int
-    entries = said[0] if has_final else said
-    entries = list(entries) if isinstance(entries, str) else _several(entries)
-    cells = tuple(
-        Cell(format_mark_value(entry[0]), format_mark_value(entry[1]))
-        if type(entry) is tuple and len(entry) == 2
-        else Cell(format_mark_value(entry))
-        for entry in entries[-MOST_CELLS:]
-    )
-    final = (min(max(said[1], 0), len(entries)),) if has_final else ()
-    skipped, is_set = len(entries) - len(cells), isinstance(said, (set, frozenset))
-    return Mark("cells", name, numbers=final, cells=cells, skipped=skipped, is_set=is_set)
-
-
-_READERS: dict[str, Callable[[str, Any], Mark]] = {
-    "values": lambda name, said: Mark("values", name, format_mark_value(said)),
-    "dots": lambda name, said: Mark("dots", name, numbers=tuple(sorted(_devices(said)))),
-    "pips": _pips,
-    "cells": _cells,
-    "points": lambda name, said: Mark("points", name, numbers=_devices(said)),
-}
+def has_held_item(marks: Iterable[Mark]) -> bool:
+    """Return whether the marks say that a device or message holds something, such as a token."""
+    return any(mark.kind == "holds" for mark in marks)
 
 
 def describe_mark_value(mark: Mark) -> str:
-    """Return what a mark shows, without its name, such as ``2 of 5``."""
+    """Return what a mark shows, without its name, such as ``2 of 5`` or ``{0, 2}``."""
     if mark.kind == "pips":
-        return "{} of {}".format(*mark.numbers)
+        count, total = mark.numbers
+        return f"{count} of {total}"
     if mark.kind == "dots":
-        return f"{{{_some([*map(str, mark.numbers)])}}}"
+        return "{" + _join_last_items(mark.numbers) + "}"
     if mark.kind == "points":
-        return f"→ {_some([*map(str, mark.numbers)])}" if mark.numbers else NO_VALUE
+        return f"→ {_join_last_items(mark.numbers)}" if mark.numbers else NO_VALUE
     if mark.kind == "cells":
-        cells = [
-            f"{cell.text} ({cell.caption})" if cell.caption else cell.text for cell in mark.cells
-        ]
-        final = f", {mark.numbers[0]} {mark.final}" if mark.numbers else ""
-        return f"[{_some(cells, mark.skipped)}]{final}"
-    return "held" if mark.kind == "holds" else mark.text
+        return _describe_cells(mark)
+    if mark.kind == "holds":
+        return "held"
+    return mark.text
 
 
-def _some(items: Sequence[str], skipped: int = 0) -> str:
-    """Return the last items; the others are counted."""
-    others = skipped + max(0, len(items) - _MOST_ITEMS)
-    return ", ".join([f"{others} more"] * bool(others) + [*items[-_MOST_ITEMS:]])
+def _describe_cells(mark: Mark) -> str:
+    """Return a text such as ``[A (term 1), B (term 2)], 1 committed``."""
+    entries = [
+        f"{cell.text} ({cell.caption})" if cell.caption else cell.text for cell in mark.cells
+    ]
+    text = f"[{_join_last_items(entries, mark.skipped)}]"
+    if is_log(mark):
+        text += f", {count_final_cells(mark)} {mark.final}"
+    return text
+
+
+def _join_last_items(items: Sequence[object], skipped_count: int = 0) -> str:
+    """Join the last items with commas, after a count of the earlier ones: ``5 more, F, G``."""
+    texts = [str(item) for item in items[-_MAX_LISTED_ITEMS:]]
+    omitted_count = skipped_count + len(items) - len(texts)
+    if omitted_count:
+        texts.insert(0, f"{omitted_count} more")
+    return ", ".join(texts)
 
 
 def merge_marks(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
-    """Return the marks of a declaration and a device's own, which replace those of their names."""
-    return tuple({(mark.kind, mark.name): mark for mark in (*declared, *own)}.values())
+    """Combine the marks that a lecture has `declared` with a device's `own` ones.
+
+    If two marks have the same kind and name, the device's wins.
+    """
+    marks_by_key = {(mark.kind, mark.name): mark for mark in (*declared, *own)}
+    return tuple(marks_by_key.values())
 
 
 def flag_changes(before: Iterable[Mark], now: Iterable[Mark]) -> tuple[Mark, ...]:
-    """Return marks with what has changed in them since an earlier moment."""
-    known = {(mark.kind, mark.name): mark for mark in before}
-    return tuple(_compared(known.get((mark.kind, mark.name)), mark) for mark in now)
+    """Return the marks in `now`, each with a record of how it differs from the one in `before`."""
+    old_marks = {(mark.kind, mark.name): mark for mark in before}
+    return tuple(_flag_change(old_marks.get((mark.kind, mark.name)), mark) for mark in now)
 
 
-def _compared(before: Mark | None, mark: Mark) -> Mark:
-    if before == mark:
+def _flag_change(old_mark: Mark | None, mark: Mark) -> Mark:
+    """Return a mark with its fields `changed` and `new` set, if it differs from the old one."""
+    if old_mark == mark:
         return mark
-    before = before or Mark(mark.kind, mark.name)
-    new: Iterable[int] = ()
-    if mark.kind in ("dots", "points"):
-        new = (index for index in mark.numbers if index not in before.numbers)
-    elif mark.kind == "cells" and mark.numbers and not mark.is_set:
-        return _compared_log(before, mark)
-    elif mark.kind == "cells":
-        new = _new_cells(before, mark)
-    return replace(mark, changed=True, new=tuple(new))
+    if old_mark is None:
+        old_mark = Mark(mark.kind, mark.name)
+    if mark.kind in _KINDS_WITH_DEVICES:
+        new_devices = tuple(index for index in mark.numbers if index not in old_mark.numbers)
+        return replace(mark, changed=True, new=new_devices)
+    if is_log(mark) and not mark.is_set:
+        return _flag_log_changes(old_mark, mark)
+    if mark.kind == "cells":
+        return replace(mark, changed=True, new=tuple(_find_new_cells(old_mark, mark)))
+    return replace(mark, changed=True, new=())
 
 
-def _compared_log(before: Mark, mark: Mark) -> Mark:
-    """Return cells that can be final, and so keep their places, with what has changed in them."""
-    old = dict(enumerate(before.cells, before.skipped - mark.skipped))
-    new = tuple(place for place, cell in enumerate(mark.cells) if cell != old.get(place))
-    was_final = sum(before.numbers)
-    has_waited = was_final < before.skipped + len(before.cells)  # else they are only new
-    replaced = [old[place] for place in new if place in old and mark.cells[place].text]
-    cut_off = [cell for place, cell in old.items() if replaced and place >= len(mark.cells)]
+def _flag_log_changes(old_log: Mark, log: Mark) -> Mark:
+    """Return a log with a record of which cells are new, were overwritten, or have become final.
+
+    The entries of a log never move, so the two versions are compared index by index.
+    """
+    # The keys are indices into `log.cells`, although the two may have skipped different numbers.
+    old_cells = dict(enumerate(old_log.cells, start=old_log.skipped - log.skipped))
+    new_indices = tuple(
+        index for index, cell in enumerate(log.cells) if cell.text and cell != old_cells.get(index)
+    )
+    lost_cells = [old_cells[index] for index in new_indices if index in old_cells]
+    if lost_cells:
+        # Overwriting an entry may also have cut off the end of the log.
+        lost_cells += [cell for index, cell in old_cells.items() if index >= len(log.cells)]
+
+    # Cells that are final as soon as they appear are only new.
+    old_final_count = count_final_cells(old_log)
+    newly_final_count = 0
+    if old_final_count < count_cells(old_log):
+        newly_final_count = max(0, count_final_cells(log) - old_final_count)
     return replace(
-        mark,
+        log,
         changed=True,
-        new=tuple(place for place in new if mark.cells[place].text),
-        newly_final=max(0, mark.numbers[0] - was_final) if has_waited else 0,
-        replaced=", ".join(cell.text for cell in (*replaced, *cut_off) if cell.text),
+        new=new_indices,
+        newly_final=newly_final_count,
+        replaced=", ".join(cell.text for cell in lost_cells if cell.text),
     )
 
 
-def _new_cells(before: Mark, mark: Mark) -> list[int]:
-    """Return the places of the cells that are new; those that have only moved up are not."""
-    old = before.cells[max(0, mark.skipped - before.skipped) :]
-    if len(old) == len(mark.cells):
-        return [place for place, cell in enumerate(mark.cells) if cell != old[place]]
-    left, new = list(old), []
-    for place, cell in enumerate(mark.cells):
-        if cell in left:
-            left.remove(cell)
+def _find_new_cells(old_mark: Mark, mark: Mark) -> list[int]:
+    """Return the indices of the new cells in a queue or set. A cell that has moved is not new."""
+    newly_skipped_count = max(0, mark.skipped - old_mark.skipped)
+    old_cells = list(old_mark.cells[newly_skipped_count:])
+    if len(old_cells) == len(mark.cells):
+        return [index for index, cell in enumerate(mark.cells) if cell != old_cells[index]]
+    new_indices = []
+    for index, cell in enumerate(mark.cells):
+        if cell in old_cells:
+            old_cells.remove(cell)
         else:
-            new.append(place)
-    return new
+            new_indices.append(index)
+    return new_indices

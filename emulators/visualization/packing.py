@@ -1,132 +1,185 @@
-"""Packing of descriptions as JSON, in which every text and every value stands only once.
+"""Packs the description of a run into compact JSON, in which each distinct value occurs only once.
 
-`pool` has texts, and lists: the number of a type in `types` followed by its fields, or -1 followed
-by the items of a tuple. Within a list, a text is a place in the pool, in base 36. Fields at the end
-that have their defaults are left out. The last entry is the whole. player/src/packing.ts reads it.
+Consecutive steps are nearly equal, so this saves most of the space. The result has two keys:
 
-The names of the fields are stored too, so a later release can read what an earlier one wrote.
+- ``types`` lists the classes, each with its name, the names of its fields, and their defaults.
+  Because the names are stored, a later release can read what an earlier one has written.
+- ``pool`` lists the values, and its last entry is the whole description. An entry is a string or a
+  list. A list is the index of a type followed by the fields of an object, or -1 followed by the
+  items of a tuple. Fields at the end are left out if they have their defaults.
+
+Within a list, numbers, Booleans and null stand for themselves. A string is a reference: the index
+of an earlier entry of the pool, in base 36. player/src/packing.ts reads the same format.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import lru_cache, partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import astuple
 
 from emulators.simulation.garbage_collection import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
 
-_TUPLE = -1
+_TUPLE_TYPE_INDEX = -1
 _DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz"
-_PLAIN = frozenset({int, float, bool, type(None)})
-_Kind = tuple[int, Callable[[Any], Iterable[Any]], list[Any]]
-"""The number of a type, what reads the fields of its values, and their defaults, the last first."""
+_BASE = len(_DIGITS)
+_SCALAR_TYPES = frozenset({int, float, bool, type(None)})
 
 
 def pack_description(value: object) -> dict[str, Any]:
-    """Return a description as JSON values."""
+    """Pack a tree of structs, named tuples and sequences into values that JSON can store."""
     packer = _Packer()
     with rare_garbage_collection(GC_THRESHOLD_MANY_RUNS):
-        packer.item(value)
+        packer.encode(value)
     return {"types": packer.types, "pool": packer.pool}
 
 
 def replace_texts(data: Mapping[str, Any], change: Callable[[str], str]) -> dict[str, Any]:
-    """Return a packed description with a change made to each of its texts."""
+    """Return a copy of a packed description in which `change` has been applied to every text."""
     pool = [change(entry) if isinstance(entry, str) else entry for entry in data["pool"]]
     return {**data, "pool": pool}
 
 
+class _PackedType(NamedTuple):
+    """What the packer needs to know about a class."""
+
+    type_index: int
+    read_fields: Callable[[Any], Iterable[Any]]
+    reversed_defaults: list[Any]
+    """The defaults of the fields, starting with the last field."""
+
+
 class _Packer:
-    """Puts values into the pool. `_objects` knows them by their identity: all are alive."""
+    """Collects the types and the pool of one description."""
 
     def __init__(self) -> None:
         self.types: list[dict[str, Any]] = []
         self.pool: list[Any] = []
-        self._kinds: dict[type, _Kind] = {}
-        self._places: dict[Any, str] = {}
-        self._objects: dict[int, str] = {}
+        self._packed_types: dict[type, _PackedType] = {}
+        self._references_by_entry: dict[str | tuple[Any, ...], str] = {}
+        # The description keeps all of its objects alive, so no id is reused while it is packed.
+        self._references_by_id: dict[int, str] = {}
 
-    def item(self, value: Any) -> Any:
-        """Return a value as it stands in a list."""
-        kind = type(value)
-        if kind in _PLAIN:
+    def encode(self, value: Any) -> Any:
+        """Return a scalar as it is. Add any other value to the pool, and return its reference."""
+        value_type = type(value)
+        if value_type in _SCALAR_TYPES:
             return value
         if isinstance(value, str):
-            return self._places.get(value) or self._added(str(value))
-        if known := self._objects.get(id(value)):
-            return known
-        if kind is tuple or kind is list:
-            number, parts = _TUPLE, value
+            return self._intern(str(value))
+        if reference := self._references_by_id.get(id(value)):
+            return reference
+        if value_type is tuple or value_type is list:
+            type_index, parts = _TUPLE_TYPE_INDEX, value
         else:
-            number, read, defaults = self._kinds.get(kind) or self._declared(kind)
-            parts = list(read(value))
-            for default in defaults:
-                if parts[-1] != default:
-                    break
-                parts.pop()
-        item = self.item
-        entry = (number, *[part if type(part) in _PLAIN else item(part) for part in parts])
-        place = self._places.get(entry) or self._added(entry)
-        self._objects[id(value)] = place
-        return place
+            type_index, parts = self._take_apart(value)
+        # This is the hot path, and most parts are scalars. Testing for them here saves a call.
+        items = [part if type(part) in _SCALAR_TYPES else self.encode(part) for part in parts]
+        reference = self._intern((type_index, *items))
+        self._references_by_id[id(value)] = reference
+        return reference
 
-    def _added(self, entry: str | tuple[Any, ...]) -> str:
-        place = self._places[entry] = _in_base_36(len(self.pool))
-        self.pool.append(entry if isinstance(entry, str) else list(entry))
-        return place
+    def _take_apart(self, value: object) -> tuple[int, list[Any]]:
+        """Return the index of an object's type, and its fields without the trailing defaults."""
+        packed_type = self._packed_types.get(type(value))
+        if packed_type is None:
+            packed_type = self._register_type(type(value))
+        type_index, read_fields, reversed_defaults = packed_type
+        fields = list(read_fields(value))
+        for default in reversed_defaults:
+            if fields[-1] != default:
+                break
+            fields.pop()
+        return type_index, fields
 
-    def _declared(self, kind: Any) -> _Kind:
-        fields, defaults = kind.__match_args__, []
-        read: Callable[[Any], Iterable[Any]] = partial(_read, fields)
-        if issubclass(kind, Struct):
-            read, defaults = astuple, [*kind.__struct_defaults__]
-        items = [*map(self.item, defaults)]
-        self._kinds[kind] = known = len(self.types), read, defaults[::-1]
-        self.types.append({"name": kind.__name__, "fields": list(fields), "defaults": items})
-        return known
+    def _intern(self, entry: str | tuple[Any, ...]) -> str:
+        """Return the reference to an entry of the pool, and add the entry if it is new."""
+        reference = self._references_by_entry.get(entry)
+        if reference is None:
+            reference = _format_base_36(len(self.pool))
+            self._references_by_entry[entry] = reference
+            self.pool.append(entry if isinstance(entry, str) else list(entry))
+        return reference
+
+    def _register_type(self, cls: Any) -> _PackedType:
+        """Add a struct or a named tuple to the table of types."""
+        field_names = cls.__match_args__
+        read_fields: Callable[[Any], Iterable[Any]]
+        if issubclass(cls, Struct):
+            read_fields = astuple
+            defaults = list(cls.__struct_defaults__)
+        else:
+            read_fields = partial(_read_attributes, field_names)
+            defaults = []
+        # Encoding a default may register other types, so the index is known only afterward.
+        encoded_defaults = [self.encode(default) for default in defaults]
+        packed_type = _PackedType(len(self.types), read_fields, defaults[::-1])
+        self._packed_types[cls] = packed_type
+        self.types.append(
+            {"name": cls.__name__, "fields": list(field_names), "defaults": encoded_defaults}
+        )
+        return packed_type
 
 
-def _read(fields: Iterable[str], value: object) -> list[Any]:
-    return [getattr(value, field) for field in fields]
+def _read_attributes(names: Iterable[str], value: object) -> list[Any]:
+    return [getattr(value, name) for name in names]
 
 
-def _in_base_36(number: int) -> str:
-    first, last = divmod(number, len(_DIGITS))
-    return _beginning(first) + _DIGITS[last] if first else _DIGITS[last]
+def _format_base_36(number: int) -> str:
+    prefix, last_digit = divmod(number, _BASE)
+    if prefix == 0:
+        return _DIGITS[last_digit]
+    return _format_prefix(prefix) + _DIGITS[last_digit]
 
 
-_beginning = lru_cache(maxsize=8)(_in_base_36)
+# References are numbered consecutively, so 36 of them in a row share a prefix.
+_format_prefix = lru_cache(maxsize=8)(_format_base_36)
 
 
 def unpack_description(data: Mapping[str, Any], kinds: Iterable[type]) -> Any:
-    """Return a packed description. A field or a type that is not among `kinds` is left out.
+    """Rebuild a packed description from the classes in `kinds`.
 
+    An object of any other class becomes None, and a field that its class does not have is ignored.
     Raises `ValueError`, `TypeError` or `LookupError` if the data are damaged.
     """
-    known: dict[str, Any] = {kind.__name__: kind for kind in kinds}
+    classes_by_name = {cls.__name__: cls for cls in kinds}
     values: list[Any] = []
-
-    def value(item: Any) -> Any:
-        if isinstance(item, float) and item.is_integer():  # (0, 1) and (0.0, 1.0) stand only once
-            return int(item)
-        return values[int(item, len(_DIGITS))] if isinstance(item, str) else item
-
     for entry in data["pool"]:
         if isinstance(entry, str):
             values.append(entry)
-        elif entry[0] == _TUPLE:
-            values.append(tuple(map(value, entry[1:])))
+            continue
+        type_index = entry[0]
+        items = entry[1:]
+        if type_index == _TUPLE_TYPE_INDEX:
+            values.append(tuple(_decode(item, values) for item in items))
         else:
-            declared = data["types"][entry[0]]
-            kind, given = (
-                known.get(declared["name"]),
-                zip(declared["fields"], entry[1:], strict=False),
-            )
-            own = {
-                name: value(item) for name, item in given if kind and name in kind.__match_args__
-            }
-            values.append(kind and kind(**own))
+            declaration = data["types"][type_index]
+            cls = classes_by_name.get(declaration["name"])
+            items_by_field = zip(declaration["fields"], items, strict=False)
+            values.append(None if cls is None else _build_object(cls, items_by_field, values))
     return values[-1]
+
+
+def _build_object(
+    cls: Any, items_by_field: Iterable[tuple[str, Any]], earlier_values: Sequence[Any]
+) -> Any:
+    """Create an instance of a class from its packed fields, ignoring those that it lacks."""
+    arguments = {
+        name: _decode(item, earlier_values)
+        for name, item in items_by_field
+        if name in cls.__match_args__
+    }
+    return cls(**arguments)
+
+
+def _decode(item: Any, earlier_values: Sequence[Any]) -> Any:
+    """Return the value of a packed item, which is a scalar or a reference to an earlier value."""
+    if isinstance(item, str):
+        return earlier_values[int(item, _BASE)]
+    # (0, 1) and (0.0, 1.0) are equal and share an entry, so an integer may be stored as a float.
+    if isinstance(item, float) and item.is_integer():
+        return int(item)
+    return item

@@ -1,24 +1,29 @@
-"""Partitions as a picture has them: all that are in force at once, as one with one name."""
+"""Network partitions as the diagrams show them.
+
+A run can have several partitions and cut links at the same time, each of which is a *split*. The
+diagrams show their combined effect as one `Partition` with one name.
+"""
 
 from __future__ import annotations
 
 import itertools
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 
 from msgspec import Struct
 
 from emulators.scenarios.actions import combine_partitions
-from emulators.visualization.tiles import room_for
+from emulators.visualization.tiles import measure_rounded
 
 Groups = tuple[tuple[int, ...], ...]
-_WIDEST_NAME = 19.0
+"""Groups of devices, given by their indices."""
+_MAX_NAME_WIDTH = 19.0
 
 
 class Partition(Struct, frozen=True):
-    """The `groups` between which no message passes, and the links that are cut besides.
+    """The `groups` between which no message passes, and the links that are cut in addition.
 
-    A device that is in no group reaches all.
+    A device that is in no group can reach all others. Each of the `cuts` is a pair of devices.
     """
 
     groups: Groups = ()
@@ -29,53 +34,94 @@ class Partition(Struct, frozen=True):
 
     @property
     def group_indices(self) -> dict[int, int]:
-        """The number of the group of each device that is in one."""
-        return {device: at for at, group in enumerate(self.groups) for device in group}
+        """For each device that is in a group, the index of that group."""
+        group_indices = {}
+        for index, group in enumerate(self.groups):
+            for device in group:
+                group_indices[device] = index
+        return group_indices
 
     def sort_by_group(self, devices: Sequence[int]) -> tuple[int, ...]:
-        """Return devices group by group; those that are in none come last."""
-        sides = self.group_indices
-        return tuple(sorted(devices, key=lambda device: sides.get(device, len(self.groups))))
+        """Sort devices by their group. Those that are in no group come last."""
+        group_indices = self.group_indices
+        after_last_group = len(self.groups)
+        return tuple(
+            sorted(devices, key=lambda device: group_indices.get(device, after_last_group))
+        )
 
     def format_name(self, labels: Sequence[str]) -> str:
-        """Return what it is called, as in ``partition 1 2 | 0 3 4``; a long one by its sizes."""
-        if len({*labels}) < len(labels):
-            labels = [*map(str, range(len(labels)))]
-        if not self.groups:
-            links = ", ".join(f"{labels[one]}–{labels[other]}" for one, other in self.cuts)
-            ways = [f"cut link{'s' * (len(self.cuts) > 1)} {links}", f"{len(self.cuts)} cut links"]
-        else:
-            ways = [
-                "partition " + " | ".join(" ".join(labels[at] for at in g) for g in self.groups),
-                f"partition of {' | '.join(str(len(group)) for group in self.groups)} devices",
-                f"partition into {len(self.groups)} groups",
-            ]
-        return next((way for way in ways if room_for(way, True) <= _WIDEST_NAME), ways[-1])
+        """Return a name such as ``partition 1 2 | 0 3 4``, or a summary if that is too wide.
+
+        `labels` are those of all devices. If they are ambiguous, the name uses indices instead.
+        """
+        if len(set(labels)) < len(labels):
+            labels = [str(index) for index in range(len(labels))]
+        names = self._list_group_names(labels) if self.groups else self._list_cut_names(labels)
+        for name in names:
+            if measure_rounded(name, bold=True) <= _MAX_NAME_WIDTH:
+                return name
+        return names[-1]
+
+    def _list_group_names(self, labels: Sequence[str]) -> list[str]:
+        """Return names that describe the groups, the most detailed one first."""
+        members = []
+        for group in self.groups:
+            group_labels = [labels[device] for device in group]
+            members.append(" ".join(group_labels))
+        sizes = [str(len(group)) for group in self.groups]
+        return [
+            f"partition {' | '.join(members)}",
+            f"partition of {' | '.join(sizes)} devices",
+            f"partition into {len(self.groups)} groups",
+        ]
+
+    def _list_cut_names(self, labels: Sequence[str]) -> list[str]:
+        """Return names that describe the cut links, the most detailed one first."""
+        noun = "cut links" if len(self.cuts) > 1 else "cut link"
+        links = ", ".join(f"{labels[first]}–{labels[second]}" for first, second in self.cuts)
+        return [f"{noun} {links}", f"{len(self.cuts)} cut links"]
 
 
 @lru_cache(maxsize=64)
-def combine_splits(splits: tuple[Groups, ...], devices: int) -> Partition:
-    """Return what some partitions and cut links make together among so many devices.
+def combine_splits(splits: tuple[Groups, ...], device_count: int) -> Partition:
+    """Return the combined effect of all partitions and cut links that are in force."""
+    groups = _find_groups(splits, device_count)
+    if groups and len(splits) == 1:
+        return Partition(groups)
+    return Partition(groups, _find_cuts(splits, Partition(groups).group_indices))
 
-    Groups of consecutive devices keep their order; of others the smallest comes first.
+
+def _find_groups(splits: Iterable[Groups], device_count: int) -> Groups:
+    """Return the groups that the splits isolate from each other, in the order of their display.
+
+    Groups of consecutive devices keep their order. Otherwise the smallest group comes first.
     """
     groups = combine_partitions(splits)
-    if len(groups) < 2 or sum(map(len, groups)) == 2 < devices:
-        groups = []
-    if any(group[-1] - group[0] >= len(group) for group in groups):
+    member_count = sum(len(group) for group in groups)
+    is_single_cut_link = member_count == 2 and device_count > 2
+    if len(groups) < 2 or is_single_cut_link:
+        return ()
+    are_consecutive = all(group[-1] - group[0] < len(group) for group in groups)
+    if not are_consecutive:
         groups.sort(key=len)
-    sides = {device: at for at, group in enumerate(groups) for device in group}
-    cuts = {
-        (min(one, other), max(one, other))
-        for split in (splits if len(splits) > 1 or not groups else ())
-        for left, right in itertools.combinations(split, 2)
-        for one, other in itertools.product(left, right)
-        if sides.get(one) == sides.get(other)
-    }
-    return Partition(tuple(map(tuple, groups)), tuple(sorted(cuts)))
+    return tuple(tuple(group) for group in groups)
+
+
+def _find_cuts(splits: Iterable[Groups], group_indices: dict[int, int]) -> Groups:
+    """Return the pairs of devices that a split separates, although no group border does."""
+    cuts = set()
+    for split in splits:
+        for left_side, right_side in itertools.combinations(split, 2):
+            for first, second in itertools.product(left_side, right_side):
+                if group_indices.get(first) == group_indices.get(second):
+                    cuts.add((min(first, second), max(first, second)))
+    return tuple(sorted(cuts))
 
 
 def parse_split(text: str) -> Groups:
-    """Return the groups in the text of an event, such as ``0 1 | 2``."""
-    sides = (side.split() for side in text.split("|"))
-    return tuple(tuple(int(word) for word in side if word.isdecimal()) for side in sides)
+    """Return the groups in the text of a partition event, such as ``0 1 | 2``."""
+    groups = []
+    for side in text.split("|"):
+        devices = [int(word) for word in side.split() if word.isdecimal()]
+        groups.append(tuple(devices))
+    return tuple(groups)

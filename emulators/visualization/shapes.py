@@ -1,35 +1,61 @@
-"""Geometric shapes, shortened texts and names of colors, which all diagrams use."""
+"""Plane geometry for all diagrams: points, rectangles, arrowheads and the outlines of devices.
+
+As on a screen, x grows to the right and y grows downward. All values are immutable, so a method
+such as `Box.inflate` returns a new one.
+"""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Iterable
 from typing import NamedTuple
 
-Measure = Callable[[str], float]
-"""How wide a text is."""
-
-ELLIPSIS = "…"
-_MOST_WORDS = 12
+_ARROW_HEAD_ANGLE = 0.42
+"""The angle between the shaft of an arrow and either side of its head, in radians."""
 
 
 class Point(NamedTuple):
-    """A point; y grows downwards."""
+    """A point in the plane."""
 
     x: float
     y: float
 
     def move_towards(self, other: Point, distance: float) -> Point:
-        """Return the point at a distance from this one in the direction of another."""
-        return self.interpolate(other, distance / (math.dist(self, other) or 1.0))
+        """Return the point that lies `distance` away from this one, in the direction of `other`.
+
+        If the two points coincide, there is no direction, and the result is the same point.
+        """
+        length = math.dist(self, other) or 1.0
+        return self.interpolate(other, distance / length)
 
     def interpolate(self, other: Point, share: float) -> Point:
-        """Return the point after a share of the way to another."""
+        """Return a point on the line to `other`: this one for a `share` of 0, and `other` for 1."""
         return Point(self.x + (other.x - self.x) * share, self.y + (other.y - self.y) * share)
+
+    def clamp_to(self, box: Box) -> Point:
+        """Return the point of a box that is closest to this one."""
+        x = max(box.x, min(self.x, box.x + box.width))
+        y = max(box.y, min(self.y, box.y + box.height))
+        return Point(x, y)
+
+
+class Size(NamedTuple):
+    """The width and height of something that has no position yet."""
+
+    width: float
+    height: float
+
+
+class Circle(NamedTuple):
+    """A circle, given by its center and its radius."""
+
+    x: float
+    y: float
+    radius: float
 
 
 class Box(NamedTuple):
-    """A rectangle: its upper left corner and its size."""
+    """A rectangle, given by its upper left corner and its size."""
 
     x: float
     y: float
@@ -38,26 +64,29 @@ class Box(NamedTuple):
 
     @staticmethod
     def around(center: Point, width: float, height: float) -> Box:
-        """Return the rectangle of a size with a center."""
+        """Return a box of the given size that is centered on a point."""
         return Box(center.x - width / 2, center.y - height / 2, width, height)
 
     @property
     def center(self) -> Point:
-        """The middle of the rectangle."""
+        """The point in the middle of the box."""
         return Point(self.x + self.width / 2, self.y + self.height / 2)
 
     def inflate(self, rim: float) -> Box:
-        """Return the rectangle with a rim around it."""
+        """Return a box that is larger by `rim` on every side, or smaller if `rim` is negative."""
         return Box(self.x - rim, self.y - rim, self.width + 2 * rim, self.height + 2 * rim)
 
     def clamp_to(self, other: Box) -> Box:
-        """Return the rectangle at the nearest place inside another."""
+        """Return this box, moved just far enough to lie inside `other`.
+
+        A box that is too large for that sticks out at the right or at the bottom.
+        """
         x = max(other.x, min(self.x, other.x + other.width - self.width))
         y = max(other.y, min(self.y, other.y + other.height - self.height))
         return Box(x, y, self.width, self.height)
 
     def overlaps(self, other: Box) -> bool:
-        """Return whether two rectangles overlap."""
+        """Return whether two boxes overlap. Boxes that only touch do not."""
         return (
             self.x < other.x + other.width
             and other.x < self.x + self.width
@@ -66,7 +95,7 @@ class Box(NamedTuple):
         )
 
     def is_inside(self, other: Box) -> bool:
-        """Return whether this rectangle lies inside another."""
+        """Return whether this box lies completely inside `other`."""
         return (
             other.x <= self.x
             and other.y <= self.y
@@ -74,157 +103,96 @@ class Box(NamedTuple):
             and self.y + self.height <= other.y + other.height
         )
 
+    def contains(self, point: Point) -> bool:
+        """Return whether a point lies inside this box or on its edge."""
+        return (
+            self.x <= point.x <= self.x + self.width and self.y <= point.y <= self.y + self.height
+        )
 
-def arrow_head(tip: Point, tail: Point, size: float) -> tuple[Point, Point, Point]:
-    """Return the triangle at the tip of a line that comes from `tail`."""
-    angle = math.atan2(tip.y - tail.y, tip.x - tail.x)
-    left, right = angle + math.pi - 0.42, angle + math.pi + 0.42
-    return (
-        tip,
-        Point(tip.x + size * math.cos(left), tip.y + size * math.sin(left)),
-        Point(tip.x + size * math.cos(right), tip.y + size * math.sin(right)),
-    )
+
+ORIGIN = Point(0, 0)
+
+
+def flatten_points(points: Iterable[Point]) -> tuple[float, ...]:
+    """Return the coordinates of some points as one sequence: x, y, x, y, and so on."""
+    coordinates: list[float] = []
+    for point in points:
+        coordinates.extend(point)
+    return tuple(coordinates)
+
+
+def compute_arrow_head(tip: Point, tail: Point, size: float) -> tuple[Point, Point, Point]:
+    """Return the corners of the head of an arrow from `tail` to `tip`, starting with the tip.
+
+    `size` is the length of the two sides that meet at the tip.
+    """
+    backward = math.atan2(tip.y - tail.y, tip.x - tail.x) + math.pi
+    left = _move_at_angle(tip, size, backward - _ARROW_HEAD_ANGLE)
+    right = _move_at_angle(tip, size, backward + _ARROW_HEAD_ANGLE)
+    return tip, left, right
+
+
+def _move_at_angle(start: Point, distance: float, radians: float) -> Point:
+    return Point(start.x + distance * math.cos(radians), start.y + distance * math.sin(radians))
 
 
 def distance_to_line(point: Point, one: Point, other: Point) -> float:
-    """Return how far a point is from the line between two others."""
+    """Return the distance from a point to the line segment whose ends are `one` and `other`."""
     length = math.dist(one, other)
     if length == 0:
         return math.dist(point, one)
-    along = (point.x - one.x) * (other.x - one.x) + (point.y - one.y) * (other.y - one.y)
-    share = min(1.0, max(0.0, along / length**2))
-    return math.dist(point, one.move_towards(other, share * length))
+    dot_product = (point.x - one.x) * (other.x - one.x) + (point.y - one.y) * (other.y - one.y)
+    share = min(1.0, max(0.0, dot_product / length**2))
+    closest_point = one.move_towards(other, share * length)
+    return math.dist(point, closest_point)
 
 
-# -- shapes
+class _RegularPolygon(NamedTuple):
+    corner_count: int
+    rotation: float
+    """The direction of the first corner, in degrees clockwise from the right."""
+    scale: float
+    """How far the corners stick out, so that the polygon looks as large as a circle."""
 
-_CORNERS = {
-    "square": (4, 45, 1.22),
-    "box": (4, 45, 1.22),
-    "rectangle": (4, 45, 1.22),
-    "diamond": (4, 0, 1.2),
-    "triangle": (3, -90, 1.25),
-    "pentagon": (5, -90, 1.1),
-    "hexagon": (6, 0, 1.1),
-    "octagon": (8, 22.5, 1.05),
+
+_SQUARE = _RegularPolygon(corner_count=4, rotation=45, scale=1.22)
+_POLYGONS = {
+    "square": _SQUARE,
+    "box": _SQUARE,
+    "rectangle": _SQUARE,
+    "diamond": _RegularPolygon(corner_count=4, rotation=0, scale=1.2),
+    "triangle": _RegularPolygon(corner_count=3, rotation=-90, scale=1.25),
+    "pentagon": _RegularPolygon(corner_count=5, rotation=-90, scale=1.1),
+    "hexagon": _RegularPolygon(corner_count=6, rotation=0, scale=1.1),
+    "octagon": _RegularPolygon(corner_count=8, rotation=22.5, scale=1.05),
 }
+_STAR = _RegularPolygon(corner_count=10, rotation=-90, scale=1.3)
+_STAR_NOTCH_SCALE = 0.62
+"""Takes the place of `scale` for every second corner of a star."""
 
 
-def corners_of(shape: str, center: Point, radius: float) -> tuple[Point, ...]:
-    """Return the corners of a device's shape; an empty list for a circle."""
-    if shape == "star":
-        return tuple(
-            _corner(center, radius * (1.3 if number % 2 == 0 else 0.62), 36 * number - 90)
-            for number in range(10)
-        )
-    if shape not in _CORNERS:
+def compute_corners(shape: str, center: Point, radius: float) -> tuple[Point, ...]:
+    """Return the corners of the shape that a device has chosen, such as ``diamond`` or ``star``.
+
+    Any unknown shape is a circle, and has no corners.
+    """
+    is_star = shape == "star"
+    polygon = _STAR if is_star else _POLYGONS.get(shape)
+    if polygon is None:
         return ()
-    count, turn, stretch = _CORNERS[shape]
-    return tuple(
-        _corner(center, radius * stretch, turn + 360 * number / count) for number in range(count)
-    )
+    corners = []
+    for index in range(polygon.corner_count):
+        is_notch = is_star and index % 2 == 1
+        scale = _STAR_NOTCH_SCALE if is_notch else polygon.scale
+        degrees = polygon.rotation + 360 * index / polygon.corner_count
+        corners.append(_move_at_angle(center, radius * scale, math.radians(degrees)))
+    return tuple(corners)
 
 
-def _corner(center: Point, radius: float, degrees: float) -> Point:
-    angle = math.radians(degrees)
-    return Point(center.x + radius * math.cos(angle), center.y + radius * math.sin(angle))
-
-
-def outline_reach(shape: str) -> float:
-    """Return how much larger than a circle of the same radius a shape is."""
-    return 1.3 if shape == "star" else _CORNERS[shape][2] if shape in _CORNERS else 1.0
-
-
-# -- text
-
-
-def elided(text: str, width: float, measure: Measure) -> str:
-    """Shorten a text with … to a maximum width."""
-    if measure(text) <= width:
-        return text
-    fits, too_long = 0, len(text)
-    while too_long - fits > 1:
-        middle = (fits + too_long) // 2
-        if measure(text[:middle].rstrip() + ELLIPSIS) <= width:
-            fits = middle
-        else:
-            too_long = middle
-    return text[:fits].rstrip() + ELLIPSIS if fits else ""
-
-
-def short_texts(text: str, width: float, measure: Measure) -> list[str]:
-    """Return how a text can be written, the longest way first; … stands for words left out."""
-    words = text.split()[:_MOST_WORDS]
-    starts = (" ".join(words[:count]).rstrip(",:;") for count in range(len(words) - 1, 0, -1))
-    closed = (one for one in starts if sum(map(one.count, "([{")) == sum(map(one.count, ")]}")))
-    short = (f"{one} {ELLIPSIS}" for one in closed if 2 < len(one) < len(text) - 2)
-    fit = [one for one in (text, *short, *_with_fewer_fields(text)) if measure(one) <= width]
-    return fit or [elided(text, width, measure)]
-
-
-def _with_fewer_fields(text: str) -> list[str]:
-    """Return ``Vote(term=1, …)`` and ``Vote(…)`` for ``Vote(term=1, granted=True)``."""
-    name, _, fields = text.partition("(")
-    if not name.isidentifier() or not fields.endswith(")"):
-        return []
-    starts = [f"{name}("]
-    depth = 0
-    for index, character in enumerate(fields):
-        if character in "([{":
-            depth += 1
-        elif character in ")]}":
-            depth -= 1
-        elif character == "," and depth == 0:
-            starts.append(f"{name}({fields[:index]}, ")
-    shorter = (f"{start}{ELLIPSIS})" for start in reversed(starts))
-    return [candidate for candidate in shorter if len(candidate) < len(text)]
-
-
-# -- colours
-
-_NAMES = {
-    "red": "#e5484d",
-    "green": "#37a266",
-    "yellow": "#f2c230",
-    "blue": "#3f7fe0",
-    "orange": "#f08c2e",
-    "purple": "#9b5de5",
-    "violet": "#9b5de5",
-    "pink": "#ec6fa7",
-    "magenta": "#d6409f",
-    "cyan": "#2fb5c7",
-    "turquoise": "#2fb5c7",
-    "brown": "#9c6b4a",
-    "black": "#1b1b1b",
-    "white": "#ffffff",
-    "gray": "#8d939c",
-    "grey": "#8d939c",
-    "lightgray": "#c9ced6",
-    "lightgrey": "#c9ced6",
-    "darkgray": "#5c636e",
-    "darkgrey": "#5c636e",
-    "lightblue": "#9cc4f5",
-    "darkblue": "#274c9b",
-    "lightgreen": "#9fdcb5",
-    "darkgreen": "#1f6b42",
-    "darkred": "#9c2b2f",
-    "gold": "#e3b505",
-}
-
-
-def color_by_name(name: str) -> str:
-    """Convert the name of a color to ``#rrggbb``; return an empty text for an unknown one."""
-    name = name.strip().lower().replace(" ", "")
-    if name.startswith("#") and all(digit in "0123456789abcdef" for digit in name[1:]):
-        if len(name) == 4:
-            return "#" + "".join(2 * digit for digit in name[1:])
-        return name if len(name) == 7 else ""
-    return _NAMES.get(name, "")
-
-
-def text_color_on(color: str) -> str:
-    """Return black or white, whichever is easier to read on a color."""
-    parts = [int(color[at : at + 2], 16) / 255 for at in (1, 3, 5)]
-    linear = [(part / 12.92 if part <= 0.04 else ((part + 0.055) / 1.055) ** 2.4) for part in parts]
-    light = 0.2126 * linear[0] + 0.7152 * linear[1] + 0.0722 * linear[2]
-    return "#111111" if (light + 0.05) ** 2 > 1.05 * 0.05 else "#ffffff"
+def get_outline_scale(shape: str) -> float:
+    """Return how far the corners of a device's shape are from its center, relative to a circle."""
+    if shape == "star":
+        return _STAR.scale
+    if shape in _POLYGONS:
+        return _POLYGONS[shape].scale
+    return 1.0

@@ -28,7 +28,7 @@ from emulators.visualization.history import (
 )
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.network.board import Board, BoardBuilder
-from emulators.visualization.network.links import Pill, build_pill
+from emulators.visualization.network.pills import Pill, build_pill
 from emulators.visualization.sentences import collect_device_names, format_event_row
 
 _CONTEXT_LINES = 12

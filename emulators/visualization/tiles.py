@@ -1,4 +1,8 @@
-"""Tiles: small drawings with a size, and ways to set them beside and below each other."""
+"""Tiles are small drawings that know their size, so that they can be laid out like words.
+
+This module draws the basic tiles, such as texts and badges, and combines tiles into larger ones.
+Coordinates are rounded to two decimals, because tiles are stored in HTML pages.
+"""
 
 from __future__ import annotations
 
@@ -8,16 +12,43 @@ from functools import lru_cache, partial
 from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.visualization.drawing import Shape, measure_text
-from emulators.visualization.shapes import elided
+from emulators.visualization.abbreviation import elide
+from emulators.visualization.drawing import (
+    Shape,
+    get_device_color,
+    make_box,
+    make_centered_text,
+    measure_text,
+)
 
-LINE = 1.4
-"""The height of a line of text."""
-GAP = 0.3
+LINE_HEIGHT = 1.4
+TILE_GAP = 0.3
+"""The usual space between two tiles that stand side by side."""
+ROW_GAP = 0.15
+"""The usual space between two tiles that stand below each other."""
+ALIGN_LEFT = 0.0
+ALIGN_CENTER = 0.5
+ALIGN_RIGHT = 1.0
+
+LIGHT_BADGE = "line"
+DARK_BADGE = "text"
+"""The fill colors of an ordinary badge and of an emphasized one."""
+BADGE_PADDING = 0.9
+"""How much wider a badge is than its text, if there is enough space."""
+_MIN_BOLD_BADGE_PADDING = 0.6
+_MIN_BADGE_PADDING = 0.4
+_DOT_PADDING = 0.3
+
+_UNDERLINE_INSET = 0.1
+_UNDERLINE_OFFSET = 0.06
+_HIGHLIGHT_OFFSET = 0.04
+_HIGHLIGHT_EXTRA_HEIGHT = 0.14
+"""A highlight is moved down and made taller, so that it includes the underline."""
+_ROUNDING_TOLERANCE = 0.001
 
 
 class Tile(Struct, frozen=True, gc=False):
-    """Shapes within a rectangle, whose upper left corner is the origin."""
+    """Shapes within a rectangle whose upper left corner is the origin."""
 
     width: float = 0.0
     height: float = 0.0
@@ -25,117 +56,172 @@ class Tile(Struct, frozen=True, gc=False):
 
 
 Rows = tuple[Tile, ...]
+"""Tiles that are meant to stand below each other, such as the lines of a text."""
 
 
 def shift_shapes(shapes: Iterable[Shape], x: float, y: float) -> tuple[Shape, ...]:
-    """Return shapes at another place."""
-    return tuple(_shifted(shape, x, y) for shape in shapes) if x or y else tuple(shapes)
+    """Return copies of the shapes that are moved right by `x` and down by `y`."""
+    if x == 0 and y == 0:
+        return tuple(shapes)
+    return tuple(_shift_shape(shape, x, y) for shape in shapes)
 
 
-def _shifted(shape: Shape, x: float, y: float) -> Shape:
-    at = [*shape.at]
-    for place in range(0, 2 if shape.kind in ("box", "disc") else len(at), 2):
-        at[place : place + 2] = round(at[place] + x, 2), round(at[place + 1] + y, 2)
-    return replace(shape, at=tuple(at))
+def _shift_shape(shape: Shape, x: float, y: float) -> Shape:
+    numbers = list(shape.at)
+    # A box or a disc has only one point. Its other numbers are lengths, which must not change.
+    coordinate_count = 2 if shape.kind in ("box", "disc") else len(numbers)
+    for index in range(0, coordinate_count, 2):
+        numbers[index] = round(numbers[index] + x, 2)
+        numbers[index + 1] = round(numbers[index + 1] + y, 2)
+    return replace(shape, at=tuple(numbers))
 
 
-def room_for(text: str, bold: bool = False) -> float:
-    """Return the width of a text, as a short number."""
+def measure_rounded(text: str, bold: bool = False) -> float:
+    """Return the width of a text, rounded to two decimals like all sizes of tiles."""
     return round(measure_text(text, bold), 2)
 
 
-def fitted(text: str, width: float, bold: bool = False) -> str:
-    """Return a text that ends in … if it is too wide."""
-    return elided(text, width, partial(measure_text, bold=bold))
+def fit_text(text: str, width: float, bold: bool = False) -> str:
+    """Shorten a text with an ellipsis if it is wider than `width`."""
+    return elide(text, width, partial(measure_text, bold=bold))
 
 
 @lru_cache(maxsize=4096)
-def words(text: str, ink: str = "", bold: bool = False, anchor: str = "start") -> Tile:
-    """Return a line of text. In a narrow type it keeps to the side of its `anchor`."""
-    width = room_for(text, bold)
-    x = {"start": 0, "middle": width / 2, "end": width}[anchor]
-    return Tile(width, LINE, (Shape("text", (x, LINE / 2), ink, "", text, bold, anchor),))
+def draw_text(text: str, ink: str = "", bold: bool = False, anchor: str = "start") -> Tile:
+    """Draw one line of text.
+
+    The real font may be narrower than the tile. The text then stays at the tile's ``start``,
+    ``middle`` or ``end``, as `anchor` says.
+    """
+    width = measure_rounded(text, bold)
+    x_by_anchor = {"start": 0, "middle": width / 2, "end": width}
+    position = (x_by_anchor[anchor], LINE_HEIGHT / 2)
+    shape = Shape("text", position, ink, text=text, bold=bold, anchor=anchor)
+    return Tile(width, LINE_HEIGHT, (shape,))
 
 
 def draw_wrapped_text(
     text: str, width: float, ink: str = "", bold: bool = False, most: int = 3
 ) -> Rows:
-    """Return a text in so many lines at most. It is broken at spaces only."""
+    """Draw a text that is wrapped at spaces, with one tile for each line.
+
+    `most` is the maximum number of lines. The last line ends in an ellipsis if it is too wide.
+    """
     lines: list[str] = []
-    while len(lines) < most - 1 and measure_text(text, bold) > width:
-        end = text.rfind(" ", 0, len(fitted(text, width, bold)) + 1)
-        if end > 0 and measure_text(text[:end], bold) > width:
-            end = text.rfind(" ", 0, end)
-        if end <= 0:
+    remainder = text
+    while len(lines) < most - 1 and measure_text(remainder, bold) > width:
+        line_end = _find_line_break(remainder, width, bold)
+        if line_end is None:
             break
-        lines.append(text[:end])
-        text = text[end:].lstrip()
-    return tuple(words(line, ink, bold) for line in (*lines, fitted(text, width, bold)) if line)
+        lines.append(remainder[:line_end])
+        remainder = remainder[line_end:].lstrip()
+    lines.append(fit_text(remainder, width, bold))
+    return tuple(draw_text(line, ink, bold) for line in lines if line)
 
 
-def badge(text: str, width: float, fill: str = "line", bold: bool = False) -> Rows:
-    """Return a text on a rounded ground, in several lines if need be."""
-    is_dark = fill != "line"
-    bold = bold and measure_text(text, True) + 0.6 <= width
-    lines = draw_wrapped_text(text, width - 0.4, "on_color" if is_dark else "", bold)
-    wide = min(width, round(max((line.width for line in lines), default=0) + 0.9, 2))
-    shapes = [Shape("box", (0, 0, wide, LINE * len(lines), LINE / 2), fill=fill)]
-    for number, line in enumerate(lines):
-        shapes.append(replace(line.shapes[0], at=(wide / 2, LINE * number + 0.7), anchor="middle"))
-    return (Tile(wide, LINE * len(lines), tuple(shapes)),)
+def _find_line_break(text: str, width: float, bold: bool) -> int | None:
+    """Return the index of the last space up to which a text fits into `width`, if there is one."""
+    approximate_length = len(fit_text(text, width, bold))
+    index = text.rfind(" ", 0, approximate_length + 1)
+    if index > 0 and measure_text(text[:index], bold) > width:
+        index = text.rfind(" ", 0, index)
+    return index if index > 0 else None
 
 
-def lit(tile: Tile, is_changed: bool = True, rim: float = 0.12) -> Tile:
-    """Return a tile on yellow and underlined, if it has changed. Its size stays."""
+def draw_badge(text: str, width: float, fill: str = LIGHT_BADGE, bold: bool = False) -> Rows:
+    """Draw a text on a rounded background, and return it as a single row.
+
+    To stay within `width`, the text first gives up being bold, and is then wrapped.
+    """
+    ink = "" if fill == LIGHT_BADGE else "on_color"
+    is_bold = bold and measure_text(text, bold=True) + _MIN_BOLD_BADGE_PADDING <= width
+    lines = draw_wrapped_text(text, width - _MIN_BADGE_PADDING, ink, is_bold)
+    text_width = max((line.width for line in lines), default=0)
+    badge_width = min(width, round(text_width + BADGE_PADDING, 2))
+    height = LINE_HEIGHT * len(lines)
+
+    shapes = [make_box((0, 0, badge_width, height), corner_radius=LINE_HEIGHT / 2, fill=fill)]
+    for index, line in enumerate(lines):
+        (text_shape,) = line.shapes
+        center = (badge_width / 2, LINE_HEIGHT * index + LINE_HEIGHT / 2)
+        shapes.append(replace(text_shape, at=center, anchor="middle"))
+    return (Tile(badge_width, height, tuple(shapes)),)
+
+
+def draw_hidden_count(count: int) -> Tile:
+    """Draw a number such as ``+3``, which says how many items are not shown."""
+    return draw_text(f"+{count}", "muted")
+
+
+def draw_device_dot(index: int) -> Tile:
+    """Draw the index of a device on a small dot in the device's color."""
+    label = str(index)
+    width = max(LINE_HEIGHT, measure_rounded(label, bold=True) + _DOT_PADDING)
+    dot = make_box(
+        (0, 0, width, LINE_HEIGHT), corner_radius=LINE_HEIGHT / 2, fill=get_device_color(index)
+    )
+    number = make_centered_text(label, width / 2, LINE_HEIGHT / 2, ink="on_color", bold=True)
+    return Tile(width, LINE_HEIGHT, (dot, number))
+
+
+def highlight(tile: Tile, is_changed: bool = True, rim: float = 0.12) -> Tile:
+    """Underline a tile and give it a yellow background, but only if `is_changed` is true.
+
+    The background sticks out by `rim`. The size of the tile stays the same, so that a change does
+    not move anything.
+    """
     if not is_changed:
         return tile
-    width, height = tile.width, tile.height
-    ground = Shape("box", (-rim, 0.04 - rim, width + 2 * rim, height + rim + 0.14, 0.2), fill="lit")
-    line = Shape("line", (0.1, height + 0.06, width - 0.1, height + 0.06), "text", width=0.12)
-    return Tile(width, height, (ground, *tile.shapes, line))
+    bounds = (
+        -rim,
+        _HIGHLIGHT_OFFSET - rim,
+        tile.width + 2 * rim,
+        tile.height + rim + _HIGHLIGHT_EXTRA_HEIGHT,
+    )
+    background = make_box(bounds, corner_radius=0.2, fill="lit")
+    y = tile.height + _UNDERLINE_OFFSET
+    ends = (_UNDERLINE_INSET, y, tile.width - _UNDERLINE_INSET, y)
+    underline = Shape("line", ends, ink="text", width=0.12)
+    return Tile(tile.width, tile.height, (background, *tile.shapes, underline))
 
 
-def beside(tiles: Sequence[Tile], gap: float = GAP) -> Tile:
-    """Return tiles side by side, with their middles at one height."""
-    height, x = max((tile.height for tile in tiles), default=0.0), 0.0
+def join_horizontally(tiles: Sequence[Tile], gap: float = TILE_GAP) -> Tile:
+    """Combine tiles into one in which they stand side by side, vertically centered."""
+    height = max((tile.height for tile in tiles), default=0.0)
     shapes: list[Shape] = []
+    x = 0.0
     for tile in tiles:
         shapes += shift_shapes(tile.shapes, x, (height - tile.height) / 2)
         x += tile.width + gap
-    return Tile(round(max(0.0, x - gap), 2), height, tuple(shapes))
+    width = max(0.0, x - gap)
+    return Tile(round(width, 2), height, tuple(shapes))
 
 
-def below(tiles: Sequence[Tile], align: float = 0.0, gap: float = 0.15) -> Tile:
-    """Return tiles below each other: at the left, or with an `align` of 0.5 in the middle."""
-    width, y = max((tile.width for tile in tiles), default=0.0), 0.0
+def stack_vertically(
+    tiles: Sequence[Tile], align: float = ALIGN_LEFT, gap: float = ROW_GAP
+) -> Tile:
+    """Combine tiles into one in which they stand below each other.
+
+    `align` positions the narrower tiles, from 0 for the left edge to 1 for the right edge.
+    """
+    width = max((tile.width for tile in tiles), default=0.0)
     shapes: list[Shape] = []
+    y = 0.0
     for tile in tiles:
         shapes += shift_shapes(tile.shapes, (width - tile.width) * align, y)
         y += tile.height + gap
-    return Tile(width, round(max(0.0, y - gap), 2), tuple(shapes))
+    height = max(0.0, y - gap)
+    return Tile(width, round(height, 2), tuple(shapes))
 
 
-def flowed(tiles: Iterable[Tile], width: float, gap: float = GAP) -> Rows:
-    """Return tiles in lines of a width, as words are."""
+def flow_tiles(tiles: Iterable[Tile], width: float, gap: float = TILE_GAP) -> Rows:
+    """Fill lines of the given width with tiles, like words in a paragraph, and return the lines."""
     lines: list[list[Tile]] = []
-    left = 0.0
+    free_width = 0.0
     for tile in tiles:
-        if not lines or tile.width > left + 0.001:
+        if not lines or tile.width > free_width + _ROUNDING_TOLERANCE:
             lines.append([])
-            left = width
+            free_width = width
         lines[-1].append(tile)
-        left -= tile.width + gap
-    return tuple(beside(line, gap) for line in lines)
-
-
-def more(count: int) -> Tile:
-    """Return the count of what is folded."""
-    return words(f"+{count}", "muted")
-
-
-def dot(index: int) -> Tile:
-    """Return the number of a device on its color."""
-    width = max(LINE, room_for(str(index), True) + 0.3)
-    ground = Shape("box", (0, 0, width, LINE, LINE / 2), fill=f"device {index}")
-    number = Shape("text", (width / 2, LINE / 2), "on_color", "", str(index), True, "middle")
-    return Tile(width, LINE, (ground, number))
+        free_width -= tile.width + gap
+    return tuple(join_horizontally(line, gap) for line in lines)

@@ -1,9 +1,19 @@
 """Lays out the network view: the devices, their marks, and the links and messages between them.
 
-Start with `board`, which collects everything that does not depend on the size of the view. `layout`
-then fits it into a frame, with `placement` for the devices, `cards`, `mark_table` or
-`column_table` for their marks, and `link_layout` for the links.
+The work has two phases. First, `board` draws everything that does not depend on the size of the
+view, often in several variants. A page stores these boards, so the names of their classes and
+fields are part of its JSON. Second, `layout` chooses among the variants and places them in a frame.
+The player repeats this phase in TypeScript, because a page can be resized.
+
+========  ===================================  ===========================================
+Subject   Drawn for the board by               Placed in the frame by
+========  ===================================  ===========================================
+devices   `stage`, `discs`                     `placement`
+marks     `cards`                              `card_layout`, `detail_panel`
+tables    `row_table`, `column_table`          `table_layout`
+links     `links`, `pills`                     `link_layout`, `curves`, `link_labels`
+========  ===================================  ===========================================
 
 In the lecture view, a run whose topology does not matter has a table without links instead:
-`lane_board` collects it, and `lane_table` fits it into a frame.
+`lane_board` is its first phase, and `lane_table` its second.
 """

@@ -1,300 +1,379 @@
-"""Board of a step: all of the network's picture that does not depend on the size of its frame.
+"""The board of a step holds every part of the network view that does not depend on the view's size.
 
-layout.py and player/src/network_layout.ts put it into a frame.
+`layout.py` fits a board into a frame, and player/src/network_layout.ts does so in a page.
 """
 
 from __future__ import annotations
 
-import math
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache
+from typing import NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from emulators.course.layout import MAX_DETAILED_DEVICES, Positions
-from emulators.scenarios.topology import circle
-from emulators.visualization.block_tree import trees_of
-from emulators.visualization.description import DeviceView, EventRow, Mark, Network, Step
+from emulators.course.layout import MAX_DETAILED_DEVICES
+from emulators.visualization.block_tree import draw_trees
+from emulators.visualization.description import DeviceView, EventRow, Mark, Step
 from emulators.visualization.drawing import Shape
-from emulators.visualization.network import links
+from emulators.visualization.marks import is_log
 from emulators.visualization.network.cards import (
-    FEW,
     MAX_MEDIUM_NETWORK,
+    MAX_SMALL_NETWORK,
     Card,
-    Face,
-    card_of,
-    disc_of,
+    CardFace,
+    build_card,
+    get_device_kind,
+    is_kind_redundant,
 )
-from emulators.visualization.network.column_table import ColumnTables
+from emulators.visualization.network.cell_tiles import draw_log_legend, find_focus_index
+from emulators.visualization.network.column_table import ColumnTableBuilder
+from emulators.visualization.network.discs import draw_disc
 from emulators.visualization.network.lane_board import LaneBoard, LaneBoardBuilder
-from emulators.visualization.network.links import Link
-from emulators.visualization.network.mark_table import Table, row_tables
-from emulators.visualization.network.mark_tiles import Company, center_of, hexagon, legend_of_cells
-from emulators.visualization.network.score_tile import tile_of_score
-from emulators.visualization.partitions import Groups, Partition, combine_splits
-from emulators.visualization.tiles import Tile, beside, room_for, words
+from emulators.visualization.network.links import (
+    MAX_POINTERS,
+    Link,
+    build_message_links,
+    build_partner_links,
+    build_pointer_arrows,
+    build_routes,
+    build_wait_links,
+)
+from emulators.visualization.network.mark_table import Table
+from emulators.visualization.network.mark_tiles import MarkContext
+from emulators.visualization.network.row_table import build_row_tables
+from emulators.visualization.network.score_tile import draw_score
+from emulators.visualization.network.stage import (
+    LineDirection,
+    Stage,
+    build_stage,
+    find_line_direction,
+)
+from emulators.visualization.partitions import combine_splits
+from emulators.visualization.tiles import Tile, draw_text, join_horizontally
 
-_GAP = 0.4
-"""The room between two groups on a circle, as a share of that of a device."""
-
-
-class Stage(Struct, frozen=True):
-    """What seldom changes: the `places` of the devices, the size of their discs, their channels.
-
-    `room` is the width and height that a card usually needs; a crowd has none, but one enlarged
-    device. `token` is the sign of a thing that is held. A partition has its `groups` and `cuts`;
-    it gives the devices of a table another `order`.
-    """
-
-    places: Positions
-    radius: float
-    channels: tuple[Link, ...]
-    room: tuple[float, ...] = ()
-    ring: tuple[int, ...] = ()
-    token: tuple[Shape, ...] = hexagon(0, 0)
-    groups: Groups = ()
-    cuts: tuple[Link, ...] = ()
-    order: tuple[int, ...] = ()
+_TRANSIT_TRIANGLE = Shape("polygon", (0, 0, 0.9, 0.4, 0, 0.8), fill="muted")
+_TRANSIT_SIGN = Tile(width=0.9, height=0.8, shapes=(_TRANSIT_TRIANGLE,))
 
 
 class Board(Struct, frozen=True):
-    """The network at a step. Those in `front` are the acting device and the guilty ones.
-
-    If a device acts, its disc is `acting`.
-    `links` are always drawn, and of `routes` that of the selected or acting device. The messages
-    at hand are `together` if a broadcast is one step. Of `tables` and of `trees` of blocks the
-    first that fits is shown; `notes` stand below the picture, and `hints` if marks are folded.
-    The `score` of a game stands above it. `partition` is the name of one that is in force.
-    The `legend` of logs stands before the notes. `lane_board` is the table of the lecture view.
-    """
+    """The drawings for the network view of one step."""
 
     stage: Stage
     cards: tuple[Card, ...]
     front: tuple[int, ...] = ()
+    """The devices to show in full: the one that acts, and then those blamed for a failure."""
     acting: tuple[Shape, ...] = ()
+    """The disc of the device that acts, if one does."""
     messages: tuple[Link, ...] = ()
     together: tuple[Link, ...] = ()
+    """Replaces `messages` if the user has chosen to see a broadcast as one step."""
     notes: tuple[Tile, ...] = ()
+    """Remarks for the line at the bottom, where they follow the `legend`."""
     links: tuple[Link, ...] = ()
+    """The arrows that are always drawn."""
     routes: tuple[tuple[Link, ...], ...] = ()
+    """For each device, the links that are drawn only while it acts or is selected."""
     tables: tuple[Table, ...] = ()
+    """Tables in several sizes. The first one that fits replaces the cards."""
     trees: tuple[Tile, ...] = ()
+    """The tree of blocks in several sizes. The first one that fits is shown."""
     hints: tuple[Tile, ...] = ()
+    """Further notes, which are shown only if marks may be folded."""
     score: Tile | None = None
     partition: Tile | None = None
+    """The name of the partition that is in force."""
     legend: tuple[Tile, ...] = ()
     lane_board: LaneBoard | None = None
+    """The table of the lecture view."""
 
 
 class BoardBuilder:
-    """Makes the boards of the steps of a run. What has not changed is not drawn again.
+    """Builds the boards for the steps of one run, and reuses whatever has not changed.
 
-    A page cannot make the table of the lecture view itself. If all `steps` of the run are given,
-    the boards carry that too.
+    If all `steps` of the run are given, the boards also carry the table of the lecture view. A page
+    needs that, because it cannot draw the table itself.
     """
 
     def __init__(self, steps: Sequence[Step] = ()) -> None:
         self._lane_boards = LaneBoardBuilder(steps, for_page=True) if steps else None
-        self._column_tables = ColumnTables()
-        self._shown: object = None
-        self._board = Board(Stage((), 0, ()), ())
-        self._setting: object = None
-        self._drawn: dict[int, tuple[DeviceView, bool, Face, Card]] = {}
+        self._column_tables = ColumnTableBuilder()
+        self._card_cache = _CardCache()
+        self._static_board: Board | None = None
+        self._static_inputs: object = None
 
     def build(
         self, step: Step, rows: Sequence[EventRow], flying: int, lanes: Sequence[int] = ()
     ) -> Board:
-        """Return the board of a step, at which so many messages are `flying`.
+        """Return the board of a step.
 
-        A table has its devices in the order of the `lanes` of the diagram.
+        `rows` are the events of the run, and `flying` is the number of messages in transit. A table
+        lists the devices in the order of the diagram's `lanes`.
         """
-        indices = range(len(step.devices))
-        accused = step.failure.devices if step.failure and step.is_focused else ()
-        guilty = tuple(index for index in accused if index in indices)
-        shown = step.devices, step.network, step.blocks, step.failure, guilty, step.is_end
-        if (shown, lanes) != self._shown:
-            self._shown, self._board = (shown, lanes), self._at_rest(step, guilty, tuple(lanes))
-        board, acting = self._board, tuple[Shape, ...]()
-        if step.actor in indices:
-            acting = disc_of(
-                step.devices[step.actor], board.stage.radius, True, step.actor in guilty
+        guilty_devices = _list_guilty_devices(step)
+        board = self._get_static_board(step, guilty_devices, tuple(lanes))
+        front = guilty_devices
+        acting_disc: tuple[Shape, ...] = ()
+        if 0 <= step.actor < len(step.devices):
+            front = tuple(dict.fromkeys([step.actor, *guilty_devices]))
+            acting_disc = draw_disc(
+                step.devices[step.actor],
+                board.stage.radius,
+                is_acting=True,
+                is_guilty=step.actor in guilty_devices,
             )
         return replace(
             board,
-            front=tuple(dict.fromkeys((step.actor, *guilty))) if acting else guilty,
-            acting=acting,
-            messages=links.messages_of(step, rows, together=False),
-            together=links.messages_of(step, rows, together=True) if step.broadcast else (),
-            notes=board.notes + _on_their_way(flying),
-            score=step.score and tile_of_score(step.score),
+            front=front,
+            acting=acting_disc,
+            messages=build_message_links(step, rows, together=False),
+            together=build_message_links(step, rows, together=True) if step.broadcast else (),
+            notes=board.notes + _draw_transit_notes(flying),
+            score=draw_score(step.score) if step.score else None,
             lane_board=self._lane_boards.build(step, lanes) if self._lane_boards else None,
         )
 
-    def _at_rest(self, step: Step, guilty: Sequence[int], lanes: tuple[int, ...]) -> Board:
-        """Return the board of a step without its acting device and its messages."""
-        views, network = step.devices, step.network
-        if step.score and step.is_end:  # the room is needed for what explains the score
-            views = tuple(
-                replace(view, condition="") if view.flags == ("ended",) else view for view in views
-            )
-        labels = tuple([view.label for view in views])
-        stage, line = _stage(network, labels, lanes)
-        few = views if len(views) <= MAX_DETAILED_DEVICES else ()
-        pointers = tuple(tuple(m for m in view.marks if m.kind == "points") for view in few)
-        arrows = () if line else tuple(link for _, link in links.arrows_of(pointers))
-        routes, folded = tuple[tuple[Link, ...], ...](), ""
-        if len(arrows) > links.MOST_POINTERS:
-            routes = links.routes_of(pointers)
-            folded = "one device's arrows at a time"
-            arrows = tuple(link for link in arrows if {link.source, link.destination} & {*guilty})
-        if not line and not any(pointers):
-            routes = links.partners_of(tuple(view.related for view in few))
-        logs = _logs(few)
-        company = Company(labels, tuple((name, center_of(marks)) for name, marks in logs.items()))
-        faces, cards = self._draw(views, company, stage, guilty, has_arrows=not line)
-        legend, partition = tuple[Tile, ...](), combine_splits(network.splits, len(views))
-        if not stage.room and any(face.marks for face in faces):
-            folded = f"{len(faces) - 1} others folded"
-        elif finals := [mark.final for marks in logs.values() for mark in marks if mark.numbers]:
-            legend = (legend_of_cells(finals[0]),)
-        has_more = FEW < len(faces) <= MAX_MEDIUM_NETWORK and any(
-            len(face.marks) > 1 for face in faces
+    def _get_static_board(
+        self, step: Step, guilty_devices: tuple[int, ...], lanes: tuple[int, ...]
+    ) -> Board:
+        """Return the board without actor and messages, the previous one if nothing changed."""
+        inputs = (
+            step.devices,
+            step.network,
+            step.blocks,
+            step.failure,
+            step.is_end,
+            guilty_devices,
+            lanes,
         )
-        tables = row_tables(faces, company) if line == "row" else ()
-        if line:
-            tables += self._column_tables.of(step)
+        if self._static_board is None or inputs != self._static_inputs:
+            self._static_board = self._build_static_board(step, guilty_devices, lanes)
+            self._static_inputs = inputs
+        return self._static_board
+
+    def _build_static_board(
+        self, step: Step, guilty_devices: tuple[int, ...], lanes: tuple[int, ...]
+    ) -> Board:
+        """Draw the parts of a board that depend on neither the acting device nor the messages."""
+        views = _get_views(step)
+        labels = tuple(view.label for view in views)
+        stage = build_stage(step.network, labels, lanes)
+        direction = None if stage.is_crowd else find_line_direction(step.network, len(views))
+        has_table = direction is not None
+
+        detailed_views = views if len(views) <= MAX_DETAILED_DEVICES else ()
+        logs = _collect_logs(detailed_views)
+        focus_indices = tuple((name, find_focus_index(marks)) for name, marks in logs.items())
+        context = MarkContext(labels, focus_indices)
+        faces, cards = self._card_cache.draw(views, context, stage, guilty_devices, has_table)
+        arrows = _Arrows() if has_table else _choose_arrows(detailed_views, guilty_devices)
+
+        if stage.is_crowd and any(face.marks for face in faces):
+            note = f"{len(faces) - 1} others folded"
+            legend: tuple[Tile, ...] = ()
+        else:
+            note = arrows.note
+            legend = _draw_legend(logs)
         return Board(
             stage,
             cards,
-            notes=(words(folded, "muted"),) if folded else (),
+            notes=(draw_text(note, "muted"),) if note else (),
             legend=legend,
-            links=(*links.waits_of(step), *arrows),
-            routes=routes,
-            tables=tables,
-            trees=trees_of(step.blocks),
-            hints=(words("click to show everything", "muted"),) if has_more else (),
-            partition=words(partition.format_name(labels), "bad", True) if partition else None,
+            links=build_wait_links(step) + arrows.permanent_links,
+            routes=arrows.routes,
+            tables=self._build_tables(step, direction, faces, context),
+            trees=draw_trees(step.blocks),
+            hints=_draw_hints(faces),
+            partition=_draw_partition_name(step, labels),
         )
 
-    def _draw(
+    def _build_tables(
         self,
-        views: Sequence[DeviceView],
-        company: Company,
-        stage: Stage,
-        guilty: Sequence[int],
-        has_arrows: bool,
-    ) -> tuple[tuple[Face, ...], tuple[Card, ...]]:
-        """Return what the devices show, and their cards."""
-        kinds = Counter(map(_kind, views[:MAX_DETAILED_DEVICES]))
-        usual = next((kind for kind in kinds if 2 * kinds[kind] > kinds.total()), "")
-        setting = company, stage.radius, stage.ring, has_arrows, usual
-        if setting != self._setting:
-            self._setting, self._drawn = setting, {}
-        drawn, accused = self._drawn, set(guilty)
-        for index, view in enumerate(views):
-            is_guilty, known = index in accused, drawn.get(index)
-            if known is None or known[0] is not view or known[1] != is_guilty:
-                face = _face(view, usual, index in stage.ring, has_arrows)
-                card = card_of(view, face, company, stage.radius, is_guilty)
-                drawn[index] = view, is_guilty, face, card
-        return tuple([at[2] for at in drawn.values()]), tuple([at[3] for at in drawn.values()])
+        step: Step,
+        direction: LineDirection | None,
+        faces: tuple[CardFace, ...],
+        context: MarkContext,
+    ) -> tuple[Table, ...]:
+        """Return the tables for devices in a line. A row that does not fit becomes a column."""
+        if direction is None:
+            return ()
+        if direction is LineDirection.ROW:
+            return build_row_tables(faces, context) + self._column_tables.build(step)
+        return self._column_tables.build(step)
 
 
-def _kind(view: DeviceView) -> str:
-    return view.name.removesuffix(f" {view.label}")
+def _list_guilty_devices(step: Step) -> tuple[int, ...]:
+    """Return the devices that are blamed for the failure, if the step focuses on one."""
+    if step.failure is None or not step.is_focused:
+        return ()
+    return tuple(device for device in step.failure.devices if 0 <= device < len(step.devices))
 
 
-def _face(view: DeviceView, usual: str, is_on_ring: bool, has_arrows: bool) -> Face:
-    """Return what is written beside a device: nothing that its disc or an arrow says, nor the
-    `usual` kind of devices if it has marks, nor in a table any kind beside a role.
+def _get_views(step: Step) -> tuple[DeviceView, ...]:
+    """Return the devices of a step. At the end of a game, none of them says that it has ended.
+
+    That leaves more space for the marks, which explain the score.
     """
-    kind = _kind(view)
-    roles = [mark.text for mark in view.marks if mark.kind == "role"]
-    is_plain = is_on_ring or kind.lower() in ("device", view.label, *roles)
-    is_plain = is_plain or (kind == usual and bool(view.marks)) or (bool(roles) and not has_arrows)
-    marks = tuple(
-        mark
-        for mark in view.marks
-        if not (has_arrows and mark.kind == "points" and mark.numbers != (view.index,))
+    if not step.score or not step.is_end:
+        return step.devices
+    return tuple(
+        replace(view, condition="") if view.flags == ("ended",) else view for view in step.devices
     )
-    text = "" if view.text == kind else view.text
-    return Face("" if is_plain else kind, view.flags, view.condition, marks, text, view.changes)
 
 
-def _logs(views: Sequence[DeviceView]) -> dict[str, tuple[Mark, ...]]:
-    logs: dict[str, tuple[Mark, ...]] = {}
+def _collect_logs(views: Iterable[DeviceView]) -> dict[str, tuple[Mark, ...]]:
+    """Group the logs, queues and sets of all devices by their names."""
+    marks_by_name: dict[str, list[Mark]] = {}
     for view in views:
         for mark in view.marks:
             if mark.kind == "cells":
-                logs[mark.name] = (*logs.get(mark.name, ()), mark)
-    return logs
+                marks_by_name.setdefault(mark.name, []).append(mark)
+    return {name: tuple(marks) for name, marks in marks_by_name.items()}
 
 
-@lru_cache(maxsize=16)
-def _stage(network: Network, labels: tuple[str, ...], lanes: tuple[int, ...]) -> tuple[Stage, str]:
-    """Return the stage, and whether the devices stand in a ``row`` or a ``column`` as a table."""
-    count = len(labels)
-    places = network.places if len(network.places) == count else tuple(circle(count))
-    across, down = ({place[axis] for place in places} for axis in (0, 1))
-    line = "" if count < 2 else "row" if len(down) == 1 else "column" if len(across) == 1 else ""
-    partition, order = combine_splits(network.splits, count), tuple(range(count))
-    line = "" if network.ring else line
-    is_free = network.edges is None and not network.ring  # no place says who deals with whom
-    order = lanes if line and is_free and len(lanes) == count else order
-    if partition.groups and is_free and (line or _is_circle(places)):
-        order = partition.sort_by_group(order)
-        places = _in_groups(partition, order)
-    elif line:  # for a frame that has no room for the table
-        places = tuple((round(x, 4), round(y, 4)) for x, y in circle(count))
-    usual = (
-        (1.25 if line == "column" else 1.55)
-        if count <= FEW
-        else 1.05
-        if count <= MAX_MEDIUM_NETWORK
-        else 0.92
-    )
-    widest = max((room_for(label, True) for label in labels), default=0.0)
-    stage = Stage(
-        places if network.ring else _centered(places),
-        round(min(2.2, max(usual, widest / 2 + 0.15)), 2),
-        links.channels_of(replace(network, places=places)),
-        (7.3, 4.6) if count <= FEW else (6.4, 3.0) if count <= MAX_MEDIUM_NETWORK else (),
-        network.ring,
-        groups=partition.groups,
-        cuts=links.cuts_of(partition),
-        order=order if line else (),
-    )
-    return stage, line if count <= MAX_MEDIUM_NETWORK else ""
+def _draw_legend(marks_by_name: Mapping[str, Iterable[Mark]]) -> tuple[Tile, ...]:
+    """Draw the legend for the first log among some marks, or nothing if none is a log."""
+    for marks in marks_by_name.values():
+        for mark in marks:
+            if is_log(mark):
+                return (draw_log_legend(mark.final),)
+    return ()
 
 
-def _is_circle(places: Positions) -> bool:
-    return all(math.dist(*pair) < 0.001 for pair in zip(places, circle(len(places)), strict=True))
+def _draw_hints(faces: Sequence[CardFace]) -> tuple[Tile, ...]:
+    """Tell the user how to see the marks that the cards of a medium network leave out."""
+    is_medium_network = MAX_SMALL_NETWORK < len(faces) <= MAX_MEDIUM_NETWORK
+    if is_medium_network and any(len(face.marks) > 1 for face in faces):
+        return (draw_text("click to show everything", "muted"),)
+    return ()
 
 
-def _in_groups(partition: Partition, order: Sequence[int]) -> Positions:
-    """Return places on a circle with a gap after each group, and the first group at the top."""
-    sides, last = partition.group_indices, len(partition.groups)
-    slots = {device: at + _GAP * sides.get(device, last) for at, device in enumerate(order)}
-    whole, top = slots[order[-1]] + 1 + _GAP, (len(partition.groups[0]) - 1) / 2
-    turns = (math.tau * (slots[device] - top) / whole for device in range(len(order)))
-    return tuple(
-        (round(0.5 + math.sin(at) / 2, 4), round(0.5 - math.cos(at) / 2, 4)) for at in turns
-    )
-
-
-def _centered(places: Positions) -> Positions:
-    """Return places around the origin, stretched to reach from -0.5 to 0.5."""
-    axes = []
-    for values in zip(*places, strict=True):
-        middle, size = (min(values) + max(values)) / 2, max(0.5, max(values) - min(values))
-        axes.append([round((value - middle) / size, 4) for value in values])
-    return tuple(zip(*axes, strict=True))
+def _draw_partition_name(step: Step, labels: Sequence[str]) -> Tile | None:
+    partition = combine_splits(step.network.splits, len(labels))
+    if not partition:
+        return None
+    return draw_text(partition.format_name(labels), "bad", bold=True)
 
 
 @lru_cache(maxsize=256)
-def _on_their_way(count: int) -> tuple[Tile, ...]:
-    text = "1 in transit" if count == 1 else f"{count} in transit"
-    head = Tile(0.9, 0.8, (Shape("polygon", (0, 0, 0.9, 0.4, 0, 0.8), fill="muted"),))
-    return (beside((head, words(text, "muted"))),) if count else ()
+def _draw_transit_notes(message_count: int) -> tuple[Tile, ...]:
+    """Draw a note that says how many messages are in transit, or nothing if none is."""
+    if message_count == 0:
+        return ()
+    text = draw_text(f"{message_count} in transit", "muted")
+    return (join_horizontally([_TRANSIT_SIGN, text]),)
+
+
+class _Arrows(NamedTuple):
+    """The links that show how devices are related, with a note if some of them are hidden."""
+
+    permanent_links: tuple[Link, ...] = ()
+    routes: tuple[tuple[Link, ...], ...] = ()
+    """For each device, the links that are drawn only while it acts or is selected."""
+    note: str = ""
+
+
+def _choose_arrows(views: Sequence[DeviceView], guilty_devices: Collection[int]) -> _Arrows:
+    """Show all pointers if they are few, and otherwise one device's and those of guilty devices.
+
+    If no device has a pointer, lines to the partners of a device take their place.
+    """
+    pointers = tuple(_get_pointer_marks(view) for view in views)
+    if not any(pointers):
+        return _Arrows(routes=build_partner_links(tuple(view.related for view in views)))
+    links = tuple(arrow.link for arrow in build_pointer_arrows(pointers))
+    if len(links) <= MAX_POINTERS:
+        return _Arrows(permanent_links=links)
+    guilty_links = tuple(
+        link
+        for link in links
+        if link.source in guilty_devices or link.destination in guilty_devices
+    )
+    return _Arrows(guilty_links, build_routes(pointers), note="one device's arrows at a time")
+
+
+def _get_pointer_marks(view: DeviceView) -> tuple[Mark, ...]:
+    return tuple(mark for mark in view.marks if mark.kind == "points")
+
+
+class _CachedCard(NamedTuple):
+    view: DeviceView
+    is_guilty: bool
+    face: CardFace
+    card: Card
+
+
+class _CardCache:
+    """Remembers the card of each device. A step changes few devices, and a run may have many."""
+
+    def __init__(self) -> None:
+        self._shared_inputs: object = None
+        self._entries: dict[int, _CachedCard] = {}
+
+    def draw(
+        self,
+        views: Sequence[DeviceView],
+        context: MarkContext,
+        stage: Stage,
+        guilty_devices: Iterable[int],
+        has_table: bool,
+    ) -> tuple[tuple[CardFace, ...], tuple[Card, ...]]:
+        """Return the faces and the cards of all devices, drawing only those that have changed."""
+        majority_kind = _find_majority_kind(views[:MAX_DETAILED_DEVICES])
+        shared_inputs = (context, stage.radius, stage.ring, has_table, majority_kind)
+        if shared_inputs != self._shared_inputs:
+            self._shared_inputs = shared_inputs
+            self._entries = {}
+
+        guilty_set = set(guilty_devices)
+        for index, view in enumerate(views):
+            is_guilty = index in guilty_set
+            entry = self._entries.get(index)
+            if entry is None or entry.view is not view or entry.is_guilty != is_guilty:
+                is_on_ring = index in stage.ring
+                face = _build_face(view, majority_kind, is_on_ring, has_table)
+                card = build_card(view, face, context, stage.radius, is_guilty)
+                self._entries[index] = _CachedCard(view, is_guilty, face, card)
+        faces = tuple(entry.face for entry in self._entries.values())
+        cards = tuple(entry.card for entry in self._entries.values())
+        return faces, cards
+
+
+def _find_majority_kind(views: Sequence[DeviceView]) -> str:
+    """Return the kind, such as ``server``, that more than half of the devices have, or ""."""
+    counts = Counter(get_device_kind(view) for view in views)
+    for kind, count in counts.items():
+        if count > len(views) / 2:
+            return kind
+    return ""
+
+
+def _build_face(
+    view: DeviceView, majority_kind: str, is_on_ring: bool, has_table: bool
+) -> CardFace:
+    """Choose what is written beside a device, leaving out what the picture shows anyway."""
+    kind = get_device_kind(view)
+    has_role = any(mark.kind == "role" for mark in view.marks)
+    hides_kind = (
+        is_on_ring
+        or is_kind_redundant(view)
+        or (kind == majority_kind and bool(view.marks))
+        or (has_table and has_role)
+    )
+    marks = view.marks
+    if not has_table:
+        marks = tuple(mark for mark in marks if not _is_drawn_as_arrow(mark, view.index))
+    return CardFace(
+        kind="" if hides_kind else kind,
+        flags=view.flags,
+        condition=view.condition,
+        marks=marks,
+        text="" if view.text == kind else view.text,
+        changes=view.changes,
+    )
+
+
+def _is_drawn_as_arrow(mark: Mark, owner: int) -> bool:
+    """Return whether a mark is a pointer, other than one that points only at its own device."""
+    return mark.kind == "points" and mark.numbers != (owner,)

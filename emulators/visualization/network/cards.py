@@ -1,8 +1,15 @@
-"""Cards: the disc of a device, and all the ways in which its marks can stand beside it."""
+"""Cards show the condition and the marks of a device beside its disc.
+
+How much space a card gets is known only in the layout. So each card is drawn in several *variants*.
+The first `FULL_VARIANT_COUNT` are complete, and differ only in width. The others *fold* more and
+more entries, which means that they leave them out.
+
+The larger a network is, the less its cards show: in a small one everything, in a medium one the
+first mark, and in a crowd only alarms and held items.
+"""
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
@@ -10,43 +17,51 @@ from typing import NamedTuple
 from msgspec import Struct
 
 from emulators.visualization.description import DeviceView, Mark
-from emulators.visualization.drawing import Shape
-from emulators.visualization.network.mark_tiles import Company, hexagon, rows_of
-from emulators.visualization.shapes import (
-    Point,
-    color_by_name,
-    corners_of,
-    outline_reach,
-    text_color_on,
-)
+from emulators.visualization.drawing import Shape, get_device_color
+from emulators.visualization.network.discs import draw_disc
+from emulators.visualization.network.mark_tiles import MarkContext, draw_mark
 from emulators.visualization.tiles import (
     Rows,
-    badge,
+    Tile,
+    draw_badge,
+    draw_text,
     draw_wrapped_text,
-    fitted,
-    flowed,
-    lit,
-    room_for,
-    words,
+    flow_tiles,
+    highlight,
+    measure_rounded,
 )
 
-FEW, MAX_MEDIUM_NETWORK = 6, 12
-"""Up to so many devices show all their marks, and their first ones."""
-WIDE, NARROW, FLAT = 11.8, 7.3, 18.0
-"""The widths of cards. In a flat one the marks stand side by side."""
-WHOLE = 3
-"""So many of the first ways to show a device leave out no more than its crowd demands."""
-_MOST_VALUES, _MOST_KEPT = 3, 5
-ALARMS = {"crashed": "bad", "failed": "bad", "liar": "bad"}
-"""The flags that are shown as badges, with their colors."""
-_ALARM, _STATUS, _WAITS, _HOLDS = "alarm", "status", "waits", "holds"
+MAX_SMALL_NETWORK = 6
+MAX_MEDIUM_NETWORK = 12
+"""The numbers of devices up to which a network is small or medium. A larger one is a crowd."""
+
+WIDE_CARD = 11.8
+NARROW_CARD = 7.3
+FLAT_CARD = 18.0
+"""The widths of the variants. In a flat card, the entries stand side by side."""
+FULL_VARIANT_COUNT = 3
+
+ALARM_COLORS = {"crashed": "bad", "failed": "bad", "liar": "bad"}
+"""The flags of a device that are shown as badges, with their colors."""
+
+_MAX_BACKGROUND_VALUES = 3
+_MAX_ENTRIES_WHEN_FOLDED = 5
+
+# The kinds of entries that are not marks. The entry of a mark has the kind of that mark.
+_ALARM = "alarm"
+_STATUS = "status"
+_WAITING = "waits"
+_TEXT = "text"
+_LEADING_KINDS = (_ALARM, _STATUS, _WAITING, "role", "holds")
+"""The kinds of entries that come before the ordinary marks."""
 
 
 class Card(Struct, frozen=True):
-    """A device: its `disc` around the origin, and its color where there is only room for a dot.
+    """The drawings of one device.
 
-    `front` are the ways to show an acting, selected or guilty device, whole ones and then
-    folded ones; `back` are those for any other.
+    `ink` is its color where there is only space for a dot instead of its `disc`. `front` are the
+    variants for a device that acts, is selected or is blamed for a failure. `back` are those for a
+    device in the background.
     """
 
     disc: tuple[Shape, ...]
@@ -55,8 +70,11 @@ class Card(Struct, frozen=True):
     back: tuple[Rows, ...] = ()
 
 
-class Face(NamedTuple):
-    """All that the network shows of a device but its disc. `kind` is a word such as ``client``."""
+class CardFace(NamedTuple):
+    """The contents of a card: those fields of a `DeviceView` that are written beside its disc.
+
+    `kind` is a word such as ``client``, or empty if it would tell nothing new.
+    """
 
     kind: str = ""
     flags: tuple[str, ...] = ()
@@ -66,153 +84,232 @@ class Face(NamedTuple):
     changes: tuple[str, ...] = ()
 
 
-class Entry(NamedTuple):
-    """One thing on a card, which is shown or folded as a whole."""
+class CardEntry(NamedTuple):
+    """One item on a card, such as a mark. It is shown or folded as a whole."""
 
     kind: str
     rows: Rows
 
 
-def entries_of(face: Face, width: float, company: Company) -> list[Entry]:
-    """Return what a device shows, the most important first."""
-    alarms = [flag for flag in face.flags if flag in ALARMS]
-    entries = []
-    for flag in alarms:
-        word = face.condition if face.condition.startswith(flag) else flag
-        entries.append(Entry(_ALARM, badge(word, width, ALARMS[flag], bold=True)))
+def get_device_kind(view: DeviceView) -> str:
+    """Return the name of a device without its label, such as ``client`` for ``client 3``."""
+    return view.name.removesuffix(f" {view.label}")
+
+
+def is_kind_redundant(view: DeviceView) -> bool:
+    """Return whether the kind of a device is just ``device``, or repeats its label or its role."""
+    roles = [mark.text for mark in view.marks if mark.kind == "role"]
+    return get_device_kind(view).lower() in ("device", view.label, *roles)
+
+
+def list_alarms(flags: Sequence[str]) -> list[str]:
+    """Return those flags of a device that are shown as badges, such as ``crashed``."""
+    return [flag for flag in flags if flag in ALARM_COLORS]
+
+
+def build_card(
+    view: DeviceView, face: CardFace, company: MarkContext, radius: float, is_guilty: bool
+) -> Card:
+    """Draw the disc of a device and all variants of its card.
+
+    `company` describes the other devices. A device that `is_guilty` is blamed for a failure.
+    """
+    ink = "bad" if is_guilty or list_alarms(view.flags) else get_device_color(view.index)
+    disc = draw_disc(view, radius, is_acting=False, is_guilty=is_guilty)
+    front, back = draw_variants(face, company)
+    return Card(disc, ink, front, back)
+
+
+def draw_entries(face: CardFace, width: float, company: MarkContext) -> list[CardEntry]:
+    """Draw everything on a card, the most important first. `company` describes the devices."""
+    entries = [_draw_alarm(flag, face.condition, width) for flag in list_alarms(face.flags)]
     if face.kind:
-        entries.append(Entry(_STATUS, draw_wrapped_text(face.kind, width, "muted", most=2)))
-    marks = sorted(face.marks, key=lambda mark: (mark.kind != "role", mark.kind != _HOLDS))
-    is_early = [mark.kind in ("role", _HOLDS) for mark in marks]
-    entries += [Entry(mark.kind, rows_of(mark, width, company)) for mark in marks]
-    is_said = any(mark.kind == "role" and mark.text == face.condition for mark in marks)
-    if face.condition and not is_said and not face.condition.startswith(tuple(alarms)):
-        is_inside = "inside" in face.flags
-        said = face.condition if room_for(face.condition) <= width else face.condition.split()[0]
-        rows = draw_wrapped_text(said, width, "inside" if is_inside else "muted", is_inside)
-        kind = _WAITS if "waiting" in face.flags and not is_inside else _STATUS
-        entries.insert(len(entries) - is_early.count(False), Entry(kind, rows))
+        entries.append(CardEntry(_STATUS, draw_wrapped_text(face.kind, width, "muted", most=2)))
+
+    roles = [mark for mark in face.marks if mark.kind == "role"]
+    held_items = [mark for mark in face.marks if mark.kind == "holds"]
+    other_marks = [mark for mark in face.marks if mark.kind not in ("role", "holds")]
+    entries += _draw_mark_entries(roles + held_items, width, company)
+    if _needs_condition(face):
+        entries.append(_draw_condition(face, width))
+    entries += _draw_mark_entries(other_marks, width, company)
+
     if face.text:
-        entries.append(Entry("text", draw_wrapped_text(face.text, width, most=4)))
+        entries.append(CardEntry(_TEXT, draw_wrapped_text(face.text, width, most=4)))
     for change in face.changes:
-        entries.append(Entry("text", tuple(map(lit, draw_wrapped_text(change, width, most=2)))))
+        lines = draw_wrapped_text(change, width, most=2)
+        entries.append(CardEntry(_TEXT, tuple(highlight(line) for line in lines)))
     return entries
 
 
-def stacked(entries: list[Entry], folded: int, width: float) -> Rows:
-    """Return entries below each other, and the count of those that are folded."""
-    rows = [row for entry in entries for row in entry.rows]
-    if len(entries) > 1 and entries[0].kind == _STATUS and entries[1].kind == "role":
-        rows[:2] = flowed(rows[:2], width)
+def _draw_mark_entries(
+    marks: Sequence[Mark], width: float, context: MarkContext
+) -> list[CardEntry]:
+    return [CardEntry(mark.kind, draw_mark(mark, width, context)) for mark in marks]
+
+
+def _draw_alarm(flag: str, condition: str, width: float) -> CardEntry:
+    """Draw the badge of a flag, with the condition if that says more: ``failed at line 9``."""
+    text = condition if condition.startswith(flag) else flag
+    return CardEntry(_ALARM, draw_badge(text, width, ALARM_COLORS[flag], bold=True))
+
+
+def _needs_condition(face: CardFace) -> bool:
+    """Return whether a device has a condition that neither its role nor an alarm already states."""
+    if not face.condition:
+        return False
+    is_role = any(mark.kind == "role" and mark.text == face.condition for mark in face.marks)
+    is_alarm = any(face.condition.startswith(flag) for flag in list_alarms(face.flags))
+    return not is_role and not is_alarm
+
+
+def _draw_condition(face: CardFace, width: float) -> CardEntry:
+    """Draw a condition such as ``waits for a message``, or its first word if it is too wide."""
+    text = face.condition
+    if measure_rounded(text) > width:
+        text = text.split()[0]
+    if "inside" in face.flags:
+        return CardEntry(_STATUS, draw_wrapped_text(text, width, "inside", bold=True))
+    kind = _WAITING if "waiting" in face.flags else _STATUS
+    return CardEntry(kind, draw_wrapped_text(text, width, "muted"))
+
+
+def stack_entries(entries: list[CardEntry], folded: int, width: float) -> Rows:
+    """Return the rows of some entries, followed by ``+3 more`` if three others are `folded`."""
+    rows: list[Tile] = []
+    for entry in entries:
+        rows.extend(entry.rows)
+    first_kinds = [entry.kind for entry in entries[:2]]
+    if first_kinds == [_STATUS, "role"]:  # "server" and "leader" share a line if they fit
+        rows[:2] = flow_tiles(rows[:2], width)
     if folded:
-        count = words(f"+{folded} more", "muted")
-        rows[-1:] = flowed((*rows[-1:], count), width, 0.6)
+        counter = draw_text(f"+{folded} more", "muted")
+        last_line = [rows.pop(), counter] if rows else [counter]
+        rows.extend(flow_tiles(last_line, width, gap=0.6))
     return tuple(rows)
 
 
 @lru_cache(maxsize=4096)
-def folds_of(face: Face, company: Company) -> tuple[tuple[Rows, ...], tuple[Rows, ...]]:
-    """Return the ways to show a device in front and in the back, by the rules for crowds.
+def draw_variants(
+    face: CardFace, company: MarkContext
+) -> tuple[tuple[Rows, ...], tuple[Rows, ...]]:
+    """Return the variants of a card for the front, and those for the background.
 
-    In the back of a crowd nothing is counted, and the dashed disc is enough to say that it waits.
-    The kind of a device gives way to its marks.
+    `company` describes all devices. The more there are, the less a card in the background shows.
     """
-    count = len(company.labels)
-    entries = {width: entries_of(face, width, company) for width in (WIDE, NARROW, FLAT)}
-    kinds = [entry.kind for entry in entries[WIDE]]
-    spare = {kinds.index(_STATUS)} if face.kind and face.marks else set()
+    drawer = _VariantDrawer(face, company)
+    all_indices = list(range(len(drawer.kinds)))
+    front = drawer.draw_variants(all_indices, counts_folded=True)
 
-    def way(chosen: Sequence[int], width: float, counts: bool) -> Rows:
-        folded = counts * (len(kinds) - len({*chosen, *spare}))
-        rows = stacked([entries[width][at] for at in chosen], folded, width)
-        return flowed(rows, width, 0.9) if width == FLAT else rows
-
-    def ways(
-        chosen: Sequence[int], widths: Sequence[float], counts: bool = True
-    ) -> tuple[Rows, ...]:
-        sizes = range(min(len(chosen) - 1, _MOST_KEPT), -1 if counts else 0, -1)
-        needed = [at for at in chosen if at not in spare]
-        folded = (way(needed[:kept], width, counts) for kept in sizes for width in widths[:2])
-        whole = (way(chosen, width, counts) for width in widths)
-        return (*whole, *dict.fromkeys(folded)) if kinds else ()
-
-    widths = (NARROW, WIDE, FLAT) if FEW < count <= MAX_MEDIUM_NETWORK else (WIDE, NARROW, FLAT)
-    front = ways(range(len(kinds)), widths)
-    if count <= FEW:
-        late = [at for at, kind in enumerate(kinds) if kind == "values"][_MOST_VALUES:]
-        usual = [at for at in range(len(kinds)) if at not in late]
-        return front, ways(usual, widths) if late else front
-    if count <= MAX_MEDIUM_NETWORK:
-        early = sum(kind in (_ALARM, _STATUS, _WAITS, "role", _HOLDS) for kind in kinds)
-        first = range(min(len(kinds), early + 1))
-        return front, ways([at for at in first if kinds[at] != _WAITS] or first, widths, False)
-    urgent = [entry for entry in entries[NARROW] if entry.kind in (_ALARM, _HOLDS)]
-    return front, (stacked(urgent, 0, NARROW),) if urgent else ()
+    device_count = len(company.labels)
+    if device_count <= MAX_SMALL_NETWORK:
+        indices = _select_for_small_network(drawer.kinds)
+        if indices == all_indices:
+            return front, front
+        return front, drawer.draw_variants(indices, counts_folded=True)
+    if device_count <= MAX_MEDIUM_NETWORK:
+        indices = _select_for_medium_network(drawer.kinds)
+        return front, drawer.draw_variants(indices, counts_folded=False)
+    return front, drawer.draw_crowd_variants()
 
 
-def card_of(view: DeviceView, face: Face, company: Company, radius: float, is_guilty: bool) -> Card:
-    """Return the card of a device."""
-    is_bad = is_guilty or not ALARMS.keys().isdisjoint(view.flags)
-    ink = "bad" if is_bad else f"device {view.index}"
-    return Card(disc_of(view, radius, False, is_guilty), ink, *folds_of(face, company))
+def _select_for_small_network(kinds: Sequence[str]) -> list[int]:
+    """Return the indices of all entries of a card, except for the values after the first few."""
+    value_indices = [index for index, kind in enumerate(kinds) if kind == "values"]
+    surplus_indices = value_indices[_MAX_BACKGROUND_VALUES:]
+    return [index for index in range(len(kinds)) if index not in surplus_indices]
 
 
-def disc_of(view: DeviceView, radius: float, is_acting: bool, is_guilty: bool) -> tuple[Shape, ...]:
-    """Return the disc of a device, with the signs of how it stands."""
-    holds = any(mark.kind == _HOLDS for mark in view.marks)
-    look = DeviceView(view.index, view.label, flags=view.flags, color=view.color, shape=view.shape)
-    return _disc(look, radius, holds, is_acting, is_guilty)
+def _select_for_medium_network(kinds: Sequence[str]) -> list[int]:
+    """Return the indices of the entries of a card up to and including its first ordinary mark.
+
+    The dashed disc already shows that a device waits, so that entry stays only if it is alone.
+    """
+    leading_count = sum(1 for kind in kinds if kind in _LEADING_KINDS)
+    indices = list(range(min(len(kinds), leading_count + 1)))
+    without_waiting = [index for index in indices if kinds[index] != _WAITING]
+    if not without_waiting:
+        return indices
+    return without_waiting
 
 
-@lru_cache(maxsize=4096)
-def _disc(
-    view: DeviceView, radius: float, holds: bool, is_acting: bool, is_guilty: bool
-) -> tuple[Shape, ...]:
-    flags, own = view.flags, color_by_name(view.color)
-    stop = "bad" if "failed" in flags else "muted" if "crashed" in flags else ""
-    ink = stop or ("inside" if "inside" in flags else f"device {view.index}")
-    is_filled = not stop and (is_acting or "inside" in flags)
-    shapes = []
-    if "inside" in flags:
-        shapes.append(Shape("disc", (0, 0, radius + 0.35), fill=ink, opacity=0.25))
-    if is_guilty:
-        shapes.append(Shape("disc", (0, 0, radius + 0.28), "bad", width=0.22))
-    if "liar" in flags:
-        horn = ((0.1, -0.9), (1.1, -1.2), (0.9, -0.2))
-        for side in (-1, 1):
-            at = tuple(round(radius * part, 2) for x, y in horn for part in (side * x, y))
-            shapes.append(Shape("polygon", at, fill="bad"))
-    corners = corners_of(view.shape, Point(0, 0), 1.15 * radius / outline_reach(view.shape))
-    at = tuple(round(number, 2) for number in itertools.chain(*corners)) or (0, 0, radius)
-    fill = "line" if stop else own or (ink if is_filled else "surface")
-    dash = "dashed" if "waiting" in flags and not is_filled else ""
-    width = 0.3 if is_acting and own else 0.08 if "ended" in flags else 0.17
-    if stop:  # The cross lies behind the disc, so that the label stays readable.
-        shapes += _cross(0, 0, radius, "bad", 0.26)
-    shapes.append(Shape("polygon" if corners else "disc", at, ink, fill, width=width, dash=dash))
-    on_fill = text_color_on(own) if fill == own else "on_color" if is_filled else ""
-    size = 1.35 if radius > 1.2 and len(view.label) < 3 else 1.0
-    label = fitted(view.label, 2 * radius / size, True)
-    shapes.append(Shape("text", (0, 0), on_fill, "", label, True, "middle", size))
-    corner = round(0.85 * radius, 2)
-    if holds:
-        shapes += hexagon(corner, -corner)
-    if is_guilty:
-        shapes.append(Shape("disc", (-corner, -corner, 0.58), "surface", "bad"))
-        shapes += _cross(-corner, -corner, 0.22, "on_color", 0.15)
-    return tuple(shapes)
+class _VariantDrawer:
+    """Draws the variants of one card. Its entries are identified by their indices in `kinds`."""
 
+    def __init__(self, face: CardFace, context: MarkContext) -> None:
+        is_medium_network = MAX_SMALL_NETWORK < len(context.labels) <= MAX_MEDIUM_NETWORK
+        self._stacked_widths = (
+            (NARROW_CARD, WIDE_CARD) if is_medium_network else (WIDE_CARD, NARROW_CARD)
+        )
+        self._entries_by_width = {
+            width: draw_entries(face, width, context)
+            for width in (WIDE_CARD, NARROW_CARD, FLAT_CARD)
+        }
+        self.kinds = [entry.kind for entry in self._entries_by_width[WIDE_CARD]]
+        # A device with marks gives up its kind first, and that does not count as folding.
+        self._dispensable_indices: set[int] = set()
+        if face.kind and face.marks:
+            self._dispensable_indices.add(self.kinds.index(_STATUS))
 
-def _cross(x: float, y: float, reach: float, ink: str, width: float) -> list[Shape]:
-    ends = [(x - reach, y - down, x + reach, y + down) for down in (reach, -reach)]
-    return [Shape("line", tuple(round(part, 2) for part in at), ink, width=width) for at in ends]
+    def draw_variants(self, indices: Sequence[int], counts_folded: bool) -> tuple[Rows, ...]:
+        """Draw the entries at `indices` in each width, and then fewer and fewer of them.
+
+        With `counts_folded`, each variant says how many of the card's entries it leaves out.
+        """
+        if not self.kinds:
+            return ()
+        full_variants = [
+            self._draw_variant(indices, width, counts_folded)
+            for width in (*self._stacked_widths, FLAT_CARD)
+        ]
+        essential_indices = [index for index in indices if index not in self._dispensable_indices]
+        max_count = min(len(indices) - 1, _MAX_ENTRIES_WHEN_FOLDED)
+        min_count = 0 if counts_folded else 1
+        folded_variants = []
+        for count in range(max_count, min_count - 1, -1):
+            for width in self._stacked_widths:
+                variant = self._draw_variant(essential_indices[:count], width, counts_folded)
+                if variant not in folded_variants:
+                    folded_variants.append(variant)
+        return tuple(full_variants + folded_variants)
+
+    def _draw_variant(self, indices: Sequence[int], width: float, counts_folded: bool) -> Rows:
+        folded_count = 0
+        if counts_folded:
+            folded_count = len(self.kinds) - len(self._dispensable_indices.union(indices))
+        entries = [self._entries_by_width[width][index] for index in indices]
+        rows = stack_entries(entries, folded_count, width)
+        return flow_tiles(rows, width, gap=0.9) if width == FLAT_CARD else rows
+
+    def draw_crowd_variants(self) -> tuple[Rows, ...]:
+        """Draw the only variant for the background of a crowd, or none if nothing is urgent."""
+        entries = self._entries_by_width[NARROW_CARD]
+        urgent_entries = [entry for entry in entries if entry.kind in (_ALARM, "holds")]
+        if not urgent_entries:
+            return ()
+        return (stack_entries(urgent_entries, folded=0, width=NARROW_CARD),)
 
 
 def describe_card(view: DeviceView) -> str:
-    """Return all that the card of a device says, as a text."""
-    said = [view.name, view.condition, "liar" * ("liar" in view.flags), view.text]
-    for mark in view.marks:
-        numbers = (" of " if mark.kind == "pips" else ", ").join(map(str, mark.numbers))
-        value = " ".join(cell.text for cell in mark.cells) or mark.text or numbers
-        said.append(f"holds {mark.name}" if mark.kind == _HOLDS else f"{mark.name}: {value}")
-    return "\n".join(filter(None, dict.fromkeys((*said, *view.changes))))
+    """Return everything that a device's card shows as text, with one item on each line."""
+    lines = [view.name, view.condition]
+    if "liar" in view.flags:
+        lines.append("liar")
+    lines.append(view.text)
+    lines.extend(_describe_mark(mark) for mark in view.marks)
+    lines.extend(view.changes)
+    distinct_lines = dict.fromkeys(line for line in lines if line)
+    return "\n".join(distinct_lines)
+
+
+def _describe_mark(mark: Mark) -> str:
+    """Return a line such as ``votes: 2 of 5`` or ``holds token``."""
+    if mark.kind == "holds":
+        return f"holds {mark.name}"
+    if cell_texts := " ".join(cell.text for cell in mark.cells):
+        return f"{mark.name}: {cell_texts}"
+    if mark.text:
+        return f"{mark.name}: {mark.text}"
+    separator = " of " if mark.kind == "pips" else ", "
+    numbers = separator.join(str(number) for number in mark.numbers)
+    return f"{mark.name}: {numbers}"

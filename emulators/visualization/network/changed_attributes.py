@@ -1,4 +1,4 @@
-"""Values for the table of a program that has no marks: the attributes that have changed so far."""
+"""Fills the table of a program that declares no marks with the attributes that have changed."""
 
 from __future__ import annotations
 
@@ -9,64 +9,75 @@ from typing import NamedTuple
 from emulators.visualization.description import Change, DeviceView, Mark, StateLine, Step
 
 _LONG_COLLECTION = re.compile(r"([\d,]+ entr(?:y|ies)), the last \d+:")
-"""The heading of a collection in a state. It announces entries that a table does not show."""
+"""The heading of a long collection in a state. A table shows only the count from it."""
 
 
 class _Attribute(NamedTuple):
     line: int
+    """The index of its first line in the device's state."""
     text: str
     has_just_changed: bool
 
 
 class ChangedAttributes:
-    """Finds the attributes that change in a run. Those that never do would only be clutter.
+    """Tracks which attributes change during a run. Constant ones would only clutter the table.
 
-    It compares with the first value that it has seen, because a jump skips the steps between.
+    Each value is compared with the first one that was seen, because a jump skips the steps between.
     """
 
     def __init__(self) -> None:
         self._first_texts: dict[tuple[int, str], str] = {}
-        self._changed: set[str] = set()
+        self._changed_names: set[str] = set()
 
-    def marks(self, step: Step) -> list[tuple[Mark, ...]]:
-        """Return, for each device of a step, the attributes that have changed in any device."""
-        by_device = [_attributes(view.state, view.changed) for view in step.devices]
-        for device, attributes in enumerate(by_device):
+    def update(self, step: Step) -> list[tuple[Mark, ...]]:
+        """Take a step into account, and return the marks for each of its devices.
+
+        They show the attributes that have changed so far, in this device or in any other.
+        """
+        attributes_by_device = [_read_attributes(view.state, view.changed) for view in step.devices]
+        for device, attributes in enumerate(attributes_by_device):
             for name, attribute in attributes.items():
                 first_text = self._first_texts.setdefault((device, name), attribute.text)
                 if attribute.has_just_changed or attribute.text != first_text:
-                    self._changed.add(name)
-        return [
-            tuple(
-                Mark("values", name, attribute.text, changed=attribute.has_just_changed)
-                for name, attribute in attributes.items()
-                if name in self._changed
-            )
-            for attributes in by_device
-        ]
+                    self._changed_names.add(name)
+        return [self._make_marks(attributes) for attributes in attributes_by_device]
+
+    def _make_marks(self, attributes: dict[str, _Attribute]) -> tuple[Mark, ...]:
+        return tuple(
+            Mark("values", name, attribute.text, changed=attribute.has_just_changed)
+            for name, attribute in attributes.items()
+            if name in self._changed_names
+        )
 
 
 def find_attribute_line(view: DeviceView, name: str) -> int | None:
-    """Return the line of a device's state that a table shows under a name, unless that's a mark."""
-    attribute = None if view.marks else _attributes(view.state, view.changed).get(name)
+    """Return the index of the line in a device's state that a table shows in the column `name`.
+
+    Return None if the device has no such attribute, or has marks, which a table shows instead.
+    """
+    if view.marks:
+        return None
+    attribute = _read_attributes(view.state, view.changed).get(name)
     return None if attribute is None else attribute.line
 
 
 @lru_cache(maxsize=64)
-def _attributes(state: tuple[StateLine, ...], changed: tuple[Change, ...]) -> dict[str, _Attribute]:
-    """Return the attributes in a state by name. A change in a part is a change of the whole."""
-    changed_lines = {change.line for change in changed}
+def _read_attributes(
+    state: tuple[StateLine, ...], changes: tuple[Change, ...]
+) -> dict[str, _Attribute]:
+    """Return the top-level attributes in a state, by name. A change in a part counts for all."""
+    changed_lines = {change.line for change in changes}
     attributes: dict[str, _Attribute] = {}
     name = ""
-    for number, line in enumerate(state):
-        if line.is_function:
+    for index, line in enumerate(state):
+        if line.is_function:  # Only local variables follow.
             break
         if line.depth == 0:
             name = line.name
             heading = _LONG_COLLECTION.fullmatch(line.text)
-            text = heading[1] if heading else line.text
-            attributes[name] = _Attribute(number, text, has_just_changed=False)
-        if number in changed_lines:
+            text = heading.group(1) if heading else line.text
+            attributes[name] = _Attribute(index, text, has_just_changed=False)
+        if index in changed_lines:
             attributes[name] = attributes[name]._replace(has_just_changed=True)
-    attributes.pop("", None)  # a line that only counts further attributes
+    attributes.pop("", None)  # A line without a name only counts further attributes.
     return attributes

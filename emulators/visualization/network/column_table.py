@@ -1,211 +1,306 @@
-"""Tables in which the devices stand below each other, with a column for each mark.
+"""Builds the tables in which the devices stand below each other, with a column for each mark.
 
-`table_survey` finds out what the columns need, and `table_plan` shares a width among them. Here
-the rows of a step are filled in.
+`table_survey` finds out what the columns need, and `table_plan` shares a width among them. This
+module fills a plan with the values of one step.
 """
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Sequence
 from functools import lru_cache
+from typing import NamedTuple
 
 from emulators.visualization.description import Mark, Step
 from emulators.visualization.drawing import Shape
+from emulators.visualization.marks import is_log
+from emulators.visualization.network.cell_tiles import find_first_conflict
 from emulators.visualization.network.changed_attributes import ChangedAttributes
-from emulators.visualization.network.mark_table import Spot, Table
-from emulators.visualization.network.mark_tiles import Company, first_conflict
+from emulators.visualization.network.mark_table import MarkKey, Spot, Table, find_mark, get_mark_key
+from emulators.visualization.network.mark_tiles import MarkContext
 from emulators.visualization.network.table_cells import (
     CellLayout,
-    cells_heading,
-    cells_tile,
-    conflict_band,
+    draw_aligned_cells,
+    draw_cells_heading,
     lay_out_cells,
+    locate_cells,
 )
 from emulators.visualization.network.table_plan import (
-    NAMES,
-    NOTES,
+    NAME_COLUMN,
+    NOTE_COLUMN,
     PlannedColumn,
     TablePlan,
-    plans_for_page,
-    plans_of,
+    plan_tables,
+    select_plans_for_page,
 )
 from emulators.visualization.network.table_rows import (
     ROW_HEIGHTS,
     DeviceRow,
-    device_rows,
-    name_tile,
-    notes_tile,
-    status_tile,
-    value_tile,
+    build_device_rows,
+    draw_column_value,
+    draw_name,
+    draw_notes,
+    draw_statuses,
 )
-from emulators.visualization.network.table_survey import STATUS, ColumnKey, TableSurvey, columns_in
-from emulators.visualization.tiles import LINE, Rows, Tile, fitted, room_for, shift_shapes, words
+from emulators.visualization.network.table_survey import (
+    STATUS_COLUMN,
+    TableSurvey,
+    find_used_columns,
+)
+from emulators.visualization.tiles import (
+    LINE_HEIGHT,
+    ROW_GAP,
+    Rows,
+    Tile,
+    draw_text,
+    fit_text,
+    measure_rounded,
+    shift_shapes,
+)
 
-_SMALLEST_RADIUS = 0.68
-_ROW_GAP = 0.15
-
-_CellLayouts = tuple[CellLayout | None, ...]
-"""For each column of a plan, the layout that its logs share, if it has logs."""
+_MIN_RADIUS = 0.68
+_LABEL_MARGIN = 0.1
 
 
-class ColumnTables:
-    """Makes the tables of the steps of one run. All `steps` that are known beforehand are surveyed.
+class ColumnTableBuilder:
+    """Builds the tables for the steps of one run. The columns stay in place from step to step.
 
-    With `spare_room`, columns are wider than they need to be yet. Tables `for_page` come in fewer
-    sizes.
+    The `steps` that are known beforehand are surveyed at once. If `expects_growth` is true, columns
+    are wider than they need to be so far. Tables `for_page` come in fewer sizes.
     """
 
     def __init__(
-        self, steps: Sequence[Step] = (), spare_room: bool = False, for_page: bool = False
+        self, steps: Sequence[Step] = (), *, expects_growth: bool = False, for_page: bool = False
     ) -> None:
         self._for_page = for_page
-        self._spare_room = spare_room
-        self._attributes = None if any(map(_has_marks, steps)) else ChangedAttributes()
+        self._expects_growth = expects_growth
+        has_marks = any(_has_marks(step) for step in steps)
+        self._attributes = None if has_marks else ChangedAttributes()
         self._start_survey()
         for step in steps:
-            self._survey.add(self._rows(step), step.number, _company(step))
+            rows = self._build_rows(step)
+            self._survey.add_step(rows, step.number, _make_context(step))
 
     def _start_survey(self) -> None:
-        self._survey = TableSurvey(self._spare_room)
+        self._survey = TableSurvey(self._expects_growth)
         self._plans: tuple[TablePlan, ...] = ()
-        self._planned_revision = -1
+        self._planned_revision: int | None = None
 
-    def _rows(self, step: Step) -> tuple[DeviceRow, ...]:
-        """Return the rows of a step. Until a run has marks, attributes stand in for them."""
-        if self._attributes and _has_marks(step):
+    def build(self, step: Step) -> tuple[Table, ...]:
+        """Return the tables of a step in several sizes, the best first."""
+        rows = self._build_rows(step)
+        context = _make_context(step)
+        self._survey.add_step(rows, step.number, context)
+        self._update_plans(len(rows))
+        future_keys = self._find_future_columns(step.number, rows)
+        return tuple(
+            _fill_table(plan, rows, context, future_keys, step.is_focused) for plan in self._plans
+        )
+
+    def _build_rows(self, step: Step) -> tuple[DeviceRow, ...]:
+        """Return the rows of a step. Until the run has marks, they show changed attributes."""
+        if self._attributes is not None and _has_marks(step):
             self._attributes = None
             self._start_survey()
-        rows = device_rows(step)
+        rows = build_device_rows(step)
         if self._attributes is None:
             return rows
-        pairs = zip(rows, self._attributes.marks(step), strict=True)
-        return tuple(row._replace(marks=marks) for row, marks in pairs)
+        marks_by_device = self._attributes.update(step)
+        return tuple(
+            row._replace(marks=marks) for row, marks in zip(rows, marks_by_device, strict=True)
+        )
 
-    def of(self, step: Step) -> tuple[Table, ...]:
-        """Return the tables of a step for frames of several sizes, the best first."""
-        rows = self._rows(step)
-        company = _company(step)
-        survey = self._survey
-        survey.add(rows, step.number, company)
-        if survey.revision != self._planned_revision:
-            self._plans = plans_of(survey, len(rows))
-            if self._for_page:
-                self._plans = plans_for_page(self._plans)
-            self._planned_revision = survey.revision
-        # A heading must not tell what is going to happen.
-        later = {key for key, column in survey.columns.items() if column.first_step > step.number}
-        future = frozenset(later - columns_in(rows)) if later else frozenset()
-        return tuple(_table(plan, rows, company, future, step.is_focused) for plan in self._plans)
+    def _update_plans(self, device_count: int) -> None:
+        """Plan the tables again if the survey has changed since they were last planned."""
+        if self._survey.revision == self._planned_revision:
+            return
+        plans = plan_tables(self._survey, device_count)
+        self._plans = select_plans_for_page(plans) if self._for_page else plans
+        self._planned_revision = self._survey.revision
+
+    def _find_future_columns(
+        self, step_number: int, rows: Sequence[DeviceRow]
+    ) -> frozenset[MarkKey]:
+        """Return the columns that only later steps use. A heading would reveal what is coming."""
+        later_keys = frozenset(
+            key for key, column in self._survey.columns.items() if column.first_step > step_number
+        )
+        if not later_keys:
+            return later_keys
+        return later_keys - find_used_columns(rows)
 
 
 def _has_marks(step: Step) -> bool:
     return any(view.marks for view in step.devices)
 
 
-def _company(step: Step) -> Company:
-    return Company(tuple(view.label for view in step.devices))
+def _make_context(step: Step) -> MarkContext:
+    return MarkContext(labels=tuple(view.label for view in step.devices))
+
+
+class _AlignedLogs(NamedTuple):
+    """The logs or queues in one column, and the layout that their cells share."""
+
+    logs: tuple[Mark, ...]
+    layout: CellLayout
+    conflict_index: int | None
+    """Where the logs first differ. It is set only if the step focuses on a failure."""
+
+
+class _Strip(NamedTuple):
+    """The entries of a device's row, and variants of the notes that did not fit into it."""
+
+    spots: tuple[Spot, ...]
+    omissions: tuple[Rows, ...]
 
 
 @lru_cache(maxsize=256)
-def _table(
+def _fill_table(
     plan: TablePlan,
     rows: tuple[DeviceRow, ...],
-    company: Company,
-    future: frozenset[ColumnKey],
+    context: MarkContext,
+    future_keys: frozenset[MarkKey],
     is_focused: bool,
 ) -> Table:
-    headings: list[Shape] = []
-    layouts: list[CellLayout | None] = []
-    band: tuple[float, ...] = ()
-    right = 0.0
-    for column in plan.columns:
-        logs = _aligned_logs(rows, column.key)
-        layout = lay_out_cells(logs, column.width, plan.lines) if logs else None
-        layouts.append(layout)
-        if column.key in future:
-            continue
-        conflict = first_conflict(logs) if is_focused and logs and logs[0].numbers else None
-        heading = _heading(column, logs, layout, conflict)
-        headings += shift_shapes(heading.shapes, column.left, 0)
-        # Cells fill their column from the left, and the rest of it is room to grow.
-        right = column.left + (heading.width if column.key.kind == "cells" else column.width)
-        if layout and conflict is not None and conflict in layout.indices:
-            left, width = conflict_band(layout, conflict)
-            band = round(column.left + left, 2), width
+    """Draw the headings and the rows of a table. The columns in `future_keys` get no heading.
 
-    filled = [_strip(plan, row, company, tuple(layouts), is_focused) for row in rows]
-    right = max([right, *(spot.x + spot.tile.width for strip, _ in filled for spot in strip)])
-    widest_label = max(room_for(label, bold=True) for label in company.labels)
-    radius = round(max(_SMALLEST_RADIUS, widest_label / 2 + 0.1), 2)
-    height = ROW_HEIGHTS[plan.lines]
+    If the step `is_focused` on a failure, the table points out where logs conflict.
+    """
+    logs_by_column = {
+        column: _align_logs(rows, column, plan.lines, is_focused) for column in plan.columns
+    }
+    cell_layouts = tuple(logs.layout if logs else None for logs in logs_by_column.values())
+    strips = [_draw_strip(plan, row, context, cell_layouts, is_focused) for row in rows]
+    current_columns = {
+        column: logs for column, logs in logs_by_column.items() if column.key not in future_keys
+    }
+    label_width = max(measure_rounded(label, bold=True) for label in context.labels)
+    radius = round(max(_MIN_RADIUS, label_width / 2 + _LABEL_MARGIN), 2)
+    row_height = ROW_HEIGHTS[plan.lines]
     return Table(
         is_row=False,
-        legend=Tile(round(right, 2), LINE, tuple(headings)),
-        size=(plan.width, height),
-        strips=tuple(strip for strip, _ in filled),
-        rests=tuple(rests for _, rests in filled),
-        band=band,
-        pitch=round(max(height, 2 * radius) + _ROW_GAP, 2),
+        legend=_draw_headings(current_columns, strips),
+        size=(plan.width, row_height),
+        strips=tuple(strip.spots for strip in strips),
+        rests=tuple(strip.omissions for strip in strips),
+        band=_find_conflict_band(current_columns),
+        pitch=round(max(row_height, 2 * radius) + ROW_GAP, 2),
         radius=radius,
         folded=plan.folded,
     )
 
 
-def _mark_in(row: DeviceRow, key: ColumnKey) -> Mark | None:
-    return next((mark for mark in row.marks if (mark.kind, mark.name) == key), None)
+def _align_logs(
+    rows: Sequence[DeviceRow], column: PlannedColumn, lines: int, is_focused: bool
+) -> _AlignedLogs | None:
+    """Lay out the logs or queues in a column. Return None if it has none. Sets are not aligned."""
+    if column.key.kind != "cells":
+        return None
+    marks = [find_mark(row.marks, column.key) for row in rows]
+    logs = tuple(mark for mark in marks if mark is not None and not mark.is_set)
+    if not logs:
+        return None
+    conflict_index = find_first_conflict(logs) if is_focused and is_log(logs[0]) else None
+    return _AlignedLogs(logs, lay_out_cells(logs, column.width, lines), conflict_index)
 
 
-def _aligned_logs(rows: Sequence[DeviceRow], key: ColumnKey) -> tuple[Mark, ...]:
-    """Return the marks of a column if they have cells with an order."""
-    if key.kind != "cells":
-        return ()
-    marks = (_mark_in(row, key) for row in rows)
-    return tuple(mark for mark in marks if mark and not mark.is_set)
+def _find_conflict_band(columns: dict[PlannedColumn, _AlignedLogs | None]) -> tuple[float, ...]:
+    """Return the x and the width of the rightmost visible conflict of logs, or an empty tuple."""
+    for column, logs in reversed(columns.items()):
+        if logs is None or logs.conflict_index is None:
+            continue
+        if logs.conflict_index in logs.layout.indices:
+            x, width = locate_cells(logs.layout, logs.conflict_index)
+            return round(column.left + x, 2), width
+    return ()
 
 
-def _heading(
-    column: PlannedColumn, logs: Sequence[Mark], layout: CellLayout | None, conflict: int | None
+def _draw_headings(
+    columns: dict[PlannedColumn, _AlignedLogs | None], strips: Sequence[_Strip]
 ) -> Tile:
+    """Draw the line of headings, as a tile that is as wide as the part of the table in use."""
+    shapes: list[Shape] = []
+    used_width = 0.0
+    for column, logs in columns.items():
+        heading = _draw_heading(column, logs)
+        shapes += shift_shapes(heading.shapes, column.left, 0)
+        # Cells fill their column from the left, and the rest of it is only there to grow into.
+        width = heading.width if column.key.kind == "cells" else column.width
+        used_width = column.left + width
+    for strip in strips:
+        for spot in strip.spots:
+            used_width = max(used_width, spot.x + spot.tile.width)
+    return Tile(round(used_width, 2), LINE_HEIGHT, tuple(shapes))
+
+
+def _draw_heading(column: PlannedColumn, aligned: _AlignedLogs | None) -> Tile:
+    """Draw the name of a column: centered above values, and at the left above cells.
+
+    The cells of logs are numbered, and so are those of queues whose start is folded.
+    """
     kind, name = column.key
     if not name:
         return Tile()
-    if layout and (logs[0].numbers or layout.indices.start):
-        return cells_heading(name, layout, column.width, conflict)
+    if aligned and (is_log(aligned.logs[0]) or aligned.layout.indices.start > 0):
+        return draw_cells_heading(name, aligned.layout, column.width, aligned.conflict_index)
+    text = fit_text(name, column.width)
     if kind == "cells":
-        return words(fitted(name, column.width), "muted")
-    title = words(fitted(name, column.width), "muted", anchor="middle")
-    return Tile(column.width, LINE, shift_shapes(title.shapes, (column.width - title.width) / 2, 0))
+        return draw_text(text, "muted")
+    title = draw_text(text, "muted", anchor="middle")
+    shapes = shift_shapes(title.shapes, (column.width - title.width) / 2, 0)
+    return Tile(column.width, LINE_HEIGHT, shapes)
 
 
 @lru_cache(maxsize=2048)
-def _strip(
-    plan: TablePlan, row: DeviceRow, company: Company, layouts: _CellLayouts, is_focused: bool
-) -> tuple[tuple[Spot, ...], tuple[Rows, ...]]:
-    """Return the entries of a row, and the ways to show elsewhere what it has no room for."""
+def _draw_strip(
+    plan: TablePlan,
+    row: DeviceRow,
+    context: MarkContext,
+    cell_layouts: tuple[CellLayout | None, ...],
+    is_focused: bool,
+) -> _Strip:
+    """Draw the row of one device. `cell_layouts` has an entry for each column, for its logs."""
     keys = [column.key for column in plan.columns]
     spots = []
-    left_out: list[Rows] = []
-    for (key, left, width), layout in zip(plan.columns, layouts, strict=True):
-        indent = 0.0
-        if key == NAMES:
-            tile = name_tile(row.name, width)
-        elif key == STATUS:
-            tile = status_tile(row, width, plan.lines, with_name=NAMES not in keys)
-        elif key == NOTES:
-            marks = [mark for mark in row.marks if (mark.kind, mark.name) not in keys]
-            tile, left_out = notes_tile(row, marks, width, plan.lines, company)
-        elif (mark := _mark_in(row, key)) is None:
-            continue
-        elif mark.kind == "cells":
-            if layout is None or mark.is_set:
-                tile = cells_tile(mark, lay_out_cells((mark,), width, plan.lines), width, False)
-            else:
-                tile = cells_tile(mark, layout, width, is_focused)
+    omitted_notes: list[Rows] = []
+    for column, cell_layout in zip(plan.columns, cell_layouts, strict=True):
+        key, x, width = column
+        if key == NAME_COLUMN:
+            tile = draw_name(row.name, width)
+        elif key == STATUS_COLUMN:
+            tile = draw_statuses(row, width, plan.lines, with_name=NAME_COLUMN not in keys)
+        elif key == NOTE_COLUMN:
+            marks = [mark for mark in row.marks if get_mark_key(mark) not in keys]
+            tile, omitted_notes = draw_notes(row, marks, width, plan.lines, context)
         else:
-            tile = value_tile(mark, width, plan.lines, company)
-            indent = (width - tile.width) / 2
+            mark = find_mark(row.marks, key)
+            if mark is None:
+                continue
+            if mark.kind == "cells":
+                tile = _draw_cells(mark, cell_layout, width, plan.lines, is_focused)
+            else:
+                tile = draw_column_value(mark, width, plan.lines, context)
+                x += (width - tile.width) / 2
         if tile.shapes:
-            top = (ROW_HEIGHTS[plan.lines] - tile.height) / 2
-            spots.append(Spot(tile, round(left + indent, 2), round(top, 2)))
-    ways = (left_out[:count] for count in range(len(left_out), 0, -1))
-    return tuple(spots), tuple(tuple(tile for note in way for tile in note) for way in ways)
+            y = (ROW_HEIGHTS[plan.lines] - tile.height) / 2
+            spots.append(Spot(tile, round(x, 2), round(y, 2)))
+    return _Strip(tuple(spots), _list_shorter_variants(omitted_notes))
+
+
+def _draw_cells(
+    mark: Mark, shared_layout: CellLayout | None, width: float, lines: int, is_focused: bool
+) -> Tile:
+    """Draw the cells of one device, aligned with those of the others unless they are a set."""
+    if shared_layout is None or mark.is_set:
+        layout = lay_out_cells((mark,), width, lines)
+        return draw_aligned_cells(mark, layout, width, is_focused=False)
+    return draw_aligned_cells(mark, shared_layout, width, is_focused)
+
+
+def _list_shorter_variants(notes: Sequence[Rows]) -> tuple[Rows, ...]:
+    """Return the rows of all notes, then of all but the last, and so on down to the first."""
+    variants = []
+    for count in range(len(notes), 0, -1):
+        rows = itertools.chain.from_iterable(notes[:count])
+        variants.append(tuple(rows))
+    return tuple(variants)

@@ -1,34 +1,46 @@
-"""What the network and the table of the lecture view have in common: devices to point at."""
+"""The base class of the network and of the lecture view's table, which both show devices."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-
-from msgspec.structs import replace
+from typing import NamedTuple
 
 from emulators.visualization.description import NOBODY, RunningTimer
-from emulators.visualization.drawing import Shape
+from emulators.visualization.drawing import make_box, make_centered_text
 from emulators.visualization.network.layout_canvas import Piece, Sheet
-from emulators.visualization.network.timer_rings import ring_of
+from emulators.visualization.network.timer_rings import draw_timer_ring
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.tiles import Tile
 
-HEAL = Tile(
-    3.6,
-    1.6,
-    (
-        Shape("box", (0, 0, 3.6, 1.6, 0.4), "muted", "surface", width=0.07),
-        Shape("text", (1.8, 0.8), text="Heal", anchor="middle"),
-    ),
-)
+_POINTER_SIZE = 0.3
+"""The side of the square around the mouse pointer that has to touch a piece."""
+
+
+def _draw_button(text: str, width: float, height: float) -> Tile:
+    outline = make_box(
+        (0, 0, width, height), corner_radius=0.4, ink="muted", fill="surface", line_width=0.07
+    )
+    return Tile(width, height, (outline, make_centered_text(text, width / 2, height / 2)))
+
+
+HEAL_BUTTON = _draw_button("Heal", width=3.6, height=1.6)
 """The button that ends a partition."""
 
 
-class DevicePicture:
-    """Devices in a frame: `pieces` from the back to the front, and the devices' `centers`.
+class MarkArea(NamedTuple):
+    """The box in which a device shows the mark of some name."""
 
-    `heal` is the box of the button that ends a partition, if there is one. `folded` says how much
-    of the marks has had no room; 0 if nothing has.
+    box: Box
+    device: int
+    name: str
+
+
+class DevicePicture:
+    """A finished layout of devices, which can say what is at a point.
+
+    `pieces` are painted in their order, and `centers` are those of the devices' discs. `heal` is
+    the box of the button that ends a partition, if there is one. `folded` measures how much had to
+    be left out for lack of space, and is 0 if everything is shown.
     """
 
     def __init__(self, sheet: Sheet, radius: float, timers: Sequence[RunningTimer]) -> None:
@@ -39,52 +51,55 @@ class DevicePicture:
         self._sheet = sheet
         self._radius = radius
         self._timers = timers
-        self._radii: dict[int, float] = {}
+        self._radius_overrides: dict[int, float] = {}
 
     @property
     def radius(self) -> float:
-        """The radius of the discs of the devices."""
+        """The usual radius of the devices' discs."""
         return self._radius
 
+    def _get_radius(self, device: int) -> float:
+        return self._radius_overrides.get(device, self._radius)
+
     def at_time(self, time: float) -> list[Piece]:
-        """Return the pieces with the rings of the timers as they are at a time, in ticks."""
-        rings = [
-            Piece(shapes, self.centers[timer.device])
-            for timer in self._timers
-            if (shapes := ring_of(timer, time, self._radii.get(timer.device, self._radius)))
-        ]
+        """Return all pieces, with the rings of the timers as they are at a time, in ticks."""
+        rings = []
+        for timer in self._timers:
+            shapes = draw_timer_ring(timer, time, self._get_radius(timer.device))
+            if shapes:
+                rings.append(Piece(shapes, self.centers[timer.device]))
         return self._sheet.back + rings + self._sheet.front
 
     def pieces_at(self, point: Point) -> list[Piece]:
-        """Return the devices and messages at a point, the foremost first."""
-        around = Box.around(point, 0.3, 0.3)
-        return [piece for piece in self.pieces[::-1] if piece.box and piece.box.overlaps(around)]
+        """Return the devices and messages at a point, the frontmost first."""
+        pointer = Box.around(point, _POINTER_SIZE, _POINTER_SIZE)
+        return [
+            piece for piece in reversed(self.pieces) if piece.box and piece.box.overlaps(pointer)
+        ]
 
-    def mark_areas(self) -> Iterator[tuple[Box, int, str]]:
-        """Return where marks are shown, the foremost first, each with its device and name."""
+    def mark_areas(self) -> Iterator[MarkArea]:
+        """Yield the clickable area of each mark in the picture, the frontmost first."""
         for piece in reversed(self.pieces):
-            for shape in piece.shapes if piece.owner >= 0 else ():
-                if shape.kind == "box" and shape.text:
-                    x, y, width, height, _ = shape.at
-                    area = Box(piece.at.x + x, piece.at.y + y, width, height)
-                    yield area, piece.owner, shape.text
+            if piece.owner == NOBODY:
+                continue
+            for shape in piece.shapes:
+                is_click_area = shape.kind == "box" and shape.text != ""
+                if is_click_area:
+                    x, y, width, height, _corner_radius = shape.at
+                    box = Box(piece.at.x + x, piece.at.y + y, width, height)
+                    yield MarkArea(box, piece.owner, shape.text)
 
     def mark_at(self, point: Point) -> tuple[int, str] | None:
-        """Return the device and the name of the mark at a point, or None."""
-        spot = Box(*point, 0, 0)
-        return next((found[1:] for found in self.mark_areas() if spot.is_inside(found[0])), None)
+        """Return the device and the name of the mark at a point, or None if there is no mark."""
+        for area in self.mark_areas():
+            if area.box.contains(point):
+                return area.device, area.name
+        return None
 
     def channel_at(self, point: Point) -> tuple[int, int] | None:
-        """Return the closest channel near a point, if channels are drawn."""
+        """Return the ends of the channel at a point. A picture with channels overrides this."""
         return None
 
     def row_at(self, point: Point) -> int:
-        """Return the device whose row is at a point, if the devices have rows; else `NOBODY`."""
+        """Return the device whose row is at a point. A picture that has rows overrides this."""
         return NOBODY
-
-
-def scaled_disc(shapes: Sequence[Shape], share: float) -> Sequence[Shape]:
-    """Return a disc that is a share as large, with letters of the usual size."""
-    if share == 1:
-        return shapes
-    return [replace(shape, at=tuple(share * at for at in shape.at), size=1.0) for shape in shapes]

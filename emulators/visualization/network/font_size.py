@@ -1,4 +1,4 @@
-"""Chooses the font size of the network: large enough for a hall, unless a mark would be lost."""
+"""Chooses the network's font size: large enough for a lecture hall, unless that hides marks."""
 
 from __future__ import annotations
 
@@ -6,30 +6,42 @@ from collections.abc import Callable
 
 from emulators.visualization.network.layout import NetworkPicture, choose_font_size
 
-_STEP = 2
-"""Pixels between two sizes that are tried."""
+_SIZE_STEP = 2
+"""The difference between two font sizes that are tried, in pixels."""
 
 
 class FontSizeChooser:
-    """Chooses the largest letters that fold no more than the `least` do.
+    """Finds the largest font size at which the picture hides no more than it does at `min_size`.
 
-    Within one frame the letters never grow again, so that the picture keeps still.
+    As long as the view keeps its size, the font never grows again, so that the picture stays still.
     """
 
-    def __init__(self, least: int) -> None:
-        self._least = least
-        self._frame: object = None
-        self._em = 0.0
+    def __init__(self, min_size: int) -> None:
+        self._min_size = min_size
+        self._view_settings: tuple[float, float, float] | None = None
+        self._font_size = 0.0
 
     def choose(
-        self, width: float, height: float, wanted: float, lay_out: Callable[[float], NetworkPicture]
+        self,
+        width: float,
+        height: float,
+        preferred_size: float,
+        lay_out: Callable[[float], NetworkPicture],
     ) -> tuple[float, NetworkPicture]:
-        """Return the size of the letters in a frame of so many pixels, and the picture in them."""
-        if self._frame != (width, height, wanted):
-            self._frame, self._em = (width, height, wanted), choose_font_size(width, height, wanted)
-        em, best = self._em, lay_out(self._em)
-        while best.folded and em > self._least:
-            em = max(self._least, em - _STEP)
-            if (picture := lay_out(em)).folded < best.folded:
-                self._em, best = em, picture
-        return self._em, best
+        """Return the font size for a view, and the picture at that size. All sizes are in pixels.
+
+        `lay_out` makes the picture for a given font size.
+        """
+        view_settings = (width, height, preferred_size)
+        if view_settings != self._view_settings:
+            self._view_settings = view_settings
+            self._font_size = choose_font_size(width, height, preferred_size)
+        trial_size = self._font_size
+        best_picture = lay_out(trial_size)
+        while best_picture.folded and trial_size > self._min_size:
+            trial_size = max(self._min_size, trial_size - _SIZE_STEP)
+            picture = lay_out(trial_size)
+            if picture.folded < best_picture.folded:
+                self._font_size = trial_size
+                best_picture = picture
+        return self._font_size, best_picture

@@ -1,128 +1,159 @@
-"""Board of the lecture view's table, in which each device's row continues as its lane.
+"""The board for the lecture view's table, in which each device's row continues as its lane.
 
-It has all that does not depend on the size of the frame. lane_table.py and
-player/src/lane_table.ts put it into one.
+Like the board of the network, it holds everything that does not depend on the size of the view.
+`lane_table.py` fits it into a frame, and player/src/lane_table.ts does so in a page.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import lru_cache
+from typing import NamedTuple
 
 from msgspec import Struct
 
-from emulators.visualization.description import Step
+from emulators.visualization.description import Mark, Step
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import MIN_CROWD_SIZE
-from emulators.visualization.network.cards import disc_of
-from emulators.visualization.network.column_table import ColumnTables
+from emulators.visualization.marks import count_cells, count_final_cells, is_log
+from emulators.visualization.network.cell_tiles import draw_log_legend
+from emulators.visualization.network.column_table import ColumnTableBuilder
+from emulators.visualization.network.discs import draw_disc
 from emulators.visualization.network.mark_table import Table
-from emulators.visualization.network.mark_tiles import legend_of_cells, length_of
-from emulators.visualization.network.score_tile import tile_of_score
+from emulators.visualization.network.score_tile import draw_score
 from emulators.visualization.partitions import Groups, combine_splits
 from emulators.visualization.tiles import Tile
 
-_RADIUS = 1.3
+_MIN_RADIUS = 1.3
 
 
 class LaneBoard(Struct, frozen=True):
-    """The `discs` of the devices, their `order` from top to bottom, and `tables` of their marks.
-
-    A network that `is_cut` may have `groups`. Below the rows stand the `legend` of logs and the
-    `score` of a game, in a table that is at least `least_width` wide. The diagram of a step that
-    `is_focused` has a strip below its lanes.
-    """
+    """The drawings for the lecture view's table at one step."""
 
     discs: tuple[tuple[Shape, ...], ...]
     radius: float
     order: tuple[int, ...]
+    """The devices from top to bottom."""
     tables: tuple[Table, ...]
     groups: Groups = ()
     is_cut: bool = False
+    """Whether there is a partition or a cut link."""
     legend: Tile | None = None
     score: Tile | None = None
     least_width: float = 0.0
+    """The width of the widest score so far, or 0 if the run has none."""
     is_focused: bool = False
+    """Whether the step focuses on a failure. Its diagram then has a strip below the lanes."""
 
 
 def needs_network(step: Step) -> bool:
-    """Return whether a step shows something that rows cannot: a topology, blocks or a crowd.
+    """Return whether a step shows something that a table cannot: a topology, blocks or a crowd.
 
-    Channels are no topology if every linked device has one to every other, or if they all meet in
-    one device, such as a server, and no pointers show routes along them.
+    The channels do not count as a topology if every linked device has one to every other. Nor do
+    they if they all meet in one device, such as a server, and no pointers show routes along them.
     """
     if step.network.ring or step.blocks or not 0 < len(step.devices) < MIN_CROWD_SIZE:
         return True
     if not step.network.edges:
         return False
-    is_complete, has_hub = _shape_of(step.network.edges)
-    has_pointers = any(mark.kind == "points" for view in step.devices for mark in view.marks)
-    return not is_complete and (has_pointers or not has_hub)
+    connectivity = _analyze_edges(step.network.edges)
+    if connectivity.is_complete:
+        return False
+    has_pointers = any(mark.kind == "points" for mark in _iter_marks(step))
+    return has_pointers or not connectivity.has_hub
+
+
+def _iter_marks(step: Step) -> Iterator[Mark]:
+    for view in step.devices:
+        yield from view.marks
+
+
+class _Connectivity(NamedTuple):
+    is_complete: bool
+    has_hub: bool
 
 
 @lru_cache(maxsize=16)
-def _shape_of(edges: tuple[tuple[int, int], ...]) -> tuple[bool, bool]:
-    """Return whether all linked devices reach all others directly, and whether one does."""
-    links = {frozenset(edge) for edge in edges if edge[0] != edge[1]}
-    degrees = Counter(device for link in links for device in link)
+def _analyze_edges(edges: tuple[tuple[int, int], ...]) -> _Connectivity:
+    """Find out whether all linked devices, or at least one, have channels to all the others."""
+    channels = {frozenset((first, second)) for first, second in edges if first != second}
+    degrees: Counter[int] = Counter()
+    for channel in channels:
+        degrees.update(channel)
     reaches_all = [degree == len(degrees) - 1 for degree in degrees.values()]
-    return all(reaches_all), any(reaches_all)
+    return _Connectivity(is_complete=all(reaches_all), has_hub=any(reaches_all))
 
 
 class LaneBoardBuilder:
-    """Makes the boards of the steps of one run, whose `steps` may be known beforehand.
+    """Builds the boards for the steps of one run, whose `steps` may be known beforehand.
 
-    Once a step `needs_network`, the run has no table any more, so that the picture keeps its form.
+    Once a step needs the network, the run has no table any more, so that the view keeps its form.
+    Boards `for_page` have their tables in fewer sizes.
     """
 
     def __init__(self, steps: Sequence[Step] = (), for_page: bool = False) -> None:
-        self._has_table = not any(map(needs_network, steps))
-        known = steps if self._has_table else ()
-        self._tables = ColumnTables(known, spare_room=not steps, for_page=for_page)
+        self._has_table = not any(needs_network(step) for step in steps)
+        known_steps = steps if self._has_table else ()
+        self._tables = ColumnTableBuilder(known_steps, expects_growth=not steps, for_page=for_page)
         self._legend: Tile | None = None
-        self._score_width = 0.0
-        for step in known:
-            self._remember_footer(step)
+        self._max_score_width = 0.0
+        for step in known_steps:
+            self._update_footer(step)
 
     def build(self, step: Step, lanes: Sequence[int] = ()) -> LaneBoard | None:
-        """Return the board of a step with its devices in the order of the diagram's `lanes`.
+        """Return the board of a step, or None if the run needs the network.
 
-        Return None if the run needs the network.
+        The devices stand in the order of the diagram's `lanes`.
         """
-        self._has_table = self._has_table and not needs_network(step)
+        if self._has_table and needs_network(step):
+            self._has_table = False
         if not self._has_table:
             return None
-        self._remember_footer(step)
-        count = len(step.devices)
-        tables = self._tables.of(step)
-        radius = max([_RADIUS, *(table.radius for table in tables)])
-        guilty = step.failure.devices if step.failure and step.is_focused else ()
-        partition = combine_splits(step.network.splits, count)
+        self._update_footer(step)
+        device_count = len(step.devices)
+        tables = self._tables.build(step)
+        table_radius = max((table.radius for table in tables), default=0.0)
+        radius = max(_MIN_RADIUS, table_radius)
+        order = lanes if len(lanes) == device_count else range(device_count)
+        partition = combine_splits(step.network.splits, device_count)
         return LaneBoard(
-            discs=tuple(
-                disc_of(view, radius, view.index == step.actor, view.index in guilty)
-                for view in step.devices
-            ),
+            discs=_draw_discs(step, radius),
             radius=radius,
-            order=tuple(lanes if len(lanes) == count else range(count)),
+            order=tuple(order),
             tables=tables,
             groups=partition.groups,
             is_cut=bool(partition),
             legend=self._legend,
-            score=tile_of_score(step.score) if step.score else None,
-            least_width=self._score_width,
+            score=draw_score(step.score) if step.score else None,
+            least_width=self._max_score_width,
             is_focused=step.is_focused,
         )
 
-    def _remember_footer(self, step: Step) -> None:
+    def _update_footer(self, step: Step) -> None:
+        """Record what a step needs below the rows. The footer never shrinks, so the rows stay put.
+
+        The legend appears once a log has an entry that is not final. Until then, an empty tile
+        keeps its space free.
+        """
         if step.score:
-            self._score_width = max(self._score_width, tile_of_score(step.score).width)
+            self._max_score_width = max(self._max_score_width, draw_score(step.score).width)
         if self._legend is not None and self._legend.shapes:
             return
-        marks = (mark for view in step.devices for mark in view.marks)
-        for log in (mark for mark in marks if mark.kind == "cells" and mark.numbers):
-            if log.numbers[0] < length_of(log):
-                self._legend = legend_of_cells(log.final)
+        logs = [mark for mark in _iter_marks(step) if is_log(mark)]
+        for log in logs:
+            if count_final_cells(log) < count_cells(log):
+                self._legend = draw_log_legend(log.final)
                 return
-            self._legend = Tile()  # It keeps the room free until some entry is not final yet.
+        if logs:
+            self._legend = Tile()
+
+
+def _draw_discs(step: Step, radius: float) -> tuple[tuple[Shape, ...], ...]:
+    guilty_devices = step.failure.devices if step.failure and step.is_focused else ()
+    return tuple(
+        draw_disc(
+            view, radius, is_acting=view.index == step.actor, is_guilty=view.index in guilty_devices
+        )
+        for view in step.devices
+    )

@@ -1,7 +1,7 @@
-"""Layout of the lecture view's table: a row for each device, which continues as its lane.
+"""Lays out the lecture view's table: a row for each device, which continues as its lane.
 
-The table shows no messages, because the diagram beside it does. player/src/lane_table.ts is its
-twin.
+The table shares a card with the space-time diagram, and leaves the messages to it.
+player/src/lane_table.ts does the same for a page.
 """
 
 from __future__ import annotations
@@ -11,87 +11,118 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from emulators.visualization.description import NOBODY, RunningTimer
-from emulators.visualization.drawing import Shape
-from emulators.visualization.network.device_picture import HEAL, DevicePicture, scaled_disc
+from emulators.visualization.drawing import Shape, make_box
+from emulators.visualization.network.device_picture import HEAL_BUTTON, DevicePicture
+from emulators.visualization.network.discs import scale_disc
 from emulators.visualization.network.lane_board import LaneBoard
 from emulators.visualization.network.layout_canvas import Piece, Sheet
-from emulators.visualization.network.mark_table import Table
+from emulators.visualization.network.mark_table import Table, draw_conflict_band
+from emulators.visualization.network.regions import draw_border
 from emulators.visualization.network.score_tile import SCORE_HEIGHT
 from emulators.visualization.partitions import Partition
 from emulators.visualization.shapes import Box, Point
 
+_MARGIN = 0.2
 _DISC_MARGIN = 0.75
-"""Room on both sides of a disc, for its ring and its signs."""
+"""The space on both sides of a disc, for its timer ring and its signs."""
+_DISC_CLEARANCE = 0.5
+"""The space above and below a disc, unless the disc would become too small for its label."""
 _HEADINGS_TOP = 0.15
 _ROWS_TOP = 1.8
-_EDGE = 0.2
-_ROW_AIR = 0.15
-_COMFORTABLE_AIR = 0.35
-_MOST_MARGIN = 3.2
-"""The most room above the middle of the first row, and below that of the last."""
-_MOST_PITCH = 12.0
+_MIN_ROW_GAP = 0.15
+_COMFORTABLE_ROW_GAP = 0.35
+"""The further gap between rows with which a table does not look crowded."""
+_MAX_ROW_MARGIN = 3.2
+"""The maximum space above the middle of the first row, and below that of the last."""
+_MAX_PITCH = 12.0
+_SELECTION_DISC_PADDING = 0.4
+_SELECTION_PADDING = 0.7
+_GAP_BEFORE_LANE = 0.7
+_MIN_LANE_LENGTH = 1
+_HEAL_BUTTON_PADDING = 0.8
+
 _LEGEND_HEIGHT = 1.7
-_STRIP_HEIGHT = 2.6
-_MOST_SHARE = 0.52
+_LEGEND_PADDING = 1
+_FAILURE_STRIP_HEIGHT = 2.6
+
+_MAX_WIDTH_SHARE = 0.52
 """The share of the card's width that a table may take."""
-_ENLARGED_SHARE = 0.44
-"""The share up to which its type may grow beyond the usual size."""
-_LARGEST_TYPE = 26
-"""In pixels."""
-_CARD_WIDTH = 61
-_CARD_HEIGHT = 23
-"""The type grows only as far as the card stays this wide and high, in sizes of its letters."""
+_MAX_ENLARGED_WIDTH_SHARE = 0.44
+"""The share that it may take if its font is larger than the preferred one."""
+_MAX_FONT_SIZE = 26
+_MIN_CARD_WIDTH = 61
+_MIN_CARD_HEIGHT = 23
+"""The font is enlarged only as far as the card keeps this size, in em."""
+_COST_OF_TIGHT_ROWS = 0.5
+"""Less than anything that a table leaves out, but a reason for a smaller font or lower rows."""
 
 
-def table_width(board: LaneBoard, table: Table) -> float:
-    """Return the width of a table together with the discs."""
-    return max(2 * (board.radius + _DISC_MARGIN) + table.size[0], board.least_width + 4 * _EDGE)
+def _measure_disc_column(board: LaneBoard) -> float:
+    return 2 * (board.radius + _DISC_MARGIN)
 
 
-def table_height(board: LaneBoard, table: Table) -> float:
-    """Return the least height of a table, in which it has no legend."""
-    score = SCORE_HEIGHT if board.least_width else 0
-    return _ROWS_TOP + len(board.order) * (table.pitch + _ROW_AIR) + score + _EDGE
+def _measure_width(board: LaneBoard, table: Table) -> float:
+    """Return the width of a table with its discs, or that of the score if that is wider."""
+    strip_width, _ = table.size
+    return max(_measure_disc_column(board) + strip_width, board.least_width + 4 * _MARGIN)
+
+
+def _measure_min_height(board: LaneBoard, table: Table) -> float:
+    """Return the height of a table with its score, but with tight rows and without a legend."""
+    score_height = SCORE_HEIGHT if board.least_width else 0
+    return _ROWS_TOP + len(board.order) * (table.pitch + _MIN_ROW_GAP) + score_height + _MARGIN
+
+
+def _measure_comfortable_gaps(board: LaneBoard) -> float:
+    return len(board.order) * _COMFORTABLE_ROW_GAP
 
 
 def measure_comfortable_height(board: LaneBoard) -> float:
-    """Return the height at which the lowest table has some air between its rows."""
-    lowest = min(table_height(board, table) for table in board.tables)
-    return lowest + len(board.order) * _COMFORTABLE_AIR
+    """Return the height at which the lowest table of a board has some space between its rows."""
+    min_height = min(_measure_min_height(board, table) for table in board.tables)
+    return min_height + _measure_comfortable_gaps(board)
 
 
 def fit_table(
-    board: LaneBoard, width: float, height: float, wanted: int, least: int
+    board: LaneBoard, width: float, height: float, preferred_size: int, min_size: int
 ) -> tuple[int, Table] | None:
-    """Choose the size of the type and the table for a card of so many pixels, if any fits.
+    """Choose the font size and the table for a card, or return None if no table fits.
 
-    The type is the largest that folds no more than the `least` does. It is larger than `wanted`
-    only if that leaves the diagram plenty of room.
+    All sizes are in pixels. The font is the largest that hides no more than `min_size` would. It
+    exceeds `preferred_size` only if that leaves plenty of space for the diagram.
     """
-    roomy = min(_LARGEST_TYPE, math.floor(min(width / _CARD_WIDTH, height / _CARD_HEIGHT)))
-    best = None
-    least_folded = math.inf
-    for em in range(max(wanted, roomy), least - 1, -1):
-        room = width / em * (_ENLARGED_SHARE if em > wanted else _MOST_SHARE)
+    affordable_size = math.floor(min(width / _MIN_CARD_WIDTH, height / _MIN_CARD_HEIGHT))
+    max_size = max(preferred_size, min(_MAX_FONT_SIZE, affordable_size))
+    best_choice = None
+    best_cost = math.inf
+    for font_size in range(max_size, min_size - 1, -1):
+        share = _MAX_ENLARGED_WIDTH_SHARE if font_size > preferred_size else _MAX_WIDTH_SHARE
         for table in board.tables:
-            spare_height = height / em - table_height(board, table)
-            if table_width(board, table) > room or spare_height < 0:
-                continue
-            # Less than anything that a table folds, but a reason for smaller type or lower rows.
-            wanted_height = len(board.order) * _COMFORTABLE_AIR
-            if board.legend:
-                wanted_height += _LEGEND_HEIGHT
-            folded = table.folded + (0.5 if spare_height < wanted_height else 0)
-            if folded < least_folded:
-                best = (em, table)
-                least_folded = folded
-    return best
+            cost = _rate_table(board, table, width / font_size * share, height / font_size)
+            if cost < best_cost:
+                best_choice = (font_size, table)
+                best_cost = cost
+    return best_choice
+
+
+def _rate_table(board: LaneBoard, table: Table, width: float, height: float) -> float:
+    """Return the cost of showing a table within a size in em. It is infinite if it does not fit."""
+    spare_height = height - _measure_min_height(board, table)
+    if _measure_width(board, table) > width or spare_height < 0:
+        return math.inf
+    desired_spare_height = _measure_comfortable_gaps(board)
+    if board.legend:
+        desired_spare_height += _LEGEND_HEIGHT
+    if spare_height < desired_spare_height:
+        return table.folded + _COST_OF_TIGHT_ROWS
+    return table.folded
 
 
 class LaneTable(DevicePicture):
-    """A table in a frame of some `height`. Its `size` has the `width` that it needs.
+    """One of a board's tables, laid out in a given `height`. It takes the `width` that it needs.
 
-    The `selected` device has a frame around its row. `timers` are shown as they are at a `time`.
+    The row of the `selected` device has a border, and `timers` are drawn as they are at `time`.
+    With `can_heal`, a partition has a button that ends it.
     """
 
     def __init__(
@@ -105,16 +136,17 @@ class LaneTable(DevicePicture):
         time: float = 0,
         can_heal: bool = False,
     ) -> None:
-        self.width = table_width(board, table)
-        self.size = self.width, height
-        super().__init__(Sheet(Box(0, 0, *self.size)), board.radius, timers)
+        self.width = _measure_width(board, table)
+        self.size = (self.width, height)
+        super().__init__(Sheet(Box(0, 0, self.width, height)), board.radius, timers)
         self.folded = table.folded
         self._board = board
         self._table = table
-        self._left = 2 * (board.radius + _DISC_MARGIN)
-        bottom = self._put_footer(height)
-        self._pitch = self._place_rows(bottom)
-        self._radius = min(board.radius, max(table.radius, self._pitch / 2 - 0.5))
+        self._table_left = _measure_disc_column(board)
+
+        rows_bottom = self._put_footer(height)
+        self._pitch = self._place_rows(rows_bottom)
+        self._radius = min(board.radius, max(table.radius, self._pitch / 2 - _DISC_CLEARANCE))
         self._put_headings()
         self._put_partition(can_heal)
         for device in board.order:
@@ -123,89 +155,109 @@ class LaneTable(DevicePicture):
 
     def row_at(self, point: Point) -> int:
         """Return the device whose row is at a point, or `NOBODY`."""
-        spot = Box(*point, 0, 0)
-        devices = (device for device in self._board.order if spot.is_inside(self._row_box(device)))
-        return next(devices, NOBODY)
+        for device in self._board.order:
+            if self._compute_row_box(device).contains(point):
+                return device
+        return NOBODY
 
-    def _row_box(self, device: int) -> Box:
-        content = max(self._table.size[1], 2 * self._radius + 0.4)
-        height = min(self._pitch, content + 0.7)
-        return Box(_EDGE, self.centers[device].y - height / 2, self.width - 2 * _EDGE, height)
+    def _compute_row_box(self, device: int) -> Box:
+        """Return the box around the disc and the marks of a device."""
+        _, strip_height = self._table.size
+        content_height = max(strip_height, 2 * self._radius + _SELECTION_DISC_PADDING)
+        height = min(self._pitch, content_height + _SELECTION_PADDING)
+        return Box(_MARGIN, self.centers[device].y - height / 2, self.width - 2 * _MARGIN, height)
 
     def _put_footer(self, height: float) -> float:
-        """Put the score and the legend at the bottom, and return where the rows have to end."""
+        """Put the score and, if it fits, the legend at the bottom. Return where the rows end."""
         board = self._board
-        sheet = self._sheet
-        spare = height - table_height(board, self._table)
-        bottom = height - _EDGE
-        if board.least_width:
+        spare_height = height - _measure_min_height(board, self._table)
+        bottom = height - _MARGIN
+        if board.least_width:  # The space is kept even at steps that have no score.
             bottom -= SCORE_HEIGHT
             if board.score:
-                sheet.put(board.score, (self.width - board.score.width) / 2, bottom)
-        if board.legend and spare >= _LEGEND_HEIGHT and board.legend.width + 1 <= self.width:
+                self._sheet.put(board.score, (self.width - board.score.width) / 2, bottom)
+        legend = board.legend
+        if (
+            legend
+            and spare_height >= _LEGEND_HEIGHT
+            and legend.width + _LEGEND_PADDING <= self.width
+        ):
             bottom -= _LEGEND_HEIGHT
-            sheet.put(board.legend, _DISC_MARGIN, bottom + _EDGE)
-        if board.is_focused and spare >= _STRIP_HEIGHT + len(board.order) * _COMFORTABLE_AIR:
-            bottom = min(bottom, height - _EDGE - _STRIP_HEIGHT)
+            self._sheet.put(legend, _DISC_MARGIN, bottom + _MARGIN)
+        # The lanes are level with the rows, and the diagram of a failure has a strip below them.
+        fits_strip = spare_height >= _FAILURE_STRIP_HEIGHT + _measure_comfortable_gaps(board)
+        if board.is_focused and fits_strip:
+            bottom = min(bottom, height - _MARGIN - _FAILURE_STRIP_HEIGHT)
         return bottom
 
     def _place_rows(self, bottom: float) -> float:
-        """Spread the rows over the height, and return the distance between two."""
+        """Spread the devices evenly down to `bottom`, and return the distance between two."""
         order = self._board.order
-        room = bottom - _ROWS_TOP
-        margin = min(room / len(order) / 2, _MOST_MARGIN)
-        pitch = _MOST_PITCH
+        height = bottom - _ROWS_TOP
+        margin = min(height / len(order) / 2, _MAX_ROW_MARGIN)
+        pitch = _MAX_PITCH
         if len(order) > 1:
-            pitch = min(pitch, (room - 2 * margin) / (len(order) - 1))
+            pitch = min(pitch, (height - 2 * margin) / (len(order) - 1))
         self.centers = [
-            Point(self._left / 2, _ROWS_TOP + margin + order.index(device) * pitch)
+            Point(self._table_left / 2, _ROWS_TOP + margin + order.index(device) * pitch)
             for device in range(len(order))
         ]
         return pitch
 
     def _put_headings(self) -> None:
+        """Put the line of headings, and the band that marks a conflict of logs if there is one."""
         table = self._table
-        self._sheet.put(table.legend, self._left, _HEADINGS_TOP)
+        self._sheet.put(table.legend, self._table_left, _HEADINGS_TOP)
         if table.band:
-            left, width = table.band
             bottom = max(center.y for center in self.centers) + table.pitch / 2
-            band = (self._left + left, _HEADINGS_TOP, width, bottom - _HEADINGS_TOP, 0.3)
-            self._sheet.back.append(Piece([Shape("box", band, fill="bad", opacity=0.13)]))
+            band = draw_conflict_band(
+                table, self._table_left, _HEADINGS_TOP, bottom - _HEADINGS_TOP
+            )
+            self._sheet.back.append(Piece([band]))
 
     def _put_partition(self, can_heal: bool) -> None:
-        """Draw a line between groups. Heal stands on the first, or else above the discs."""
-        sides = Partition(self._board.groups).group_indices
-        grouped = [device for device in self._board.order if device in sides]
-        borders = [
-            self.centers[upper].y + self._pitch / 2
-            for upper, lower in pairwise(grouped)
-            if sides[upper] != sides[lower]
-        ]
-        for y in borders:
-            line = Shape("line", (_EDGE, y, self.width, y), "bad", width=0.13, dash="dashed")
-            self._sheet.back.append(Piece([line]))
+        """Draw a line between any two groups, and with `can_heal` the button that ends a partition.
+
+        The button stands on the first line if it fits between the discs, and otherwise above them.
+        """
+        border_ys = self._find_group_borders()
+        for y in border_ys:
+            self._sheet.back.append(Piece([draw_border(Point(_MARGIN, y), Point(self.width, y))]))
         if can_heal and self._board.is_cut:
-            has_room = self._pitch >= 2 * self._radius + HEAL.height + 0.8
-            y = borders[0] if borders and has_room else _ROWS_TOP / 2
-            self.heal = Box.around(Point(self._left / 2, y), HEAL.width, HEAL.height)
-            self._sheet.put(HEAL, self.heal.x, self.heal.y)
+            needed_pitch = 2 * self._radius + HEAL_BUTTON.height + _HEAL_BUTTON_PADDING
+            button_y = border_ys[0] if border_ys and self._pitch >= needed_pitch else _ROWS_TOP / 2
+            center = Point(self._table_left / 2, button_y)
+            self.heal = Box.around(center, HEAL_BUTTON.width, HEAL_BUTTON.height)
+            self._sheet.put(HEAL_BUTTON, self.heal.x, self.heal.y)
+
+    def _find_group_borders(self) -> list[float]:
+        """Return the y of each boundary between rows that belong to different groups."""
+        group_indices = Partition(self._board.groups).group_indices
+        grouped_devices = [device for device in self._board.order if device in group_indices]
+        return [
+            self.centers[upper].y + self._pitch / 2
+            for upper, lower in pairwise(grouped_devices)
+            if group_indices[upper] != group_indices[lower]
+        ]
 
     def _put_row(self, device: int, is_selected: bool) -> None:
-        board = self._board
-        table = self._table
+        """Put the disc and the marks of a device, and the beginning of its lane."""
         sheet = self._sheet
         center = self.centers[device]
         # The lane begins where the table has nothing to show yet.
-        lane_start = self._left + table.legend.width + 0.7
-        if lane_start < self.width - 1:
-            lane = Shape("line", (lane_start, center.y, self.width, center.y), "lane", width=0.12)
-            sheet.back.append(Piece([lane]))
+        lane_start = self._table_left + self._table.legend.width + _GAP_BEFORE_LANE
+        if lane_start < self.width - _MIN_LANE_LENGTH:
+            ends = (lane_start, center.y, self.width, center.y)
+            sheet.back.append(Piece([Shape("line", ends, ink="lane", width=0.12)]))
         if is_selected:
-            frame = Shape("box", (*self._row_box(device), 0.6), "text", width=0.11)
-            sheet.back.append(Piece([frame]))
-        disc = scaled_disc(board.discs[device], self._radius / board.radius)
-        box = Box.around(center, 2 * self._radius, 2 * self._radius)
-        sheet.front.append(Piece(disc, center, box, device))
-        top = center.y - table.size[1] / 2
-        for spot in table.strips[device]:
-            sheet.put(spot.tile, self._left + spot.x, top + spot.y, owner=device)
+            row_box = self._compute_row_box(device)
+            border = make_box(row_box, corner_radius=0.6, ink="text", line_width=0.11)
+            sheet.back.append(Piece([border]))
+
+        disc = scale_disc(self._board.discs[device], self._radius / self._board.radius)
+        disc_box = Box.around(center, 2 * self._radius, 2 * self._radius)
+        sheet.front.append(Piece(disc, center, disc_box, device))
+        _, strip_height = self._table.size
+        top = center.y - strip_height / 2
+        for spot in self._table.strips[device]:
+            sheet.put(spot.tile, self._table_left + spot.x, top + spot.y, owner=device)

@@ -5,66 +5,107 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from emulators.visualization.drawing import Shape
-from emulators.visualization.shapes import Box, Point
-from emulators.visualization.tiles import Rows, Tile
+from emulators.visualization.description import NOBODY
+from emulators.visualization.drawing import Shape, make_box
+from emulators.visualization.shapes import ORIGIN, Box, Point
+from emulators.visualization.tiles import ALIGN_LEFT, Rows, Tile
 
 LEADING = 0.15
-Line = tuple[Point, Point]
+"""The space between two rows of a card."""
+NO_ROW = -1
+
+_FRAME_TOLERANCE = 0.01
+_LINE_CLEARANCE = 0.15
+_TEXT_MARGIN_X = 0.5
+_TEXT_MARGIN_Y = 0.2
+
+Segment = tuple[Point, Point]
+"""A straight line, given by its two ends."""
 
 
-def crosses(line: Line, box: Box) -> bool:
-    """Return whether a line goes through a box."""
-    ((x, y), (u, v)), (left, top, width, height) = line, box
-    if min(x, u) > left + width or max(x, u) < left or min(y, v) > top + height or max(y, v) < top:
+def crosses(line: Segment, box: Box) -> bool:
+    """Return whether a line segment passes through a box."""
+    # This is the hot path of the layout, so the tuples are unpacked once.
+    (x1, y1), (x2, y2) = line
+    left, top, width, height = box
+    if min(x1, x2) > left + width or max(x1, x2) < left:
         return False
-    aside = (u - x) * (top + height / 2 - y) - (v - y) * (left + width / 2 - x)
-    return 2 * abs(aside) < abs(u - x) * height + abs(v - y) * width
+    if min(y1, y2) > top + height or max(y1, y2) < top:
+        return False
+    # Compare the distance of the box's center from the line with the extent of the box in the same
+    # direction. Both are multiplied by the length of the line, which saves a square root.
+    dx = x2 - x1
+    dy = y2 - y1
+    center_distance = abs(dx * (top + height / 2 - y1) - dy * (left + width / 2 - x1))
+    box_extent = abs(dx) * height + abs(dy) * width
+    return center_distance < box_extent / 2
 
 
 class Piece(NamedTuple):
-    """Shapes that are drawn `at` a point. In its `box` a click means a `device`, or the message
-    of a `row`. One that moves has its `start`. The marks in it are those of its `owner`.
-    """
+    """Shapes that are drawn together, with their origin `at` a point of the picture."""
 
     shapes: Sequence[Shape]
-    at: Point = Point(0, 0)
+    at: Point = ORIGIN
     box: Box | None = None
-    device: int = -1
-    row: int = -1
+    """The area in which a click selects the `device`, or the message of the event in `row`."""
+    device: int = NOBODY
+    row: int = NO_ROW
     start: Point | None = None
-    owner: int = -1
+    """Where the piece begins its movement to `at`, if it is animated."""
+    owner: int = NOBODY
+    """The device whose marks the shapes show."""
 
 
 class Sheet:
-    """Lines in the `back`, discs and texts in the `front`, and the `frame` left of the `whole`."""
+    """The pieces of a picture in two layers: lines in the `back`, discs and texts in the `front`.
+
+    `frame` starts as the `whole` area, and shrinks as parts of it are reserved, such as that for
+    the score. `taken` are the boxes that nothing else may cover. `written` are those of cards and
+    labels, which arrows try to avoid.
+    """
 
     def __init__(self, frame: Box) -> None:
-        self.whole = self.frame = frame
+        self.whole = frame
+        self.frame = frame
         self.back: list[Piece] = []
         self.front: list[Piece] = []
         self.taken: list[Box] = []
         self.written: list[Box] = []
 
-    def is_free(self, box: Box, lines: Sequence[Line] = ()) -> bool:
-        """Return whether a box is inside the frame, and covers nothing, nor one of some lines."""
-        if not box.is_inside(self.frame.inflate(0.01)) or any(map(box.overlaps, self.taken)):
+    def is_free(self, box: Box, lines: Sequence[Segment] = ()) -> bool:
+        """Return whether a box is in the frame, and covers neither taken space nor the `lines`."""
+        if not box.is_inside(self.frame.inflate(_FRAME_TOLERANCE)) or self.is_taken(box):
             return False
-        around = box.inflate(0.15)
-        return not any(crosses(line, around) for line in lines)
+        padded_box = box.inflate(_LINE_CLEARANCE)
+        return not any(crosses(line, padded_box) for line in lines)
 
-    def put(self, tile: Tile, x: float, y: float, owner: int = -1) -> None:
-        """Put a tile at a point."""
+    def is_taken(self, box: Box) -> bool:
+        """Return whether a box overlaps something that must not be covered."""
+        return any(map(box.overlaps, self.taken))
+
+    def put(self, tile: Tile, x: float, y: float, owner: int = NOBODY) -> None:
+        """Place a tile by its upper left corner. `owner` is the device whose marks it shows."""
         self.front.append(Piece(tile.shapes, Point(x, y), owner=owner))
         self.taken.append(Box(x, y, tile.width, tile.height))
 
-    def write(self, rows: Rows, box: Box, align: float = 0.0, owner: int = -1) -> None:
-        """Put rows into a box, on a ground that hides the lines behind them."""
+    def write(self, rows: Rows, box: Box, align: float = ALIGN_LEFT, owner: int = NOBODY) -> None:
+        """Place rows in a box, each on an opaque background that hides the lines behind it.
+
+        `align` runs from 0 for the left edge to 1 for the right edge. `owner` is the device whose
+        marks the rows show.
+        """
         y = box.y
         for row in rows:
-            ground = Shape("box", (0, 0, row.width, row.height + LEADING, 0.3), fill="surface")
-            at = Point(box.x + align * (box.width - row.width), y)
-            self.front.append(Piece((ground, *row.shapes), at, owner=owner))
-            y += row.height + LEADING
+            height = row.height + LEADING
+            background = make_box((0, 0, row.width, height), corner_radius=0.3, fill="surface")
+            corner = Point(box.x + align * (box.width - row.width), y)
+            self.front.append(Piece((background, *row.shapes), corner, owner=owner))
+            y += height
         self.written.append(box)
-        self.taken.append(Box(box.x - 0.5, box.y - 0.2, box.width + 1, box.height + 0.4))
+        box_with_margin = Box(
+            box.x - _TEXT_MARGIN_X,
+            box.y - _TEXT_MARGIN_Y,
+            box.width + 2 * _TEXT_MARGIN_X,
+            box.height + 2 * _TEXT_MARGIN_Y,
+        )
+        self.taken.append(box_with_margin)

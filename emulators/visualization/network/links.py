@@ -1,37 +1,47 @@
-"""Links: the lines between devices, such as channels, pointers and messages."""
+"""Decides which lines connect the devices, and in what style: channels, pointers and messages.
+
+A `Link` names only its two devices. `link_layout` finds a curve for it once they have positions.
+"""
 
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterator, Sequence
-from functools import lru_cache, partial
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
+from typing import NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.visualization.description import NOBODY, EventRow, Mark, Network, Step
-from emulators.visualization.drawing import Shape, measure_text
+from emulators.visualization.drawing import Shape, get_device_color
+from emulators.visualization.marks import has_held_item
 from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
-from emulators.visualization.network.mark_tiles import MOST_DOTS, Company, rows_of
 from emulators.visualization.partitions import Partition, combine_splits
-from emulators.visualization.shapes import short_texts
-from emulators.visualization.tiles import Tile, below, dot, fitted, flowed, lit, room_for, words
+from emulators.visualization.tiles import Tile, draw_text, fit_text, highlight
 
-MOST_POINTERS = 8
-"""Of more pointers only those are drawn that begin at the chosen device, or continue its route."""
-_MOST_LOST, _MOST_CUTS = 24, 66
-WIDEST_PILL, _LONG_PILL = 16.5, 29.0
-"""The widths of the text of a message: among cards, and beside a table."""
-_NARROW_PILL = 7.0
-"""A wider text may take two lines."""
+MAX_POINTERS = 8
+"""With more pointers than this, only the route from one device is drawn at a time."""
+LOSS_REACH = 0.6
+"""The share of its way that a lost message travels."""
+_SEND_REACH = 0.75
+_MAX_LOST_MESSAGES = 24
+_MAX_CUT_LINKS = 66
+_MAX_POINTER_NAME_WIDTH = 9
+_MAX_SPARSE_EDGES_PER_DEVICE = 2
+
+Pointers = tuple[tuple[Mark, ...], ...]
+"""For each device, its marks of the kind ``points``."""
 
 
 class Link(Struct, frozen=True):
-    """A line from a device to another, in the style of its `pen`.
+    """A line from one device to another. `pen` is a shape without points that gives it its style.
 
-    Its `head` is ``open``, ``solid``, a ``cross`` or none, and comes after a share of the way, its
-    `reach`. Links with the same `label` need only one. A message has the `row` of an event of it,
-    counted back from the end of its step, -1 for the last: so steps that look alike share it.
+    `head` is ``open``, ``solid``, ``cross`` or empty, and `reach` is the share of the way at which
+    it stands. If several links have the same `label`, it is written only once.
+
+    For a message, `row` identifies one of its events. It counts back from the end of the step, with
+    -1 for the last event, so that steps that look alike have equal links and a page is smaller.
     """
 
     source: int
@@ -43,183 +53,224 @@ class Link(Struct, frozen=True):
     row: int = 0
 
 
-class Saying(Struct, frozen=True):
-    """What a message says: a bold text of a `width`, perhaps with a `second` line, and marks."""
+class PointerArrow(NamedTuple):
+    """The arrow for a mark that points at another device, with the name of that mark."""
 
-    text: str
-    width: float
-    marks: Tile = Tile()
-    second: str = ""
+    name: str
+    link: Link
 
 
-class Pill(Struct, frozen=True):
-    """The ways to show a message, the fullest first. One that `holds` something has the hexagon."""
-
-    sayings: tuple[Saying, ...] = ()
-    holds: bool = False
-
-
-Pointers = tuple[tuple[Mark, ...], ...]
-"""The marks of the kind ``points``, by device."""
-
-
-def _pen(ink: str, width: float, dash: str = "", opacity: float = 1.0) -> Shape:
+def _make_pen(ink: str, width: float, dash: str = "", opacity: float = 1.0) -> Shape:
     return Shape("curve", (), ink, width=width, dash=dash, opacity=opacity)
 
 
+def _draw_red_label(text: str) -> Tile:
+    return draw_text(text, "bad", bold=True, anchor="middle")
+
+
 @lru_cache(maxsize=16)
-def channels_of(network: Network) -> tuple[Link, ...]:
-    """Return the channels that are drawn. Between groups only a topology keeps them, dotted."""
-    count, edges = len(network.places), network.edges
-    is_dense = edges is None or len(edges) > 2 * count
-    usual = _pen("lane", 0.07) if is_dense else _pen("muted", 0.1, opacity=0.5)
-    if edges is None:
-        edges = tuple(
-            itertools.combinations(range(count), 2) if count <= MAX_MEDIUM_NETWORK else ()
-        )
-    partition = combine_splits(network.splits, count)
-    sides, cuts, links = partition.group_indices, {*partition.cuts}, []
-    for a, b in () if network.ring else edges:
-        if a in sides and b in sides and sides[a] != sides[b]:
-            links += [] if is_dense else [Link(a, b, replace(usual, dash="dotted"))]
-        elif (min(a, b), max(a, b)) not in cuts:
-            links.append(Link(a, b, usual))
+def build_channel_links(network: Network) -> tuple[Link, ...]:
+    """Return a line for each channel that is not cut. A ring shows no channels.
+
+    A channel between two groups of a partition is dotted in a sparse topology, so that the topology
+    stays recognizable. In a dense one, it is left out.
+    """
+    if network.ring:
+        return ()
+    device_count = len(network.places)
+    is_dense = (
+        network.edges is None or len(network.edges) > _MAX_SPARSE_EDGES_PER_DEVICE * device_count
+    )
+    pen = _make_pen("lane", width=0.07) if is_dense else _make_pen("muted", width=0.1, opacity=0.5)
+    partition = combine_splits(network.splits, device_count)
+    group_indices = partition.group_indices
+    cuts = set(partition.cuts)
+
+    links = []
+    for first, second in _list_edges(network):
+        if _are_in_different_groups(first, second, group_indices):
+            if not is_dense:
+                links.append(Link(first, second, replace(pen, dash="dotted")))
+        elif (min(first, second), max(first, second)) not in cuts:
+            links.append(Link(first, second, pen))
     return tuple(links)
 
 
-def cuts_of(partition: Partition) -> tuple[Link, ...]:
-    """Return the cut links, red and dashed."""
-    return tuple(Link(a, b, _pen("bad", 0.13, "dashed")) for a, b in partition.cuts[:_MOST_CUTS])
+def _list_edges(network: Network) -> Sequence[tuple[int, int]]:
+    """Return the pairs of devices to connect. A fully connected crowd has too many to draw."""
+    if network.edges is not None:
+        return network.edges
+    device_count = len(network.places)
+    if device_count > MAX_MEDIUM_NETWORK:
+        return ()
+    return list(itertools.combinations(range(device_count), 2))
+
+
+def _are_in_different_groups(first: int, second: int, group_indices: Mapping[int, int]) -> bool:
+    if first not in group_indices or second not in group_indices:
+        return False
+    return group_indices[first] != group_indices[second]
+
+
+def build_cut_links(partition: Partition) -> tuple[Link, ...]:
+    """Return a red, dashed line for each link that is cut."""
+    pen = _make_pen("bad", width=0.13, dash="dashed")
+    return tuple(Link(first, second, pen) for first, second in partition.cuts[:_MAX_CUT_LINKS])
 
 
 @lru_cache(maxsize=256)
-def arrows_of(pointers: Pointers) -> tuple[tuple[str, Link], ...]:
-    """Return the pointers at other devices, each with its name; the new ones first."""
-    found = []
+def build_pointer_arrows(pointers: Pointers) -> tuple[PointerArrow, ...]:
+    """Return an arrow for each pointer at another device. The new ones come first."""
+    new_arrows = []
+    old_arrows = []
     for source, marks in enumerate(pointers):
         for mark in marks:
-            name = words(fitted(mark.name, 9), f"device {source}", anchor="middle")
-            for index in mark.numbers:
-                if index != source and index < len(pointers):
-                    is_new = index in mark.new
-                    pen = _pen(f"device {source}", 0.24 if is_new else 0.17, "dotted")
-                    link = Link(source, index, pen, "open", label=lit(name, is_new))
-                    found.append((not is_new, mark.name, link))
-    return tuple((name, link) for _, name, link in sorted(found, key=lambda arrow: arrow[0]))
+            for target in mark.numbers:
+                if target == source or target >= len(pointers):
+                    continue
+                arrow = _build_pointer_arrow(mark, source, target)
+                if target in mark.new:
+                    new_arrows.append(arrow)
+                else:
+                    old_arrows.append(arrow)
+    return tuple(new_arrows + old_arrows)
+
+
+def _build_pointer_arrow(mark: Mark, source: int, target: int) -> PointerArrow:
+    """Return a dotted arrow with the mark's name. A new one is thicker, and its name is yellow."""
+    color = get_device_color(source)
+    is_new = target in mark.new
+    pen = _make_pen(color, width=0.24 if is_new else 0.17, dash="dotted")
+    name = draw_text(fit_text(mark.name, _MAX_POINTER_NAME_WIDTH), color, anchor="middle")
+    link = Link(source, target, pen, head="open", label=highlight(name, is_new))
+    return PointerArrow(mark.name, link)
 
 
 @lru_cache(maxsize=256)
-def routes_of(pointers: Pointers) -> tuple[tuple[Link, ...], ...]:
-    """Return for each device its pointers, and those of the same name that are the only way on."""
-    onward: dict[tuple[int, str], list[Link]] = {}
-    for name, link in arrows_of(pointers):
-        onward.setdefault((link.source, name), []).append(link)
+def build_routes(pointers: Pointers) -> tuple[tuple[Link, ...], ...]:
+    """Return, for each device, the arrows of its pointers and of the routes that these begin."""
+    arrows_by_name: dict[str, dict[int, list[Link]]] = {}
+    for name, link in build_pointer_arrows(pointers):
+        arrows_by_source = arrows_by_name.setdefault(name, {})
+        arrows_by_source.setdefault(link.source, []).append(link)
 
-    def route(source: int, name: str) -> Iterator[Link]:
-        links, seen = onward.get((source, name), []), {source}
-        yield from links
-        while len(links) == 1 and links[0].destination not in seen:
-            seen.add(links[0].destination)
-            links = onward.get((links[0].destination, name), [])
-            yield from links if len(links) == 1 else ()
+    routes = []
+    for source, marks in enumerate(pointers):
+        route: list[Link] = []
+        for mark in marks:
+            route += _follow_route(source, arrows_by_name.get(mark.name, {}))
+        routes.append(tuple(route))
+    return tuple(routes)
 
-    return tuple(
-        tuple(link for mark in marks for link in route(source, mark.name))
-        for source, marks in enumerate(pointers)
-    )
+
+def _follow_route(source: int, arrows_by_source: Mapping[int, list[Link]]) -> list[Link]:
+    """Return the arrows from `source`, and follow them for as long as there is only one way on."""
+    route = list(arrows_by_source.get(source, []))
+    if len(route) != 1:
+        return route
+    visited = {source}
+    while route[-1].destination not in visited:
+        device = route[-1].destination
+        visited.add(device)
+        next_arrows = arrows_by_source.get(device, [])
+        if len(next_arrows) != 1:
+            break
+        route += next_arrows
+    return route
 
 
 @lru_cache(maxsize=64)
-def partners_of(related: tuple[tuple[int, ...], ...]) -> tuple[tuple[Link, ...], ...]:
-    """Return for each device soft lines to those that it deals with."""
+def build_partner_links(related: tuple[tuple[int, ...], ...]) -> tuple[tuple[Link, ...], ...]:
+    """Return, for each device, faint lines to the devices that `related` lists for it."""
+    links_by_device = []
+    for source, partners in enumerate(related):
+        pen = _make_pen(get_device_color(source), width=0.45, opacity=0.13)
+        links = [
+            Link(source, partner, pen)
+            for partner in partners
+            if partner != source and 0 <= partner < len(related)
+        ]
+        links_by_device.append(tuple(links))
+    return tuple(links_by_device)
+
+
+def build_wait_links(step: Step) -> tuple[Link, ...]:
+    """Return the red arrows that show who waits for whom in a deadlock."""
+    if step.failure is None:
+        return ()
+    pen = _make_pen("bad", width=0.22)
+    label = _draw_red_label("waits for")
     return tuple(
-        tuple(
-            Link(source, index, _pen(f"device {source}", 0.45, opacity=0.13))
-            for index in others
-            if index != source and 0 <= index < len(related)
-        )
-        for source, others in enumerate(related)
+        Link(waiter, blocker, pen, head="open", label=label)
+        for waiter, blocker in step.failure.waits
     )
 
 
-def waits_of(step: Step) -> tuple[Link, ...]:
-    """Return who waits for whom."""
-    waits = step.failure.waits if step.failure else ()
-    label = words("waits for", "bad", True, "middle")
-    return tuple(Link(a, b, _pen("bad", 0.22), "open", label=label) for a, b in waits)
+def build_message_links(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[Link, ...]:
+    """Return arrows for a step's messages, for one that decides its failure, and for lost ones.
+
+    `rows` are the events of the run. With `together`, all messages of a broadcast are included.
+    """
+    step_indices = _select_per_channel(step.get_current_rows(together), rows)
+    indices = list(reversed(step_indices))
+    decisive_index = None
+    if step.is_focused and step.failure and step.failure.focus:
+        decisive_index = step.failure.focus.decisive
+        indices.append(decisive_index)
+    indices += _find_losses(step, rows)
+
+    links_by_message: dict[int, Link] = {}
+    for index in indices:
+        if 0 <= index < len(rows) and rows[index].source in range(len(step.devices)):
+            event = rows[index]
+            links_by_message[event.message] = _build_message_link(
+                event, relative_row=index - step.rows, is_decisive=index == decisive_index
+            )
+    return tuple(links_by_message.values())
 
 
-def messages_of(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[Link, ...]:
-    """Return the messages at hand: that of a step or its broadcast, lost ones, the decisive one."""
-    own = _one_for_each_channel(step.get_current_rows(together), rows)[::-1]
-    last = range(min(step.rows, len(rows)) - 1, -1, -1)
-    of_step = itertools.takewhile(lambda at: rows[at].step >= step.number, last)
-    lost = [at for at in of_step if rows[at].kind == "lose"][:_MOST_LOST]
-    focus = step.failure.focus if step.failure and step.is_focused else None
-    decisive = focus.decisive if focus else -1
-    links: dict[int, Link] = {}
-    for at in (*own, decisive, *lost):
-        if 0 <= at < len(rows) and rows[at].source in range(len(step.devices)):
-            links[rows[at].message] = _message(rows[at], at - step.rows, at == decisive)
-    return tuple(links.values())
+def _select_per_channel(indices: Sequence[int], rows: Sequence[EventRow]) -> list[int]:
+    """Of the messages at some `indices`, keep the last on each channel, and those with a token."""
+    valid_indices = [index for index in indices if 0 <= index < len(rows)]
+    last_by_channel = {get_endpoints(rows[index]): index for index in valid_indices}
+    last_indices = set(last_by_channel.values())
+    return [
+        index
+        for index in valid_indices
+        if index in last_indices or has_held_item(rows[index].marks)
+    ]
 
 
-def _one_for_each_channel(at_hand: Sequence[int], rows: Sequence[EventRow]) -> list[int]:
-    """Return the last of some messages on each channel, and those that carry a thing."""
-    known = [at for at in at_hand if 0 <= at < len(rows)]
-    last = {*{get_endpoints(rows[at]): at for at in known}.values()}
-    return [at for at in known if at in last or any(one.kind == "holds" for one in rows[at].marks)]
+def _find_losses(step: Step, rows: Sequence[EventRow]) -> list[int]:
+    """Return the indices of the last events in which a step loses a message, the newest first."""
+    indices = []
+    for index in reversed(range(min(step.rows, len(rows)))):
+        if rows[index].step < step.number:
+            break
+        if rows[index].kind == "lose":
+            indices.append(index)
+    return indices[:_MAX_LOST_MESSAGES]
 
 
 def get_endpoints(row: EventRow) -> tuple[int, int]:
-    """Return the sender and the receiver of a message."""
-    source, to = (NOBODY if end is None else end for end in (row.source, row.destination))
-    return source, to
+    """Return the sender and the receiver of an event's message, with `NOBODY` for a missing one."""
+    source = NOBODY if row.source is None else row.source
+    destination = NOBODY if row.destination is None else row.destination
+    return source, destination
 
 
-def _message(row: EventRow, back: int, is_decisive: bool) -> Link:
-    source, to = get_endpoints(row)
-    if row.kind in ("lose", "undeliverable"):
-        label = words("lost" if row.kind == "lose" else "nobody there", "bad", True, "middle")
-        return Link(source, to, _pen("bad", 0.22, "dashed"), "cross", 0.6, label, back)
-    pen = _pen("bad", 0.34) if is_decisive else _pen(f"device {source}", 0.26)
-    return Link(source, to, pen, "solid", 0.75 if row.kind == "send" else 1.0, row=back)
-
-
-def _halves(text: str) -> Iterator[Saying]:
-    """Return the ways to say a text in two lines."""
-    breaks = [index for index, letter in enumerate(text) if letter == " "]
-    name, bracket, _ = text.partition("(")
-    if bracket and name.isidentifier():
-        breaks.append(len(name))  # between a class and its fields
-    for index in breaks:
-        first, second = text[:index], text[index:].lstrip()
-        yield Saying(first, max(room_for(first, True), room_for(second, True)), second=second)
-
-
-@lru_cache(maxsize=4096)
-def build_pill(text: str, marks: tuple[Mark, ...], devices: int) -> Pill:
-    """Return what a message says. Its dots and other marks stand below the text."""
-    measure = partial(measure_text, bold=True)
-    long, usual, narrow = (
-        short_texts(text, most, measure) for most in (_LONG_PILL, WIDEST_PILL, 11)
-    )
-    texts = dict.fromkeys((long[0], usual[0], narrow[0], narrow[-1]))
-    sayings = [Saying(short, room_for(short, True)) for short in texts]
-    halves = min(_halves(text), key=lambda said: said.width, default=None)
-    if halves and measure(text) > _NARROW_PILL and halves.width <= WIDEST_PILL:
-        sayings.insert(int(long[0] == text), halves)
-    parts: list[Tile] = []
-    for mark in [mark for mark in marks if mark.kind != "holds"][:2]:
-        if mark.kind == "dots" and len(mark.numbers) <= MOST_DOTS:
-            parts += flowed(map(dot, mark.numbers), WIDEST_PILL, 0.06)
-        else:
-            parts += rows_of(mark, WIDEST_PILL, Company(tuple(map(str, range(devices)))))
-    if parts:
-        first = (
-            Saying(usual[0], room_for(usual[0], True))
-            if any(map(str.isalpha, text))
-            else Saying("", 0)
+def _build_message_link(event: EventRow, relative_row: int, is_decisive: bool) -> Link:
+    """Return the arrow of a message. It stops short of the receiver unless it has arrived."""
+    source, destination = get_endpoints(event)
+    if event.kind in ("lose", "undeliverable"):
+        pen = _make_pen("bad", width=0.22, dash="dashed")
+        label = _draw_red_label("lost" if event.kind == "lose" else "nobody there")
+        return Link(
+            source, destination, pen, head="cross", reach=LOSS_REACH, label=label, row=relative_row
         )
-        sayings.insert(0, replace(first, marks=below(parts, 0.5)))
-    return Pill(tuple(sayings), any(mark.kind == "holds" for mark in marks))
+    if is_decisive:
+        pen = _make_pen("bad", width=0.34)
+    else:
+        pen = _make_pen(get_device_color(source), width=0.26)
+    reach = _SEND_REACH if event.kind == "send" else 1.0
+    return Link(source, destination, pen, head="solid", reach=reach, row=relative_row)

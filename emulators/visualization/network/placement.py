@@ -1,6 +1,7 @@
-"""Places freely positioned devices in a frame, and the cards beside them.
+"""Positions the devices in a frame when there is no table, and ranks the sides for their cards.
 
 Both depend only on the stage and the frame, so nothing jumps from step to step.
+player/src/placing.ts does the same for a page.
 """
 
 from __future__ import annotations
@@ -11,171 +12,366 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from emulators.visualization.network.board import Stage
-from emulators.visualization.network.layout_canvas import Line, crosses
-from emulators.visualization.shapes import Box, Point
-from emulators.visualization.tiles import LINE
+from emulators.visualization.network.layout_canvas import Segment, crosses
+from emulators.visualization.network.stage import Stage
+from emulators.visualization.shapes import Box, Circle, Point, Size
+from emulators.visualization.tiles import LINE_HEIGHT
 
-RIM = 0.35
-"""The room around a disc for its halo and its signs."""
-MOST_DISCS = 100
-_MARGIN = 0.24
-"""The share of the height that the cards above the devices get at most, and those below."""
-_ASIDES, _ABOVE = (1.0, 3.5, 5.5, 7.7), (0.3, 0.7, 1.0)
-"""The room for cards that is tried: at the sides, and above and below as a share of a card."""
-_ASKEW, _ON_LINE, _NO_ROOM = 0.75, 0.55, 0.35
-"""What an arrangement is still worth for a card off a corner, over a channel, or without room."""
-Side = tuple[int, int]
-"""Where a card is, across and down: 2 is beyond the disc, 0 at its middle, 1 level with its edge,
-and 3 just clear of its middle.
-"""
+DISC_RIM = 0.35
+"""The space around a disc for its halo and its signs."""
+MAX_DISCS = 100
+"""More devices than this are drawn as dots."""
+
+_FRAME_CLEARANCE = 0.1
+_SIDE_MARGINS = (1.0, 3.5, 5.5, 7.7)
+"""The widths that are tried for the cards to the left and to the right of all devices."""
+_TOP_MARGIN_SHARES = (0.3, 0.7, 1.0)
+"""The heights that are tried for the cards above and below all devices, relative to a card."""
+_VERTICAL_PADDING = 0.6
+_MIN_WIDTH_SHARE = 0.42
+_MAX_WIDTH_TO_HEIGHT = 1.5
+_MAX_HEIGHT_TO_WIDTH = 1.4
+# Of two arrangements that are nearly as good, the first wins, whatever the rounding errors are.
+_MIN_AREA_GAIN = 0.01
+_MIN_SCORE_RATIO = 1.001
+
+_MAX_CORNER_DEVICES = 2
+"""This many devices outside a ring fit into the corners. More need a column beside it."""
+_RING_SPOKE_COUNT = 19
+_SPOKES_PER_RADIAN = 3
+
+_MIN_DOT_RADIUS = 0.1
+_MAX_DOT_RADIUS = 0.5
+_MIN_DISC_GAP = 0.2
+_MAX_PUSH_ROUNDS = 60
+_PUSH_SHARE = 0.53
+"""Slightly more than half, so that two discs that were pushed apart no longer touch."""
+
+_CROWD_CARD_SIZE = (5, LINE_HEIGHT)
+_MAX_CARD_HEIGHT_SHARE = 0.24
+"""The share of the frame's height for the cards above the devices, and again for those below."""
+_CARD_PADDING = 0.2
+_CARD_DISTANCE = 0.3
+_OFF_CENTER_DISTANCE = 0.5
+_FLUSH_SHARE = 0.6
+"""How far beyond the center of a disc a flush card begins, relative to the radius."""
+
+# The factors by which one badly placed card lowers the quality of an arrangement.
+_QUALITY_OFF_CORNER = 0.75
+_QUALITY_OVER_CHANNEL = 0.55
+_QUALITY_WITHOUT_SPACE = 0.35
+_PROBE_DISTANCE = 2
+_ASYMMETRY_PENALTY = 0.005
+_CROWDING_RESOLUTION = 1000
+
+# How a card stands relative to its disc along one axis. A negative value is the mirror image.
+_CENTERED = 0
+_FLUSH = 1
+"""The card begins near one edge of the disc, and extends past the other."""
+_BEYOND = 2
+"""The card begins after the disc ends."""
+_OFF_CENTER = 3
+"""The card begins just after the center of the disc."""
+
+
+class CardSide(NamedTuple):
+    """Where a card stands relative to its disc. Positive values are to the right and downward."""
+
+    horizontal: int
+    vertical: int
+
+
 _SIDES = (
-    *((2, 0), (-2, 0), (0, 2), (0, -2), (1, 2), (-1, 2), (1, -2), (-1, -2)),
-    *((2, 1), (-2, 1), (2, -1), (-2, -1), (3, 2), (-3, 2), (3, -2), (-3, -2)),
+    CardSide(_BEYOND, _CENTERED),
+    CardSide(-_BEYOND, _CENTERED),
+    CardSide(_CENTERED, _BEYOND),
+    CardSide(_CENTERED, -_BEYOND),
+    CardSide(_FLUSH, _BEYOND),
+    CardSide(-_FLUSH, _BEYOND),
+    CardSide(_FLUSH, -_BEYOND),
+    CardSide(-_FLUSH, -_BEYOND),
+    CardSide(_BEYOND, _FLUSH),
+    CardSide(-_BEYOND, _FLUSH),
+    CardSide(_BEYOND, -_FLUSH),
+    CardSide(-_BEYOND, -_FLUSH),
+    CardSide(_OFF_CENTER, _BEYOND),
+    CardSide(-_OFF_CENTER, _BEYOND),
+    CardSide(_OFF_CENTER, -_BEYOND),
+    CardSide(-_OFF_CENTER, -_BEYOND),
 )
 
 
 class Arrangement(NamedTuple):
-    """The centers and the radius of the discs, and the circle of a ring if there is one."""
+    """The centers and the radius of the discs, and the circle of a ring if there is one.
+
+    If the radius is not that of the stage, the devices are too close for discs, and become dots.
+    """
 
     centers: Sequence[Point]
     radius: float
-    ring: tuple[float, ...] = ()
+    ring: Circle | None = None
+
+
+class SideRanking(NamedTuple):
+    """For each device, the sides for its card with the best first, and how good those are.
+
+    `quality` is 1 if every card has a free side, and falls toward 0 with each compromise.
+    """
+
+    sides: list[list[CardSide]]
+    quality: float
 
 
 @lru_cache(maxsize=8)
-def arranged(stage: Stage, frame: Box) -> Arrangement:
-    """Return where devices stand: as far apart as leaves room for their cards."""
-    rim = stage.radius + RIM + 0.1
-    across, down = frame.width - 2 * rim, frame.height - 2 * rim
-    if not stage.room:
-        return _spread(stage, frame, across, down)
-    best, most = Arrangement((), 0), -1.0
-    for aside, above in itertools.product(_ASIDES, _ABOVE):
-        wide = min(across, max(0.42 * frame.width, across - 2 * aside))
-        high = down - 2 * above * _card_size(stage, frame)[1] - 0.6
-        wide, high = _in_proportion(wide, high)
-        worth = min(wide, high) ** 2 if stage.ring else wide * high
-        if worth > most + 0.01:
-            found = _spread(stage, frame, wide, high)
-            has_discs = found.radius == stage.radius
-            worth *= sides_of(stage, tuple(found.centers), frame, found.ring)[1] if has_discs else 0
-            if worth > most * 1.001:
-                best, most = found, worth
-    return best
+def arrange_devices(stage: Stage, frame: Box) -> Arrangement:
+    """Spread the devices over as much of a frame as still leaves space for their cards."""
+    inner_frame = frame.inflate(-_get_frame_margin(stage))
+    if stage.is_crowd:
+        return _spread_devices(stage, frame, Size(inner_frame.width, inner_frame.height))
+    best_arrangement = Arrangement(centers=(), radius=0)
+    best_score = -1.0
+    for size in _list_spread_sizes(stage, frame):
+        area = min(size) ** 2 if stage.ring else size.width * size.height
+        if area <= best_score + _MIN_AREA_GAIN:
+            continue  # The score is at most the area.
+        arrangement = _spread_devices(stage, frame, size)
+        score = area * _rate_arrangement(arrangement, stage, frame)
+        if score > best_score * _MIN_SCORE_RATIO:
+            best_arrangement = arrangement
+            best_score = score
+    return best_arrangement
 
 
-def _in_proportion(across: float, down: float) -> tuple[float, float]:
-    across, down = max(1.0, across), max(1.0, down)
-    return min(across, 1.5 * down), min(down, 1.4 * across)
+def _get_frame_margin(stage: Stage) -> float:
+    """Return the minimum distance between the center of a disc and the edge of the frame."""
+    return stage.radius + DISC_RIM + _FRAME_CLEARANCE
 
 
-def _spread(stage: Stage, frame: Box, across: float, down: float) -> Arrangement:
-    """Return devices within a size. Close ones move apart; without room for that, all are dots."""
-    left, top, _, height = frame
-    places, rim = stage.places, stage.radius + RIM + 0.1
-    across, down = _in_proportion(across, down)
-    middle, ring = frame.center, tuple[float, ...]()
+def _list_spread_sizes(stage: Stage, frame: Box) -> list[Size]:
+    """Return the sizes to try for the area of the devices. They leave various margins for cards."""
+    _, _, max_width, max_height = frame.inflate(-_get_frame_margin(stage))
+    min_width = _MIN_WIDTH_SHARE * frame.width
+    card_height = _estimate_card_size(stage, frame).height
+    sizes = []
+    for side_margin, top_share in itertools.product(_SIDE_MARGINS, _TOP_MARGIN_SHARES):
+        width = min(max_width, max(min_width, max_width - 2 * side_margin))
+        height = max_height - 2 * top_share * card_height - _VERTICAL_PADDING
+        sizes.append(_limit_aspect_ratio(Size(width, height)))
+    return sizes
+
+
+def _rate_arrangement(arrangement: Arrangement, stage: Stage, frame: Box) -> float:
+    """Return how well the cards fit, from 0 to 1. Devices that have become dots have no cards."""
+    if arrangement.radius != stage.radius:
+        return 0
+    return rank_sides(stage, tuple(arrangement.centers), frame, arrangement.ring).quality
+
+
+def _limit_aspect_ratio(size: Size) -> Size:
+    """Shorten the longer side of an area, so that a circle in it does not look squashed."""
+    width = max(1.0, size.width)
+    height = max(1.0, size.height)
+    return Size(
+        min(width, _MAX_WIDTH_TO_HEIGHT * height), min(height, _MAX_HEIGHT_TO_WIDTH * width)
+    )
+
+
+def _spread_devices(stage: Stage, frame: Box, max_size: Size) -> Arrangement:
+    """Spread the devices over an area in the middle of the frame.
+
+    Discs that would touch are pushed apart. If there is no space for that, all devices become dots.
+    """
+    size = _limit_aspect_ratio(max_size)
     if stage.ring:
-        gap = 0 if stage.room or len(places) - len(stage.ring) <= 2 else 2 * rim
-        size = max(1.0, min(across - gap, down))
-        ring = (middle.x + gap / 2, middle.y, size / 2)
-        centers = [
-            Point(ring[0] + (x - 0.5) * size, middle.y + (y - 0.5) * size)
-            if index in stage.ring
-            else Point(left + rim, top + rim + y * (height - 2 * rim))
-            for index, (x, y) in enumerate(places)
-        ]
+        ring = _place_ring(stage, frame, size)
+        centers = _place_around_ring(stage, frame, ring)
     else:
-        centers = [Point(middle.x + x * across, middle.y + y * down) for x, y in places]
-    if len(centers) <= MOST_DISCS and (apart := _apart(centers, stage.radius, frame.inflate(-rim))):
-        return Arrangement(apart, stage.radius, ring)
-    return Arrangement(centers, max(0.1, min(0.5, (across + down) / (2 * len(centers) or 1))), ring)
+        ring = None
+        middle = frame.center
+        centers = [
+            Point(middle.x + x * size.width, middle.y + y * size.height) for x, y in stage.places
+        ]
+    if len(centers) <= MAX_DISCS:
+        bounds = frame.inflate(-_get_frame_margin(stage))
+        if separated_centers := _push_apart(centers, stage.radius, bounds):
+            return Arrangement(separated_centers, stage.radius, ring)
+    length_per_device = (size.width + size.height) / max(1, 2 * len(centers))
+    dot_radius = max(_MIN_DOT_RADIUS, min(_MAX_DOT_RADIUS, length_per_device))
+    return Arrangement(centers, dot_radius, ring)
 
 
-def _apart(centers: Sequence[Point], radius: float, room: Box) -> list[Point] | None:
-    """Return centers in a room whose discs do not touch, or None if pushing them does not help."""
-    points, least = [*centers], 2 * radius + 0.2
-    for _ in range(60):
-        is_calm = True
-        for a, b in itertools.combinations(range(len(points)), 2):
-            if math.dist(points[a], points[b]) < least:
-                is_calm = False
-                other = Point(points[b].x + 0.01, points[b].y + 0.003 * (b % 5))
-                middle = points[a].interpolate(other, 0.5)
-                for index, point in ((a, points[a]), (b, other)):
-                    box = Box(*middle.move_towards(point, 0.53 * least), 0, 0)
-                    points[index] = box.clamp_to(room).center
-        if is_calm:
+def _place_ring(stage: Stage, frame: Box, size: Size) -> Circle:
+    """Return the circle of a ring. In a crowd, it makes way for the devices that are not on it."""
+    outsider_count = len(stage.places) - len(stage.ring)
+    needs_column = stage.is_crowd and outsider_count > _MAX_CORNER_DEVICES
+    column_width = 2 * _get_frame_margin(stage) if needs_column else 0
+    diameter = max(1.0, min(size.width - column_width, size.height))
+    return Circle(frame.center.x + column_width / 2, frame.center.y, diameter / 2)
+
+
+def _place_around_ring(stage: Stage, frame: Box, ring: Circle) -> list[Point]:
+    """Return the centers of all devices: on the ring, or else at the left edge of the frame."""
+    diameter = 2 * ring.radius
+    bounds = frame.inflate(-_get_frame_margin(stage))
+    centers = []
+    for device, (x, y) in enumerate(stage.places):
+        if device in stage.ring:
+            centers.append(Point(ring.x + (x - 0.5) * diameter, ring.y + (y - 0.5) * diameter))
+        else:
+            centers.append(Point(bounds.x, bounds.y + y * bounds.height))
+    return centers
+
+
+def _push_apart(centers: Sequence[Point], radius: float, bounds: Box) -> list[Point] | None:
+    """Move centers within `bounds` until no two discs touch. Return None if that does not work."""
+    points = list(centers)
+    min_distance = 2 * radius + _MIN_DISC_GAP
+    push_distance = _PUSH_SHARE * min_distance
+    for _ in range(_MAX_PUSH_ROUNDS):
+        has_moved = False
+        for first, second in itertools.combinations(range(len(points)), 2):
+            if math.dist(points[first], points[second]) < min_distance:
+                has_moved = True
+                second_point = _nudge(points[second], second)
+                middle = points[first].interpolate(second_point, 0.5)
+                points[first] = middle.move_towards(points[first], push_distance).clamp_to(bounds)
+                points[second] = middle.move_towards(second_point, push_distance).clamp_to(bounds)
+        if not has_moved:
             return points
     return None
 
 
-def beside(center: Point, radius: float, side: Side, size: Sequence[float], frame: Box) -> Box:
-    """Return the box of a size on a side of a disc, moved into the frame."""
-
-    def offset(steps: int, length: float) -> float:
-        reach = (
-            0,
-            max(0, length / 2 - 0.6 * radius),
-            radius + RIM + 0.3 + length / 2,
-            0.5 + length / 2,
-        )
-        return math.copysign(reach[abs(steps)], steps)
-
-    x, y = map(offset, side, size)
-    return Box.around(Point(center.x + x, center.y + y), size[0], size[1]).clamp_to(frame)
+def _nudge(point: Point, device: int) -> Point:
+    """Move a point very slightly, so that devices at the same point part in various directions."""
+    return Point(point.x + 0.01, point.y + 0.003 * (device % 5))
 
 
-def _card_size(stage: Stage, frame: Box) -> tuple[float, float]:
-    """Return the size of a usual card."""
-    wide, high = stage.room or (5, LINE)
-    return wide, max(LINE, min(high, _MARGIN * frame.height - stage.radius - RIM - 0.2))
+def place_beside(
+    center: Point, radius: float, side: CardSide, size: Sequence[float], frame: Box
+) -> Box:
+    """Return the box of a card on one side of a disc. It is moved if it would leave the frame."""
+    horizontal, vertical = side
+    width, height = size
+    x = center.x + _compute_offset(horizontal, width, radius)
+    y = center.y + _compute_offset(vertical, height, radius)
+    return Box.around(Point(x, y), width, height).clamp_to(frame)
 
 
-def lines_of(stage: Stage, centers: Sequence[Point], ring: Sequence[float]) -> list[Line]:
-    """Return the lines from which cards keep away: the channels, or else those from the middle
-    of a ring to its edge and to the devices outside.
+def _compute_offset(position: int, card_length: float, radius: float) -> float:
+    """Return how far the center of a card is from that of its disc, along one axis of a side."""
+    half_length = card_length / 2
+    if abs(position) == _BEYOND:
+        distance = radius + DISC_RIM + _CARD_DISTANCE + half_length
+    elif abs(position) == _FLUSH:
+        distance = max(0, half_length - _FLUSH_SHARE * radius)
+    elif abs(position) == _OFF_CENTER:
+        distance = _OFF_CENTER_DISTANCE + half_length
+    else:
+        distance = 0
+    return math.copysign(distance, position)
 
-    A device that has no channels, such as an observer, may send to any other.
-    """
-    if not ring:
-        links = stage.channels if stage.room else ()
-        pairs = [(link.source, link.destination) for link in links]
-        linked = sorted({device for pair in pairs for device in pair})
-        # The channels between the groups of a partition are missing, but carry no messages.
-        unlinked = [] if stage.groups else [at for at in range(len(centers)) if at not in linked]
-        pairs += itertools.product(unlinked, linked)
-        return [(centers[source], centers[destination]) for source, destination in pairs]
-    x, y, radius = ring
-    ends = ((radius * math.sin(turn / 3), radius * math.cos(turn / 3)) for turn in range(19))
-    outside = (center for index, center in enumerate(centers) if index not in stage.ring)
-    return [(Point(x, y), end) for end in (*(Point(x + u, y + v) for u, v in ends), *outside)]
+
+def _estimate_card_size(stage: Stage, frame: Box) -> Size:
+    """Return the size of a typical card. In a low frame, it has to be lower."""
+    width, height = _CROWD_CARD_SIZE if stage.is_crowd else stage.room
+    max_height = _MAX_CARD_HEIGHT_SHARE * frame.height - stage.radius - DISC_RIM - _CARD_PADDING
+    return Size(width, max(LINE_HEIGHT, min(height, max_height)))
+
+
+def list_message_paths(
+    stage: Stage, centers: Sequence[Point], ring: Circle | None
+) -> list[Segment]:
+    """Return the lines along which messages are likely to travel, so that cards can avoid them."""
+    if ring:
+        return _list_ring_spokes(stage, centers, ring)
+    if stage.is_crowd:
+        return []
+    pairs = [(link.source, link.destination) for link in stage.channels]
+    # A device without channels, such as an observer, may send to any other. But in a partition,
+    # channels are missing because they carry no messages.
+    if not stage.groups:
+        linked_devices = sorted(set(itertools.chain.from_iterable(pairs)))
+        unlinked_devices = [
+            device for device in range(len(centers)) if device not in linked_devices
+        ]
+        pairs += itertools.product(unlinked_devices, linked_devices)
+    return [(centers[source], centers[destination]) for source, destination in pairs]
+
+
+def _list_ring_spokes(stage: Stage, centers: Sequence[Point], ring: Circle) -> list[Segment]:
+    """Return lines from the middle of a ring to all around its edge, and to each device outside."""
+    ends = []
+    for index in range(_RING_SPOKE_COUNT):
+        angle = index / _SPOKES_PER_RADIAN
+        x = ring.x + ring.radius * math.sin(angle)
+        y = ring.y + ring.radius * math.cos(angle)
+        ends.append(Point(x, y))
+    ends += [center for device, center in enumerate(centers) if device not in stage.ring]
+    hub = Point(ring.x, ring.y)
+    return [(hub, end) for end in ends]
 
 
 @lru_cache(maxsize=32)
-def sides_of(
-    stage: Stage, centers: tuple[Point, ...], frame: Box, ring: tuple[float, ...]
-) -> tuple[list[list[Side]], float]:
-    """Return the sides of each device, and what they are worth, from 0 to 1.
+def rank_sides(
+    stage: Stage, centers: tuple[Point, ...], frame: Box, ring: Circle | None
+) -> SideRanking:
+    """Rank the sides on which the card of each device could stand.
 
-    Its own comes first: there a usual card covers nothing, and is far from all others.
+    The first is the device's *home side*: the best one on which a typical card covers neither a
+    disc nor the home side of an earlier device.
     """
-    taken = [Box(*center, 0, 0).inflate(stage.radius + RIM) for center in centers]
-    size, lines = _card_size(stage, frame), lines_of(stage, centers, ring)
-    found, worth = [], 1.0
+    taken_boxes = [Box(x, y, 0, 0).inflate(stage.radius + DISC_RIM) for x, y in centers]
+    card_size = _estimate_card_size(stage, frame)
+    paths = list_message_paths(stage, centers, ring)
+    sides_by_device = []
+    quality = 1.0
     for center in centers:
-        boxes = {side: beside(center, stage.radius, side, size, frame) for side in _SIDES}
-        costs = {}
-        for side, box in boxes.items():
-            probe = center.move_towards(Point(center.x + side[0], center.y + side[1]), 2)
-            crowd = sum(1 / (1 + math.dist(probe, other)) for other in centers)
-            is_on_line = any(crosses(line, box) for line in lines)
-            share = _ON_LINE if is_on_line else _ASKEW if abs(side[0]) == 3 else 1
-            costs[side] = -share, math.floor(1000 * (crowd + 0.005 * all(side)))
-        sides = sorted(_SIDES, key=costs.__getitem__)
-        own = next((side for side in sides if not any(map(boxes[side].overlaps, taken))), None)
-        worth *= _NO_ROOM if own is None else -costs[own][0]
-        found.append([*dict.fromkeys((own or sides[0], *sides))])
-        taken.append(boxes[own or sides[0]])
-    return found, worth
+        boxes = {
+            side: place_beside(center, stage.radius, side, card_size, frame) for side in _SIDES
+        }
+        qualities = {side: _rate_side(side, box, paths) for side, box in boxes.items()}
+        sides = sorted(
+            _SIDES, key=lambda side: (-qualities[side], _measure_crowding(side, center, centers))
+        )
+        home_side = _find_free_side(sides, boxes, taken_boxes)
+        if home_side is None:
+            quality *= _QUALITY_WITHOUT_SPACE
+        else:
+            quality *= qualities[home_side]
+            sides.remove(home_side)
+            sides.insert(0, home_side)
+        sides_by_device.append(sides)
+        taken_boxes.append(boxes[sides[0]])
+    return SideRanking(sides_by_device, quality)
+
+
+def _rate_side(side: CardSide, card_box: Box, paths: Sequence[Segment]) -> float:
+    """Return how good a side is for a card, from 0 to 1."""
+    if any(crosses(path, card_box) for path in paths):
+        return _QUALITY_OVER_CHANNEL
+    if abs(side.horizontal) == _OFF_CENTER:
+        return _QUALITY_OFF_CORNER
+    return 1
+
+
+def _measure_crowding(side: CardSide, center: Point, centers: Sequence[Point]) -> int:
+    """Return a number that is higher the closer the devices are to one side of a disc.
+
+    It is rounded, so that symmetric sides are equal despite rounding errors.
+    """
+    direction = Point(center.x + side.horizontal, center.y + side.vertical)
+    probe = center.move_towards(direction, _PROBE_DISTANCE)
+    crowding = sum(1 / (1 + math.dist(probe, other)) for other in centers)
+    if _CENTERED not in side:
+        crowding += _ASYMMETRY_PENALTY
+    return math.floor(_CROWDING_RESOLUTION * crowding)
+
+
+def _find_free_side(
+    sides: Sequence[CardSide], boxes: dict[CardSide, Box], taken_boxes: Sequence[Box]
+) -> CardSide | None:
+    """Return the first side whose box overlaps none of those that are taken."""
+    for side in sides:
+        if not any(boxes[side].overlaps(taken_box) for taken_box in taken_boxes):
+            return side
+    return None

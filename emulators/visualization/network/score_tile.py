@@ -1,4 +1,4 @@
-"""Tile of a game's score, above the network. The player's side is player/src/score_tile.ts."""
+"""Draws the score of a lecture that is a game. player/src/score_tile.ts places it in a page."""
 
 from __future__ import annotations
 
@@ -7,30 +7,39 @@ from functools import lru_cache
 from emulators.base.outcomes import BAD
 from emulators.course.declaration import Score
 from emulators.events.event_text import shorten
-from emulators.visualization.drawing import Shape
+from emulators.visualization.drawing import make_centered_text
 from emulators.visualization.network.layout_canvas import Sheet
 from emulators.visualization.shapes import Box
-from emulators.visualization.tiles import LINE, Tile, fitted, room_for
+from emulators.visualization.tiles import LINE_HEIGHT, Tile, fit_text, measure_rounded
 
-_SIZE, _HIGH, _WIDEST = 1.45, 1.8, 21.0
-SCORE_HEIGHT = _HIGH + LINE
+_POINTS_FONT_SIZE = 1.45
+_POINTS_HEIGHT = 1.8
+_MAX_REASON_WIDTH = 21.0
+SCORE_HEIGHT = _POINTS_HEIGHT + LINE_HEIGHT
+"""Every score has this height, even without a reason, so that nothing below it moves."""
 
 
 @lru_cache(maxsize=256)
-def tile_of_score(score: Score) -> Tile:
-    """Return the points in large letters above their reason. Every score is as high as another."""
-    ink, points = ("bad", f"✗ {score}") if score.tone == BAD else ("", str(score))
-    reason = fitted(shorten(score.reason), _WIDEST)
-    width = round(max(_SIZE * room_for(points, True), room_for(reason)), 1)
-    lines = (
-        Shape("text", (width / 2, _HIGH / 2), ink, "", points, True, "middle", _SIZE),
-        Shape("text", (width / 2, _HIGH + LINE / 2), ink or "muted", "", reason, anchor="middle"),
+def draw_score(score: Score) -> Tile:
+    """Draw the points in a large font, and their reason below. A lost game is red."""
+    is_lost = score.tone == BAD
+    points = f"✗ {score}" if is_lost else str(score)
+    points_ink = "bad" if is_lost else ""
+    reason = fit_text(shorten(score.reason), _MAX_REASON_WIDTH)
+    reason_ink = "bad" if is_lost else "muted"
+
+    points_width = _POINTS_FONT_SIZE * measure_rounded(points, bold=True)
+    width = round(max(points_width, measure_rounded(reason)), 1)
+    points_line = make_centered_text(
+        points, width / 2, _POINTS_HEIGHT / 2, ink=points_ink, bold=True, size=_POINTS_FONT_SIZE
     )
-    return Tile(width, SCORE_HEIGHT, lines)
+    reason_y = _POINTS_HEIGHT + LINE_HEIGHT / 2
+    reason_line = make_centered_text(reason, width / 2, reason_y, ink=reason_ink)
+    return Tile(width, SCORE_HEIGHT, (points_line, reason_line))
 
 
 def put_score(sheet: Sheet, score: Tile) -> None:
-    """Put a score at the top of a frame, and leave the rest of it."""
+    """Center a score at the top of a sheet's frame, and shrink the frame to the space below it."""
     left, top, width, height = sheet.frame
     sheet.put(score, left + (width - score.width) / 2, top)
     sheet.frame = Box(left, top + score.height, width, height - score.height)

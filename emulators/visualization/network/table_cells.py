@@ -1,6 +1,6 @@
-"""Logs, queues and sets in a column of a table: one line of cells for each device.
+"""Lays out logs, queues and sets in a column of a table, with one line of cells for each device.
 
-The cells of logs are aligned by their index, so that the class can compare them.
+The cells of all logs are aligned by their index, so that they are easy to compare.
 """
 
 from __future__ import annotations
@@ -10,145 +10,200 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.visualization.description import Mark
-from emulators.visualization.marks import NO_VALUE
-from emulators.visualization.network import mark_tiles
-from emulators.visualization.network.mark_tiles import (
+from emulators.visualization.drawing import Shape
+from emulators.visualization.marks import NO_VALUE, count_cells
+from emulators.visualization.network.cell_tiles import (
     CELL_GAP,
-    MOST_COLUMNS,
-    cell_width,
-    length_of,
-    width_in_line,
-    with_area,
+    MAX_VISIBLE_CELLS,
+    choose_visible_range,
+    draw_cell,
+    draw_folded_end,
+    draw_folded_start,
+    find_focus_index,
+    measure_cell,
+    measure_one_line_cell,
 )
-from emulators.visualization.tiles import LINE, Tile, fitted, lit, room_for, shift_shapes, words
+from emulators.visualization.network.mark_tiles import make_clickable
+from emulators.visualization.tiles import (
+    LINE_HEIGHT,
+    TILE_GAP,
+    Tile,
+    draw_text,
+    fit_text,
+    highlight,
+    measure_rounded,
+    shift_shapes,
+)
 
 _MARGIN = 0.2
-_ROOM_FOR_REPLACED = 6.0
+_FOLDED_START_PADDING = 0.3
+_MIN_SQUEEZED_WIDTH = 1.0
+_MAX_REPLACED_WIDTH = 6.0
 _CELL_HEIGHT = 1.6
 _CAPTIONED_CELL_HEIGHT = 2.75
 
 
 class CellLayout(NamedTuple):
-    """Which `indices` of some logs are shown, where the first cell starts, and each one's width.
+    """Which `indices` of some logs are shown, the x of the first of them, and their `widths`.
 
-    Cells that are `captioned` have a second line for a caption such as ``term 2``.
+    If the layout `has_caption_line`, a caption such as ``term 2`` stands below the text of a cell.
     """
 
     indices: range
     start: float
     widths: tuple[float, ...]
-    captioned: bool
+    has_caption_line: bool
 
     @property
-    def lefts(self) -> list[float]:
-        """Where each cell begins, and finally what follows the last one."""
+    def left_edges(self) -> list[float]:
+        """The x of each cell, and finally that of whatever follows the last cell."""
         pitches = (width + CELL_GAP for width in self.widths)
         return list(itertools.accumulate(pitches, initial=self.start))
 
 
-def room_for_folded_start(count: int) -> float:
-    """Return the width of the cell that stands for the first `count` ones."""
-    return room_for(f"1–{count}") + 0.3 + CELL_GAP
+class _PlacedTile(NamedTuple):
+    x: float
+    tile: Tile
+
+
+def measure_folded_start(count: int) -> float:
+    """Return the width of the cell that stands for the first `count` cells, with its gap."""
+    return measure_rounded(f"1–{count}") + _FOLDED_START_PADDING + CELL_GAP
+
+
+def measure_folded_end(count: int) -> float:
+    """Return the width of the text that stands for the last `count` cells."""
+    return measure_rounded(f"+{count}")
 
 
 @lru_cache(maxsize=512)
-def lay_out_cells(logs: tuple[Mark, ...], room: float, lines: int) -> CellLayout:
-    """Return as many cells as have room, around the first conflict of the logs or at their end.
+def lay_out_cells(logs: tuple[Mark, ...], max_width: float, lines: int) -> CellLayout:
+    """Choose as many cells as fit into a width, around the logs' first conflict or at their end.
 
-    Before a cell is given up, captions that repeat the one before them get no room.
+    `lines` is the number of lines in a row of the table. Before a cell is given up, the captions
+    that only repeat the previous one lose their space.
     """
-    captioned = lines > 1 and any(cell.caption for log in logs for cell in log.cells)
-    first = max(log.skipped for log in logs)
-    length = max(map(length_of, logs))
-    center = mark_tiles.center_of(logs)
-    for count, repeats_captions in itertools.product(range(MOST_COLUMNS, 0, -1), (True, False)):
-        indices = mark_tiles.span_of(center, count, first, length)
-        widths = _cell_widths(logs, indices, captioned, repeats_captions)
-        start = _MARGIN + (room_for_folded_start(indices.start) if indices.start else 0)
-        layout = CellLayout(indices, start, widths, captioned)
-        end = room_for(f"+{length - indices.stop}") if indices.stop < length else 0
-        excess = layout.lefts[-1] + end - room
-        if excess <= CELL_GAP / 2:
-            return layout
-    return layout._replace(widths=tuple(max(1.0, width - excess) for width in widths))
+    has_caption_line = lines > 1 and any(_has_captions(log) for log in logs)
+    first_index = max(log.skipped for log in logs)
+    length = max(count_cells(log) for log in logs)
+    focus_index = find_focus_index(logs)
+    for cell_count in range(MAX_VISIBLE_CELLS, 0, -1):
+        indices = choose_visible_range(focus_index, cell_count, first_index, length)
+        start_width = measure_folded_start(indices.start) if indices.start > 0 else 0
+        end_width = measure_folded_end(length - indices.stop) if indices.stop < length else 0
+        for repeats_captions in (True, False):
+            widths = _measure_aligned_cells(logs, indices, has_caption_line, repeats_captions)
+            layout = CellLayout(indices, _MARGIN + start_width, widths, has_caption_line)
+            excess = layout.left_edges[-1] + end_width - max_width
+            if excess <= CELL_GAP / 2:
+                return layout
+    # Not even a single cell fits, so it has to shrink.
+    squeezed_widths = tuple(max(_MIN_SQUEEZED_WIDTH, width - excess) for width in layout.widths)
+    return layout._replace(widths=squeezed_widths)
 
 
-def _cell_widths(
-    logs: tuple[Mark, ...], indices: range, captioned: bool, repeats_captions: bool
+def _has_captions(log: Mark) -> bool:
+    return any(cell.caption for cell in log.cells)
+
+
+def _measure_aligned_cells(
+    logs: tuple[Mark, ...], indices: range, has_caption_line: bool, repeats_captions: bool
 ) -> tuple[float, ...]:
-    widths = [room_for(str(indices.stop), bold=True)] * len(indices)
+    """Return the width for each index: enough for the cell of every log, and for its heading.
+
+    Unless `repeats_captions`, a caption that equals the previous one needs no space.
+    """
+    heading_width = measure_rounded(str(indices.stop), bold=True)
+    widths = [heading_width] * len(indices)
     for log in logs:
-        cells = log.cells[indices.start - log.skipped :][: len(indices)]
-        for place, cell in enumerate(cells):
-            is_repeated = place > 0 and cell.caption == cells[place - 1].caption
-            if captioned:
-                wanted = cell_width(cell, has_caption=repeats_captions or not is_repeated)
+        first = indices.start - log.skipped
+        cells = log.cells[first : first + len(indices)]
+        for position, cell in enumerate(cells):
+            if has_caption_line:
+                is_repeated = position > 0 and cell.caption == cells[position - 1].caption
+                width = measure_cell(cell, has_caption=repeats_captions or not is_repeated)
             else:
-                wanted = width_in_line(cell)
-            widths[place] = max(widths[place], wanted)
+                width = measure_one_line_cell(cell)
+            widths[position] = max(widths[position], width)
     return tuple(widths)
 
 
 @lru_cache(maxsize=2048)
-def cells_tile(mark: Mark, layout: CellLayout, room: float, is_focused: bool) -> Tile:
-    """Return the cells of one device, and after them what has been replaced if there is room."""
-    indices = layout.indices
-    lefts = layout.lefts
-    length = length_of(mark)
-    placed: list[tuple[float, Tile]] = []
-    if not length:
-        placed.append((2 * _MARGIN, lit(words(NO_VALUE, "muted"), mark.changed)))
-    elif indices.start:
-        width = layout.start - _MARGIN - CELL_GAP
-        lines = 2 if layout.captioned else 1
-        folded = mark_tiles.folded_start(mark, min(length, indices.start), width, lines)
-        placed.append((_MARGIN, folded))
-    for index, left, width in zip(indices, lefts, layout.widths, strict=False):
-        if index < length:
-            placed.append((left, mark_tiles.cell_at(mark, index, width, layout.captioned)))
-    if length > indices.stop:
-        placed.append((lefts[-1], mark_tiles.folded_end(mark, indices.stop)))
-    elif mark.replaced and length > indices.start:
-        text = fitted(f"was {mark.replaced}", _ROOM_FOR_REPLACED, bold=True)
-        replaced = words(text, "bad" if is_focused else "", bold=True)
-        left = lefts[length - indices.start] + _MARGIN
-        if left + replaced.width <= room:
-            placed.append((left, replaced))
+def draw_aligned_cells(mark: Mark, layout: CellLayout, max_width: float, is_focused: bool) -> Tile:
+    """Draw the cells of one device, followed by those that they have just replaced if they fit.
 
-    height = _CAPTIONED_CELL_HEIGHT if layout.captioned else _CELL_HEIGHT
-    shapes = [
-        shape
-        for x, tile in placed
-        for shape in shift_shapes(tile.shapes, x, (height - tile.height) / 2)
-    ]
-    width = round(max(x + tile.width for x, tile in placed), 2)
-    return with_area(Tile(width, height, tuple(shapes)), mark)
+    The replaced cells are red if the step `is_focused` on a failure.
+    """
+    parts = _place_cells(mark, layout)
+    length = count_cells(mark)
+    is_end_visible = layout.indices.start < length <= layout.indices.stop
+    if mark.replaced and is_end_visible:
+        text = fit_text(f"was {mark.replaced}", _MAX_REPLACED_WIDTH, bold=True)
+        note = draw_text(text, "bad" if is_focused else "", bold=True)
+        note_x = layout.left_edges[length - layout.indices.start] + _MARGIN
+        if note_x + note.width <= max_width:
+            parts.append(_PlacedTile(note_x, note))
+
+    height = _CAPTIONED_CELL_HEIGHT if layout.has_caption_line else _CELL_HEIGHT
+    shapes: list[Shape] = []
+    for x, tile in parts:
+        shapes += shift_shapes(tile.shapes, x, (height - tile.height) / 2)
+    width = round(max(x + tile.width for x, tile in parts), 2)
+    return make_clickable(Tile(width, height, tuple(shapes)), mark)
+
+
+def _place_cells(mark: Mark, layout: CellLayout) -> list[_PlacedTile]:
+    """Draw the visible cells of a mark, and the tiles that stand for those before and after."""
+    length = count_cells(mark)
+    if length == 0:
+        dash = highlight(draw_text(NO_VALUE, "muted"), mark.changed)
+        return [_PlacedTile(2 * _MARGIN, dash)]
+    indices = layout.indices
+    left_edges = layout.left_edges
+    parts = []
+    if indices.start > 0:
+        folded_start = draw_folded_start(
+            mark,
+            count=min(length, indices.start),
+            width=layout.start - _MARGIN - CELL_GAP,
+            lines=2 if layout.has_caption_line else 1,
+        )
+        parts.append(_PlacedTile(_MARGIN, folded_start))
+    for index, x, width in zip(indices, left_edges, layout.widths, strict=False):
+        if index < length:
+            parts.append(_PlacedTile(x, draw_cell(mark, index, width, layout.has_caption_line)))
+    if length > indices.stop:
+        parts.append(_PlacedTile(left_edges[-1], draw_folded_end(mark, indices.stop)))
+    return parts
 
 
 @lru_cache(maxsize=512)
-def cells_heading(name: str, layout: CellLayout, room: float, conflict: int | None) -> Tile:
-    """Return the name of a log, followed by the indices of its cells.
+def draw_cells_heading(
+    name: str, layout: CellLayout, max_width: float, conflict_index: int | None
+) -> Tile:
+    """Draw the name of a log, followed by the numbers of its cells, counted from 1.
 
-    If the name covers the first index, the others would puzzle, so only a conflict has one.
+    If the name covers a number, the later ones would be confusing, so only a conflict keeps one.
     """
-    title = words(fitted(name, room - _MARGIN), "muted")
+    title = draw_text(fit_text(name, max_width - _MARGIN), "muted")
     shapes = list(shift_shapes(title.shapes, _MARGIN, 0))
-    free = _MARGIN + title.width + 0.3
-    has_all_so_far = True
-    for index, left, width in zip(layout.indices, layout.lefts, layout.widths, strict=False):
-        is_conflict = index == conflict
+    min_x = _MARGIN + title.width + TILE_GAP
+    has_skipped_number = False
+    for index, left, width in zip(layout.indices, layout.left_edges, layout.widths, strict=False):
+        is_conflict = index == conflict_index
         # Directly after the name, a bare number would read like a count.
-        text = str(index + 1) if layout.indices.start else f"[{index + 1}]"
-        number = words(text, "bad" if is_conflict else "muted", is_conflict, "middle")
-        x = max(free, left + (width - number.width) / 2)
+        text = str(index + 1) if layout.indices.start > 0 else f"[{index + 1}]"
+        ink = "bad" if is_conflict else "muted"
+        number = draw_text(text, ink, bold=is_conflict, anchor="middle")
+        x = max(min_x, left + (width - number.width) / 2)
         if x + number.width > left + width + CELL_GAP / 2:
-            has_all_so_far = False
-        elif has_all_so_far or is_conflict:
+            has_skipped_number = True
+        elif is_conflict or not has_skipped_number:
             shapes += shift_shapes(number.shapes, x, 0)
-    return Tile(_MARGIN + title.width, LINE, tuple(shapes))
+    return Tile(_MARGIN + title.width, LINE_HEIGHT, tuple(shapes))
 
 
-def conflict_band(layout: CellLayout, conflict: int) -> tuple[float, float]:
-    """Return the left edge and the width of the cells at an index that is shown."""
-    place = layout.indices.index(conflict)
-    return layout.lefts[place] - CELL_GAP / 2, layout.widths[place] + CELL_GAP
+def locate_cells(layout: CellLayout, index: int) -> tuple[float, float]:
+    """Return the x and the width of the cells at a visible index, with half a gap on each side."""
+    position = layout.indices.index(index)
+    return layout.left_edges[position] - CELL_GAP / 2, layout.widths[position] + CELL_GAP

@@ -1,6 +1,6 @@
-"""Plans of a table: which marks get a column in a given width, and how wide each column is.
+"""Plans a table: which marks get a column within a given width, and how wide each column is.
 
-A mark that gets no column becomes a note: it stands with its name in the last column.
+A mark that gets no column becomes a *note*: it stands with its name in the last column.
 """
 
 from __future__ import annotations
@@ -13,44 +13,62 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
+from emulators.visualization.network.mark_table import MarkKey
 from emulators.visualization.network.table_rows import NOTE_GAP
-from emulators.visualization.network.table_survey import STATUS, ColumnKey, Demand, TableSurvey
+from emulators.visualization.network.table_survey import (
+    STATUS_COLUMN,
+    TableSurvey,
+    WidthDemand,
+    demand_exactly,
+)
 
-COLUMN_GAP = 0.7
-NAMES = ColumnKey("names")
-"""The column of names, where rows are too low to have them above the statuses."""
-NOTES = ColumnKey("notes")
+NAME_COLUMN = MarkKey("names")
+"""The column for the devices' names, if the rows are too low to show them above the statuses."""
+NOTE_COLUMN = MarkKey("notes")
 
-_WIDTHS = (44.0, 35.0, 29.5, 24.5, 21.5, 18.5, 14.0)
-"""The widths for which a table is planned."""
-_PAGE_FRAMES = ((35.0, 2), (35.0, 1), (22.5, 1))
-"""The room for a table in a usual page, above state and code, and beside an answer."""
-_LINES = (2, 1, 3)
+_COLUMN_GAP = 0.7
+_TABLE_WIDTHS = (44.0, 35.0, 29.5, 24.5, 21.5, 18.5, 14.0)
+"""The widths for which a table is planned, the largest first."""
+_LINE_COUNTS = (2, 1, 3)
 """The numbers of lines in a row, the preferred one first."""
-_MOST_MARK_COLUMNS = 8
-_MOST_SPARSE_COLUMNS = 4
-_SPARSE = 0.35
-"""More columns than this become notes if less than this share of their entries is ever filled."""
-_NARROWEST_NOTES = 6.0
+_MAX_MARK_COLUMNS = 8
+_MAX_SPARSE_COLUMNS = 4
+_SPARSE_SHARE = 0.35
+"""A table is sparse if less than this share of its entries is ever filled."""
+_MIN_NOTES_WIDTH = 6.0
 
-# How much each compromise adds to what a plan has `folded`.
-_COST_OF_LACKING_WIDTH = 0.5
+# How much each compromise adds to `TablePlan.folded`.
+_COST_PER_MISSING_WIDTH = 0.5
 _COST_OF_HIDDEN_NAMES = 2
 _COST_OF_A_NOTE = 1
 _COST_OF_CELLS_AS_A_NOTE = 8
 _COST_OF_A_LOST_NOTE = 4
 
 
-class PlannedColumn(NamedTuple):
-    """A column of a plan, from `left` on."""
+class _TableSpace(NamedTuple):
+    """The maximum width of a table, and the maximum number of lines in each of its rows."""
 
-    key: ColumnKey
+    width: float
+    lines: int
+
+
+_PAGE_SPACES = (_TableSpace(35.0, 2), _TableSpace(35.0, 1), _TableSpace(22.5, 1))
+"""The space for a table in a page: usually, above the state and the code, and beside an answer."""
+
+
+class PlannedColumn(NamedTuple):
+    """What a column shows, where it begins, and how wide it is."""
+
+    key: MarkKey
     left: float
     width: float
 
 
 class TablePlan(Struct, frozen=True, cache_hash=True):
-    """The columns of a table whose rows have so many `lines`. `folded` says how much is lost."""
+    """The columns of a table, and the number of `lines` in each row.
+
+    `folded` is the cost of the compromises that the plan makes, and is 0 if it shows everything.
+    """
 
     lines: int
     columns: tuple[PlannedColumn, ...]
@@ -58,146 +76,195 @@ class TablePlan(Struct, frozen=True, cache_hash=True):
     folded: int
 
 
-def plans_of(survey: TableSurvey, devices: int) -> tuple[TablePlan, ...]:
-    """Return plans for frames of several sizes. Of those that fit, the first is the best."""
-    plans: list[TablePlan] = []
-    for lines in _LINES:
-        narrowest = math.inf
-        for width in _WIDTHS:
-            if width < narrowest and (plan := _best_plan(survey, devices, width, lines)):
+def plan_tables(survey: TableSurvey, device_count: int) -> tuple[TablePlan, ...]:
+    """Return plans for tables of several sizes. The best for a frame is the first one that fits."""
+    plans = []
+    for lines in _LINE_COUNTS:
+        previous_width = math.inf
+        for max_width in _TABLE_WIDTHS:
+            if max_width >= previous_width:
+                continue  # The previous plan fits into this width too.
+            if plan := _find_best_plan(survey, device_count, _TableSpace(max_width, lines)):
                 plans.append(plan)
-                narrowest = plan.width
+                previous_width = plan.width
     plans.sort(key=lambda plan: plan.folded)
-    useful: list[TablePlan] = []
+    return _drop_useless_plans(plans)
+
+
+def _drop_useless_plans(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
+    """Leave out each plan that would never be chosen, because an earlier one is no larger."""
+    useful_plans: list[TablePlan] = []
     for plan in plans:
-        if not any(other.lines <= plan.lines and other.width <= plan.width for other in useful):
-            useful.append(plan)
-    return tuple(useful)
+        space = _TableSpace(plan.width, plan.lines)
+        if not any(_fits(better_plan, space) for better_plan in useful_plans):
+            useful_plans.append(plan)
+    return tuple(useful_plans)
 
 
-def plans_for_page(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
-    """Return the few plans that a page carries. Each of them makes its file larger."""
-    chosen = set()
-    for width, lines in _PAGE_FRAMES:
-        fitting = (plan for plan in plans if plan.width <= width and plan.lines <= lines)
-        chosen.add(next(fitting, None))
-    return tuple(plan for plan in plans if plan in chosen)
+def _fits(plan: TablePlan, space: _TableSpace) -> bool:
+    return plan.width <= space.width and plan.lines <= space.lines
 
 
-def _best_plan(survey: TableSurvey, devices: int, width: float, lines: int) -> TablePlan | None:
-    """Return the plan that folds the least, and of those the one with the most columns."""
-    columns = survey.columns
-    ranked = sorted(survey.marks, key=lambda key: (key.kind != "cells", -len(columns[key].as_note)))
-    most = min(len(ranked), _MOST_MARK_COLUMNS)
-    entries = sum(len(columns[key].as_note) for key in ranked)
-    if len(ranked) > _MOST_SPARSE_COLUMNS and entries < _SPARSE * devices * len(ranked):
-        most = min(most, sum(key.kind == "cells" for key in ranked))
-    name_options = (True, False) if lines == 1 and _has_names_and_statuses(survey) else (False,)
-
-    best = None
-    for count, with_names in itertools.product(range(most, -1, -1), name_options):
-        cost = sum(_cost_as_note(key) for key in ranked[count:most])
-        if best is not None and cost >= best.folded:
-            break
-        plan = _plan(survey, ranked[count:], width, lines, with_names)
-        if plan and (best is None or plan.folded + cost < best.folded):
-            best = replace(plan, folded=plan.folded + cost)
-    return best
+def select_plans_for_page(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
+    """Keep only the best plan for each typical space in a page, since each enlarges its file."""
+    selection = set()
+    for space in _PAGE_SPACES:
+        fitting_plans = [plan for plan in plans if _fits(plan, space)]
+        if fitting_plans:
+            selection.add(fitting_plans[0])
+    return tuple(plan for plan in plans if plan in selection)
 
 
-def _cost_as_note(key: ColumnKey) -> int:
+def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) -> TablePlan | None:
+    """Return the cheapest plan that fits, and of several such the one with the most columns."""
+    ranked_keys = _rank_marks(survey)
+    max_columns = _limit_column_count(survey, device_count)
+    name_column_options = [True, False] if _lacks_line_for_names(survey, space.lines) else [False]
+
+    best_plan = None
+    column_counts = range(max_columns, -1, -1)
+    for column_count, has_name_column in itertools.product(column_counts, name_column_options):
+        note_cost = sum(_get_cost_as_note(key) for key in ranked_keys[column_count:max_columns])
+        if best_plan is not None and note_cost >= best_plan.folded:
+            break  # Even fewer columns can only cost more.
+        plan = _make_plan(survey, ranked_keys[column_count:], space, has_name_column)
+        if plan is None:
+            continue
+        total_cost = plan.folded + note_cost
+        if best_plan is None or total_cost < best_plan.folded:
+            best_plan = replace(plan, folded=total_cost)
+    return best_plan
+
+
+def _count_devices_with(survey: TableSurvey, key: MarkKey) -> int:
+    return len(survey.columns[key].note_widths)
+
+
+def _rank_marks(survey: TableSurvey) -> list[MarkKey]:
+    """Sort the marks by their claim to a column: cells first, then those of the most devices."""
+    return sorted(
+        survey.mark_keys, key=lambda key: (key.kind != "cells", -_count_devices_with(survey, key))
+    )
+
+
+def _limit_column_count(survey: TableSurvey, device_count: int) -> int:
+    """Return how many marks may have a column. In a large, sparse table, only cells get one."""
+    keys = survey.mark_keys
+    filled_entries = sum(_count_devices_with(survey, key) for key in keys)
+    is_sparse = filled_entries < _SPARSE_SHARE * device_count * len(keys)
+    if is_sparse and len(keys) > _MAX_SPARSE_COLUMNS:
+        keys = [key for key in keys if key.kind == "cells"]
+    return min(len(keys), _MAX_MARK_COLUMNS)
+
+
+def _get_cost_as_note(key: MarkKey) -> int:
     return _COST_OF_CELLS_AS_A_NOTE if key.kind == "cells" else _COST_OF_A_NOTE
 
 
-def _plan(
-    survey: TableSurvey, noted: Sequence[ColumnKey], width: float, lines: int, with_names: bool
-) -> TablePlan | None:
-    """Return the plan in which the `noted` marks have no columns, or None if it is too wide."""
-    demands = _demands_of_columns(survey, noted, lines, with_names)
-    notes = _notes_by_device(survey, noted)
-    if notes:
-        demands[NOTES] = Demand(_NARROWEST_NOTES, _width_of_notes(notes, lines))
+def _lacks_line_for_names(survey: TableSurvey, lines: int) -> bool:
+    """Return whether names and statuses would compete for the only line of a row."""
+    if lines > 1 or survey.name_width == 0:
+        return False
+    return survey.columns[STATUS_COLUMN].in_one_line.preferred > 0
 
-    widths = _share_width(list(demands.values()), width - COLUMN_GAP * len(demands))
+
+def _make_plan(
+    survey: TableSurvey, note_keys: Sequence[MarkKey], space: _TableSpace, has_name_column: bool
+) -> TablePlan | None:
+    """Return the plan in which the marks in `note_keys` are notes, or None if it is too wide."""
+    lines = space.lines
+    demands = _collect_demands(survey, note_keys, lines, has_name_column)
+    note_widths = _collect_note_widths(survey, note_keys)
+    if note_widths:
+        demands[NOTE_COLUMN] = WidthDemand(_MIN_NOTES_WIDTH, _measure_notes(note_widths, lines))
+    widths = _distribute_width(list(demands.values()), space.width - _COLUMN_GAP * len(demands))
     if widths is None:
         return None
-    hides_names = lines == 1 and _has_names_and_statuses(survey) and not with_names
-    folded = _COST_OF_HIDDEN_NAMES if hides_names else 0
+
+    hides_names = _lacks_line_for_names(survey, lines) and not has_name_column
+    cost = _COST_OF_HIDDEN_NAMES if hides_names else 0
     columns = []
     left = 0.0
-    for (key, demand), given in zip(demands.items(), widths, strict=True):
-        columns.append(PlannedColumn(key, round(left, 2), given))
-        left += given + COLUMN_GAP
-        if key == NOTES:
-            folded += _COST_OF_A_LOST_NOTE * max(_lost(row, given, lines) for row in notes)
+    for (key, demand), width in zip(demands.items(), widths, strict=True):
+        columns.append(PlannedColumn(key, round(left, 2), width))
+        left += width + _COLUMN_GAP
+        if key == NOTE_COLUMN:
+            lost_count = max(_count_lost_notes(row, width, lines) for row in note_widths)
+            cost += _COST_OF_A_LOST_NOTE * lost_count
         else:
-            folded += math.ceil(_COST_OF_LACKING_WIDTH * (demand.wanted - given))
-    return TablePlan(lines, tuple(columns), round(left, 2), folded)
+            cost += math.ceil(_COST_PER_MISSING_WIDTH * (demand.preferred - width))
+    return TablePlan(lines, tuple(columns), width=round(left, 2), folded=cost)
 
 
-def _has_names_and_statuses(survey: TableSurvey) -> bool:
-    return survey.name_width > 0 and survey.columns[STATUS].in_one_line.wanted > 0
-
-
-def _demands_of_columns(
-    survey: TableSurvey, noted: Sequence[ColumnKey], lines: int, with_names: bool
-) -> dict[ColumnKey, Demand]:
-    names = Demand(survey.name_width, survey.name_width)
+def _collect_demands(
+    survey: TableSurvey, note_keys: Sequence[MarkKey], lines: int, has_name_column: bool
+) -> dict[MarkKey, WidthDemand]:
+    """Return the demands of the columns from left to right, without the marks that are notes."""
+    name_demand = demand_exactly(survey.name_width)
     demands = {}
     for key, column in survey.columns.items():
-        if key == STATUS and with_names:
-            demands[NAMES] = names
-            demands[STATUS] = column.demand(lines)
-        elif key == STATUS:
-            demands[STATUS] = column.demand(lines).joined(names)
-        elif key not in noted:
-            demands[key] = column.demand(lines)
+        demand = column.get_demand(lines)
+        if key == STATUS_COLUMN and has_name_column:
+            demands[NAME_COLUMN] = name_demand
+            demands[key] = demand
+        elif key == STATUS_COLUMN:
+            demands[key] = demand.combine(name_demand)
+        elif key not in note_keys:
+            demands[key] = demand
     return demands
 
 
-def _share_width(demands: Sequence[Demand], width: float) -> list[float] | None:
-    """Give each column its least, and share the rest evenly among those that want more."""
-    widths = [demand.least for demand in demands]
-    spare = width - sum(widths)
-    if spare < 0:
+def _distribute_width(demands: Sequence[WidthDemand], total_width: float) -> list[float] | None:
+    """Give each column its minimum, and share the rest evenly among those that prefer more.
+
+    Return None if the minimums alone exceed the total width.
+    """
+    widths = [demand.minimum for demand in demands]
+    spare_width = total_width - sum(widths)
+    if spare_width < 0:
         return None
-    lacks = [demand.wanted - demand.least for demand in demands]
-    modest_first = sorted(range(len(demands)), key=lambda index: lacks[index])
-    for served, index in enumerate(modest_first):
-        extra = min(lacks[index], spare / (len(demands) - served))
-        widths[index] = round(widths[index] + extra, 2)
-        spare -= extra
+    shortfalls = [demand.preferred - demand.minimum for demand in demands]
+    # The most modest column is served first, so that what it does not need goes to the others.
+    serving_order = sorted(range(len(demands)), key=lambda index: shortfalls[index])
+    for served_count, index in enumerate(serving_order):
+        fair_share = spare_width / (len(demands) - served_count)
+        extra_width = min(shortfalls[index], fair_share)
+        widths[index] = round(widths[index] + extra_width, 2)
+        spare_width -= extra_width
     return widths
 
 
-def _notes_by_device(survey: TableSurvey, noted: Sequence[ColumnKey]) -> list[list[float]]:
-    """Return the widths of the notes of each device that has some."""
-    notes: dict[int, list[float]] = {}
-    sources = [survey.columns[key].as_note for key in survey.marks if key in noted]
-    for widths in (*sources, survey.texts):
-        for device, width in widths.items():
-            if width:
-                notes.setdefault(device, []).append(width)
-    return list(notes.values())
+def _collect_note_widths(survey: TableSurvey, note_keys: Sequence[MarkKey]) -> list[list[float]]:
+    """Return the widths of the notes of each device that has any. Its own text is its last note."""
+    sources = [survey.columns[key].note_widths for key in survey.mark_keys if key in note_keys]
+    sources.append(survey.text_widths)
+    widths_by_device: dict[int, list[float]] = {}
+    for source in sources:
+        for device, width in source.items():
+            if width > 0:
+                widths_by_device.setdefault(device, []).append(width)
+    return list(widths_by_device.values())
 
 
-def _width_of_notes(notes: Sequence[Sequence[float]], lines: int) -> float:
-    """Return the least width in which no device loses a note."""
-    width = _NARROWEST_NOTES
-    while width < _WIDTHS[0] and any(_lost(row, width, lines) for row in notes):
+def _measure_notes(note_widths: Sequence[Sequence[float]], lines: int) -> float:
+    """Return the smallest width at which all notes of every device fit into `lines` lines."""
+    max_width = _TABLE_WIDTHS[0]
+    width = _MIN_NOTES_WIDTH
+    while width < max_width and any(_count_lost_notes(row, width, lines) for row in note_widths):
         width += 1
     return width
 
 
-def _lost(notes: Sequence[float], width: float, lines: int) -> int:
-    """Return how many notes of some widths find no place in so many lines."""
+def _count_lost_notes(note_widths: Sequence[float], column_width: float, lines: int) -> int:
+    """Return how many notes of one device do not fit into a column with `lines` lines."""
     line = 1
     x = 0.0
-    lost = 0
-    for note in notes:
-        if x and x + note > width:
-            line, x = line + 1, 0.0
-        if line > lines or note > width:
-            lost += 1
-        x += note + NOTE_GAP
-    return lost
+    lost_count = 0
+    for width in note_widths:
+        if x > 0 and x + width > column_width:
+            line += 1
+            x = 0.0
+        if line > lines or width > column_width:
+            lost_count += 1
+        x += width + NOTE_GAP
+    return lost_count

@@ -1,8 +1,8 @@
-"""What a device shows in its row of a table, and how the entries of that row are drawn."""
+"""Decides what a device shows in its row of a column table, and draws the entries of that row."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -10,34 +10,48 @@ from msgspec.structs import replace
 
 from emulators.visualization.description import DeviceView, Mark, Step
 from emulators.visualization.marks import NO_VALUE, describe_mark_value
-from emulators.visualization.network.cards import ALARMS
-from emulators.visualization.network.mark_tiles import Company, parts_of, rows_of, with_area
+from emulators.visualization.network.cards import (
+    ALARM_COLORS,
+    get_device_kind,
+    is_kind_redundant,
+    list_alarms,
+)
+from emulators.visualization.network.mark_tiles import (
+    MarkContext,
+    choose_role_fill,
+    draw_mark,
+    draw_mark_value,
+    make_clickable,
+)
 from emulators.visualization.partitions import combine_splits
 from emulators.visualization.tiles import (
+    ALIGN_CENTER,
+    BADGE_PADDING,
     Rows,
     Tile,
-    badge,
-    below,
+    draw_badge,
+    draw_hidden_count,
+    draw_text,
     draw_wrapped_text,
-    fitted,
-    flowed,
-    lit,
-    more,
-    room_for,
-    words,
+    fit_text,
+    flow_tiles,
+    highlight,
+    measure_rounded,
+    stack_vertically,
 )
 
 ROW_HEIGHTS = {1: 1.6, 2: 2.95, 3: 4.45}
 """The height of a row, by the number of lines of text in it."""
 NOTE_GAP = 0.9
-_BADGE_PADDING = 0.9
 _LINE_GAP = 0.1
+_MAX_NOTE_OVERHANG = 0.2
+_ROUNDING_TOLERANCE = 0.01
 
 
-class Status(NamedTuple):
-    """A word on how a device stands: its name, its role, or a condition such as ``crashed``.
+class DeviceStatus(NamedTuple):
+    """A few words on the state of a device: its role, or a condition such as ``crashed``.
 
-    It is a badge if it has a `fill`, and a click on it asks about its `mark` if it has one.
+    It is drawn as a badge if it has a `fill`. If it comes from a `mark`, a click selects that mark.
     """
 
     text: str
@@ -48,158 +62,199 @@ class Status(NamedTuple):
 
     @property
     def width(self) -> float:
-        """The width that it needs."""
-        return room_for(self.text, self.bold) + (_BADGE_PADDING if self.fill else 0)
+        """The width that the status needs in order to be shown in full."""
+        padding = BADGE_PADDING if self.fill else 0
+        return measure_rounded(self.text, self.bold) + padding
 
 
 class DeviceRow(NamedTuple):
-    """All that a table shows of a device, apart from its disc.
+    """Everything that a table shows of a device, apart from its disc.
 
-    `name` is a word such as ``client``. The `statuses` come in the order of their importance.
-    That a device has finished is its `ending`, which is shown only where there is room anyway.
+    `name` is a word such as ``client``, and the `statuses` come in the order of their importance.
+    `end_text` says that the device has finished, and is shown only if there is space anyway.
     """
 
     name: str = ""
-    statuses: tuple[Status, ...] = ()
-    ending: str = ""
+    statuses: tuple[DeviceStatus, ...] = ()
+    end_text: str = ""
     marks: tuple[Mark, ...] = ()
     text: str = ""
 
 
-def device_rows(step: Step) -> tuple[DeviceRow, ...]:
-    """Return the row of each device of a step."""
-    troubles = _troubles(step)
-    return tuple(_device_row(view, troubles.get(view.index, "")) for view in step.devices)
+def build_device_rows(step: Step) -> tuple[DeviceRow, ...]:
+    """Return the contents of the row of each device in a step."""
+    problems = _describe_link_problems(step)
+    return tuple(_build_device_row(view, problems.get(view.index, "")) for view in step.devices)
 
 
-def _troubles(step: Step) -> dict[int, str]:
-    """Put into words what the network draws as red lines: who waits for whom, and cut links."""
-    cuts = combine_splits(step.network.splits, len(step.devices)).cuts
-    both_ways = [*cuts, *((second, first) for first, second in cuts)]
-    waits = step.failure.waits if step.failure else ()
-    troubles = {}
-    for verb, pairs in (("cut from", both_ways), ("waits for", waits)):
-        for device in {pair[0] for pair in pairs}:
-            others = sorted(pair[1] for pair in pairs if pair[0] == device)
-            labels = [view.label for view in step.devices if view.index in others]
-            troubles[device] = f"{verb} {', '.join(labels)}"
-    return troubles
+def _describe_link_problems(step: Step) -> dict[int, str]:
+    """Put into words, by device, what the network draws as red lines: cut links, and waiting.
+
+    For a device that has both problems, only its waiting is described.
+    """
+    cut_pairs = []
+    for first, second in combine_splits(step.network.splits, len(step.devices)).cuts:
+        cut_pairs += [(first, second), (second, first)]
+    problems = _describe_pairs("cut from", cut_pairs, step.devices)
+    if step.failure:
+        problems |= _describe_pairs("waits for", step.failure.waits, step.devices)
+    return problems
 
 
-def _device_row(view: DeviceView, trouble: str) -> DeviceRow:
-    kind = view.name.removesuffix(f" {view.label}")
-    roles = [mark.text for mark in view.marks if mark.kind == "role"]
-    says_nothing = kind.lower() in ("device", view.label, *roles)
+def _describe_pairs(
+    relation: str, pairs: Iterable[tuple[int, int]], views: Sequence[DeviceView]
+) -> dict[int, str]:
+    """Return a text such as ``waits for 1, 2`` for each device that is the first of some pairs."""
+    partners_by_device: dict[int, set[int]] = {}
+    for device, partner in pairs:
+        partners_by_device.setdefault(device, set()).add(partner)
+    texts = {}
+    for device, partners in partners_by_device.items():
+        labels = [view.label for view in views if view.index in partners]
+        texts[device] = f"{relation} {', '.join(labels)}"
+    return texts
+
+
+def _build_device_row(view: DeviceView, link_problem: str) -> DeviceRow:
+    """Sort what a device shows into the parts of a row. Roles and held items become statuses."""
+    kind = get_device_kind(view)
     return DeviceRow(
-        name="" if says_nothing else kind,
-        statuses=_statuses(view, trouble),
-        ending=view.condition if view.flags == ("ended",) else "",
+        name="" if is_kind_redundant(view) else kind,
+        statuses=_list_statuses(view, link_problem),
+        end_text=view.condition if _has_ended_normally(view) else "",
         marks=tuple(mark for mark in view.marks if mark.kind not in ("role", "holds")),
         text="" if view.text == kind else view.text,
     )
 
 
-def _statuses(view: DeviceView, trouble: str) -> tuple[Status, ...]:
-    alarms = [flag for flag in view.flags if flag in ALARMS]
-    statuses = [Status(flag, fill=ALARMS[flag], bold=True) for flag in alarms]
-    if trouble:
-        statuses.append(Status(trouble, "bad", bold=True))
+def _has_ended_normally(view: DeviceView) -> bool:
+    return view.flags == ("ended",)
+
+
+def _list_statuses(view: DeviceView, link_problem: str) -> tuple[DeviceStatus, ...]:
+    """Return a device's alarms, link problem, role, condition and held items, in that order."""
+    statuses = [
+        DeviceStatus(flag, fill=ALARM_COLORS[flag], bold=True) for flag in list_alarms(view.flags)
+    ]
+    if link_problem:
+        statuses.append(DeviceStatus(link_problem, ink="bad", bold=True))
     if "crashed" not in view.flags:  # A crashed leader must not look like a leader.
-        for role in (mark for mark in view.marks if mark.kind == "role"):
-            fill = "text" if role.bold else "line"
-            statuses.append(Status(role.text, fill=fill, bold=role.bold, mark=role))
-    is_said = any(view.condition.startswith(status.text) for status in statuses)
-    if view.condition and not is_said and view.flags != ("ended",):
+        statuses += [
+            DeviceStatus(mark.text, fill=choose_role_fill(mark), bold=mark.bold, mark=mark)
+            for mark in view.marks
+            if mark.kind == "role"
+        ]
+    is_repetition = any(view.condition.startswith(status.text) for status in statuses)
+    if view.condition and not is_repetition and not _has_ended_normally(view):
         is_inside = "inside" in view.flags
-        statuses.append(Status(view.condition, "inside" if is_inside else "muted", bold=is_inside))
-    held = (mark for mark in view.marks if mark.kind == "holds")
-    statuses += [Status(f"holds {mark.name}", mark=mark) for mark in held]
+        ink = "inside" if is_inside else "muted"
+        statuses.append(DeviceStatus(view.condition, ink, bold=is_inside))
+    statuses += [
+        DeviceStatus(f"holds {mark.name}", mark=mark) for mark in view.marks if mark.kind == "holds"
+    ]
     return tuple(statuses)
 
 
-def name_tile(name: str, width: float) -> Tile:
-    """Return the name of a device, such as ``server``."""
-    return words(fitted(name, width)) if name else Tile()
+def draw_name(name: str, width: float) -> Tile:
+    """Draw the name of a device, such as ``server``. An empty name takes no space."""
+    return draw_text(fit_text(name, width)) if name else Tile()
 
 
-def status_tile(row: DeviceRow, width: float, lines: int, with_name: bool) -> Tile:
-    """Return the most important statuses of a device, one in each line.
+def draw_statuses(row: DeviceRow, width: float, lines: int, with_name: bool) -> Tile:
+    """Draw the most important statuses of a device, one on each of up to `lines` lines.
 
-    `with_name`, its name stands above them, unless that would leave no line for a status.
+    If `with_name` is true, the device's name comes first, unless it would take the only line.
     """
     statuses = list(row.statuses)
-    if row.ending and room_for(row.ending) <= width:
-        statuses.append(Status(row.ending, "muted"))
-    tiles = [_drawn(status, width) for status in statuses]
-    if with_name and row.name and (lines > 1 or not row.statuses):
-        tiles.insert(0, name_tile(row.name, width))
-    return below(tiles[:lines], gap=_LINE_GAP)
+    if row.end_text and measure_rounded(row.end_text) <= width:
+        statuses.append(DeviceStatus(row.end_text, ink="muted"))
+    tiles = [_draw_status(status, width) for status in statuses]
+    has_line_for_name = lines > 1 or not row.statuses
+    if with_name and row.name and has_line_for_name:
+        tiles.insert(0, draw_name(row.name, width))
+    return stack_vertically(tiles[:lines], gap=_LINE_GAP)
 
 
 @lru_cache(maxsize=1024)
-def _drawn(status: Status, width: float) -> Tile:
+def _draw_status(status: DeviceStatus, width: float) -> Tile:
+    """Draw a status on one line. One that comes from a mark is clickable, and shows changes."""
     if status.fill:
-        text = fitted(status.text, width - _BADGE_PADDING + 0.01, status.bold)
-        tile = badge(text, width, status.fill, status.bold)[0]
+        text = fit_text(status.text, width - BADGE_PADDING + _ROUNDING_TOLERANCE, status.bold)
+        (tile,) = draw_badge(text, width, status.fill, status.bold)
     else:
-        tile = words(fitted(status.text, width, status.bold), status.ink, status.bold)
+        text = fit_text(status.text, width, status.bold)
+        tile = draw_text(text, status.ink, status.bold)
     if status.mark is None:
         return tile
-    return with_area(lit(tile, status.mark.changed, rim=0.25), status.mark)
+    return make_clickable(highlight(tile, status.mark.changed, rim=0.25), status.mark)
 
 
 @lru_cache(maxsize=4096)
-def value_tile(mark: Mark, width: float, lines: int, company: Company) -> Tile:
-    """Return a mark that has no cells as it stands under its heading."""
-    if mark.kind == "values":  # One highlight covers all of its lines.
-        parts = parts_of(replace(mark, changed=False), width, company, lines)
-        return with_area(lit(below(parts, 0.5, _LINE_GAP), mark.changed, rim=0.2), mark)
-    parts = parts_of(mark, width, company, lines)
+def draw_column_value(mark: Mark, width: float, lines: int, context: MarkContext) -> Tile:
+    """Draw a mark other than cells for its own column, where the heading has its name."""
+    if mark.kind == "values":
+        # One highlight covers all lines of the value, instead of one for each line.
+        parts = draw_mark_value(replace(mark, changed=False), width, context, lines)
+        tile = highlight(stack_vertically(parts, ALIGN_CENTER, _LINE_GAP), mark.changed, rim=0.2)
+        return make_clickable(tile, mark)
+    parts = draw_mark_value(mark, width, context, lines)
     if mark.kind == "pips" and lines == 1:
-        parts = parts[-1:]  # "2 of 3" says it all
-    return with_area(below(parts, 0.5, _LINE_GAP), mark)
+        count_text = parts[-1]  # "2 of 3" is enough without the pips above it.
+        parts = (count_text,)
+    return make_clickable(stack_vertically(parts, ALIGN_CENTER, _LINE_GAP), mark)
 
 
 def is_blank(mark: Mark) -> bool:
     """Return whether a mark has no value, and has not just lost one."""
-    has_value = mark.cells or mark.numbers or mark.text not in ("", NO_VALUE)
-    return not (has_value or mark.changed)
+    has_text = mark.text not in ("", NO_VALUE)
+    return not (has_text or mark.cells or mark.numbers or mark.changed)
 
 
 @lru_cache(maxsize=2048)
-def note_rows(mark: Mark, width: float, company: Company) -> Rows:
-    """Return a mark with its name, as it stands where it has no column."""
+def draw_note(mark: Mark, width: float, context: MarkContext) -> Rows:
+    """Draw a mark with its name, for a table in which it has no column. Pips become a text."""
     if mark.kind == "pips":
         mark = Mark("values", mark.name, describe_mark_value(mark), changed=mark.changed)
-    return rows_of(mark, width, company)
+    return draw_mark(mark, width, context)
 
 
 class _Note(NamedTuple):
     rows: Rows
-    is_new: bool
+    is_changed: bool
 
 
-def notes_tile(
-    row: DeviceRow, marks: Sequence[Mark], width: float, lines: int, company: Company
+def draw_notes(
+    row: DeviceRow, marks: Sequence[Mark], width: float, lines: int, context: MarkContext
 ) -> tuple[Tile, list[Rows]]:
-    """Return what has no column of its own, each mark with its name, and the notes left out.
+    """Draw the `marks` that have no column, and the row's own text, into the last column.
 
-    Where there is too little room, what has just changed stays, and the rest is counted.
+    Return that tile and the notes that did not fit. Changed marks are the last to be left out.
     """
     notes = [
-        _Note(note_rows(mark, width, company), mark.changed) for mark in marks if not is_blank(mark)
+        _Note(draw_note(mark, width, context), mark.changed) for mark in marks if not is_blank(mark)
     ]
     if row.text:
-        notes.append(_Note(draw_wrapped_text(row.text, width, most=lines), is_new=False))
+        notes.append(_Note(draw_wrapped_text(row.text, width, most=lines), is_changed=False))
 
-    by_importance = sorted(range(len(notes)), key=lambda index: not notes[index].is_new)
+    by_importance = sorted(range(len(notes)), key=lambda index: not notes[index].is_changed)
     for count in range(len(notes), -1, -1):
-        tiles = [tile for index in sorted(by_importance[:count]) for tile in notes[index].rows]
-        left_out = [notes[index].rows for index in sorted(by_importance[count:])]
-        counters = [more(len(left_out))] if left_out else []
-        # One note without the count of the others says more than the count alone.
-        for shown in (tiles + counters, tiles) if count == 1 else (tiles + counters,):
-            tile = below(flowed(shown, width, NOTE_GAP), gap=_LINE_GAP)
-            if tile.height <= ROW_HEIGHTS[lines] + 0.2:
-                return tile, left_out
+        visible_notes = [notes[index].rows for index in sorted(by_importance[:count])]
+        omitted_notes = [notes[index].rows for index in sorted(by_importance[count:])]
+        tile = _fit_notes(visible_notes, len(omitted_notes), width, lines)
+        if tile is None and count == 1:
+            # One note without the count of the others says more than the count alone.
+            tile = _fit_notes(visible_notes, omitted_count=0, width=width, lines=lines)
+        if tile is not None:
+            return tile, omitted_notes
     return Tile(), [note.rows for note in notes]
+
+
+def _fit_notes(notes: Sequence[Rows], omitted_count: int, width: float, lines: int) -> Tile | None:
+    """Combine notes and the count of omitted ones, or return None if they exceed `lines` lines."""
+    tiles: list[Tile] = []
+    for note in notes:
+        tiles.extend(note)
+    if omitted_count:
+        tiles.append(draw_hidden_count(omitted_count))
+    tile = stack_vertically(flow_tiles(tiles, width, NOTE_GAP), gap=_LINE_GAP)
+    return tile if tile.height <= ROW_HEIGHTS[lines] + _MAX_NOTE_OVERHANG else None

@@ -1,8 +1,8 @@
-"""Survey of a run for its table: which columns there are, and how wide each has to be.
+"""Surveys a run for its table: which columns there are, and how wide each has to be.
 
-A table must keep still while the class reads it. So the survey remembers the most that each column
-has ever needed, and columns stand in the order in which they first appeared. A recorded run is
-surveyed as a whole beforehand. In any other run, columns get some room to grow.
+A table must stay still while the class reads it. So the survey remembers the largest width that
+each column has ever needed, and columns stand in the order in which they first appeared. A recorded
+run is surveyed as a whole beforehand. In any other run, columns get some spare width to grow into.
 """
 
 from __future__ import annotations
@@ -14,230 +14,295 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.visualization.description import Mark
-from emulators.visualization.network.mark_tiles import (
+from emulators.visualization.marks import count_cells, is_log
+from emulators.visualization.network.cell_tiles import (
     CELL_GAP,
-    MOST_COLUMNS,
-    MOST_DOTS,
-    Company,
-    cell_width,
-    length_of,
-    width_in_line,
+    MAX_VISIBLE_CELLS,
+    MIN_CELL_WIDTH,
+    measure_cell,
+    measure_one_line_cell,
 )
-from emulators.visualization.network.table_cells import room_for_folded_start
-from emulators.visualization.network.table_rows import DeviceRow, is_blank, note_rows, value_tile
-from emulators.visualization.tiles import room_for
+from emulators.visualization.network.mark_table import MarkKey, get_mark_key
+from emulators.visualization.network.mark_tiles import MAX_DOTS, MarkContext
+from emulators.visualization.network.table_cells import measure_folded_end, measure_folded_start
+from emulators.visualization.network.table_rows import (
+    DeviceRow,
+    draw_column_value,
+    draw_note,
+    is_blank,
+)
+from emulators.visualization.tiles import measure_rounded
 
-WIDEST_NOTE = 18.0
-_MOST_REMEMBERED = 8
-"""With more columns than this, one that no device has any longer makes way for a new one."""
-_WIDEST_HEADING = 9.0
-_WIDEST_STATUS = 13.0
-_WIDEST_VALUE = 20.0
-_WRAPPED_VALUE = 9.0
-"""A wider value takes two lines where rows have them."""
-_NARROWEST_VALUE = 7.0
-"""A value is never cut to less than this."""
-# The room that a column has at least, if values may still grow.
-_SPARE_STATUS = 6.5
-_SPARE_VALUE = 2.5
-_SPARE_LOG_CELLS = 4
-_SPARE_QUEUE_CELLS = 2
-_USUAL_LOG_CELL = 3.7
-
-_ROOM_FOR_REPLACED = 3.6
-_PIP = 1.0
-
-
-class ColumnKey(NamedTuple):
-    """The kind and the name of the marks in a column."""
-
-    kind: str
-    name: str = ""
-
-
-STATUS = ColumnKey("status")
+STATUS_COLUMN = MarkKey("status")
 """The column of names, roles and conditions."""
 
+_MAX_REMEMBERED_COLUMNS = 8
+"""With more columns than this, those that no device uses any longer make way for a new one."""
+_MAX_NOTE_WIDTH = 18.0
+_MAX_HEADING_WIDTH = 9.0
+_MAX_STATUS_WIDTH = 13.0
+_MAX_VALUE_WIDTH = 20.0
+_WRAP_WIDTH = 9.0
+"""A wider value is wrapped if the rows have two lines."""
+_MIN_ELIDED_WIDTH = 7.0
+"""A value is never cut to less than this."""
 
-def columns_in(rows: Sequence[DeviceRow]) -> set[ColumnKey]:
-    """Return the columns in which some rows have an entry."""
-    keys = {ColumnKey(mark.kind, mark.name) for row in rows for mark in row.marks}
-    if any(row.name or row.statuses for row in rows):
-        keys.add(STATUS)
-    return keys
+_HEADING_PADDING = 0.2
+_DOTS_PADDING = 0.1
+_TEXT_PADDING = 0.05
+_PIP_WIDTH = 1.0
+_REPLACED_NOTE_WIDTH = 3.6
+_MIN_MEASURED_COUNT = 10
+"""Counts of cells are measured with two digits at least, so that the column does not grow."""
+
+# What a column has space for at least, if its values may still grow.
+_SPARE_STATUS_WIDTH = 6.5
+_SPARE_VALUE_WIDTH = 2.5
+_SPARE_LOG_CELLS = 4
+_SPARE_QUEUE_CELLS = 2
+_TYPICAL_LOG_CELL_WIDTH = 3.7
 
 
-class Demand(NamedTuple):
-    """The `least` width in which something can be read, and the width that shows all of it."""
+class WidthDemand(NamedTuple):
+    """The `minimum` width at which something is readable, and the `preferred` width."""
 
-    least: float = 0.0
-    wanted: float = 0.0
+    minimum: float = 0.0
+    preferred: float = 0.0
 
-    def joined(self, other: Demand) -> Demand:
-        """Return what meets both demands, in half letters, so that it seldom changes."""
-        least, wanted = (math.ceil(2 * max(pair)) / 2 for pair in zip(self, other, strict=True))
-        return Demand(least, max(least, wanted))
+    def combine(self, other: WidthDemand) -> WidthDemand:
+        """Return a demand that covers both. It is rounded up, so that it seldom changes."""
+        minimum = _round_up_to_half(max(self.minimum, other.minimum))
+        preferred = _round_up_to_half(max(self.preferred, other.preferred))
+        return WidthDemand(minimum, max(minimum, preferred))
+
+
+def demand_exactly(width: float) -> WidthDemand:
+    """Return the demand of something that cannot be shortened."""
+    return WidthDemand(minimum=width, preferred=width)
+
+
+def _round_up_to_half(width: float) -> float:
+    return math.ceil(2 * width) / 2
 
 
 @dataclass
 class ColumnSurvey:
-    """What a column has needed so far, in rows of one line and in taller ones.
+    """What a column has needed so far, in rows of one line and in taller rows.
 
-    `as_note` has, for each device that has had the mark, its width together with its name.
+    `note_widths` has, for each device that has had the mark, the width of the mark with its name.
     """
 
     first_step: int
-    in_one_line: Demand = field(default_factory=Demand)
-    in_two_lines: Demand = field(default_factory=Demand)
-    as_note: dict[int, float] = field(default_factory=dict)
+    in_one_line: WidthDemand = field(default_factory=WidthDemand)
+    in_two_lines: WidthDemand = field(default_factory=WidthDemand)
+    note_widths: dict[int, float] = field(default_factory=dict)
 
-    def demand(self, lines: int) -> Demand:
-        """Return the demand in rows of so many lines."""
+    def get_demand(self, lines: int) -> WidthDemand:
+        """Return the demand of the column in a table whose rows have this many lines."""
         return self.in_one_line if lines == 1 else self.in_two_lines
 
 
-class TableSurvey:
-    """The columns of a run so far. `revision` counts the times that a demand has grown.
+def find_used_columns(rows: Sequence[DeviceRow]) -> set[MarkKey]:
+    """Return the columns in which at least one of the rows has an entry."""
+    keys: set[MarkKey] = set()
+    for row in rows:
+        keys.update(get_mark_key(mark) for mark in row.marks)
+        if row.name or row.statuses:
+            keys.add(STATUS_COLUMN)
+    return keys
 
-    A survey `with_spare_room` expects values to grow. `texts` has the width of each device's own
-    text, and `name_width` that of the widest name.
+
+class TableSurvey:
+    """The columns that a run has needed so far.
+
+    `text_widths` has the width of each device's own text, and `name_width` is that of the widest
+    name. `revision` increases whenever any of this changes. If `expects_growth` is true, columns
+    get spare width for values that are yet to come.
     """
 
-    def __init__(self, with_spare_room: bool) -> None:
-        self.columns: dict[ColumnKey, ColumnSurvey] = {}
-        self.texts: dict[int, float] = {}
+    def __init__(self, expects_growth: bool) -> None:
+        self.columns: dict[MarkKey, ColumnSurvey] = {}
+        self.text_widths: dict[int, float] = {}
         self.name_width = 0.0
         self.revision = 0
-        self._with_spare_room = with_spare_room
-        self._last_rows: Sequence[DeviceRow] = ()
+        self._expects_growth = expects_growth
+        self._latest_rows: Sequence[DeviceRow] = ()
 
     @property
-    def marks(self) -> list[ColumnKey]:
-        """The columns of marks, from left to right."""
-        return [key for key in self.columns if key != STATUS]
+    def mark_keys(self) -> list[MarkKey]:
+        """The keys of all columns that show a mark, from left to right."""
+        return [key for key in self.columns if key != STATUS_COLUMN]
 
-    def add(self, rows: Sequence[DeviceRow], step: int, company: Company) -> None:
-        """Take the rows of a step into account."""
-        changed = [
-            (device, row)
+    def add_step(self, rows: Sequence[DeviceRow], step_number: int, context: MarkContext) -> None:
+        """Widen or add columns as needed for the rows of a step."""
+        changed_rows = {
+            device: row
             for device, row in enumerate(rows)
-            if device >= len(self._last_rows) or row != self._last_rows[device]
-        ]
-        if not changed:
+            if device >= len(self._latest_rows) or row != self._latest_rows[device]
+        }
+        if not changed_rows:
             return
-        self._last_rows = rows
-        before = self._summary()
-        for _, row in changed:
-            self._add_status(row, step)
-        for device, row in changed:
+        self._latest_rows = rows
+        old_widths = self._snapshot_widths()
+        # The statuses come first, so that a new column for them stands left of new marks.
+        for row in changed_rows.values():
+            self._add_statuses(row, step_number)
+        for device, row in changed_rows.items():
             if row.text:
-                width = min(WIDEST_NOTE, math.ceil(room_for(row.text)))
-                self.texts[device] = max(width, self.texts.get(device, 0))
+                width = min(_MAX_NOTE_WIDTH, math.ceil(measure_rounded(row.text)))
+                self.text_widths[device] = max(width, self.text_widths.get(device, 0))
             for mark in row.marks:
-                self._add_mark(device, mark, step, company)
-        if self._summary() != before:
+                self._add_mark(device, mark, step_number, context)
+        if self._snapshot_widths() != old_widths:
             self.revision += 1
 
-    def _summary(self) -> object:
+    def _snapshot_widths(self) -> object:
+        """Return a copy of everything that the plans of a table depend on, for a comparison."""
         columns = [
-            (key, column.in_one_line, column.in_two_lines, dict(column.as_note))
+            (key, column.in_one_line, column.in_two_lines, dict(column.note_widths))
             for key, column in self.columns.items()
         ]
-        return columns, dict(self.texts), self.name_width
+        return columns, dict(self.text_widths), self.name_width
 
-    def _column(self, key: ColumnKey, step: int) -> ColumnSurvey:
+    def _ensure_column(self, key: MarkKey, step_number: int) -> ColumnSurvey:
+        """Return a column, creating it if necessary, and record that this step uses it."""
         if key not in self.columns:
-            if len(self.columns) > _MOST_REMEMBERED:
+            if len(self.columns) > _MAX_REMEMBERED_COLUMNS:
                 self._forget_unused_columns()
-            self.columns[key] = ColumnSurvey(step)
+            self.columns[key] = ColumnSurvey(step_number)
         column = self.columns[key]
-        column.first_step = min(column.first_step, step)
+        column.first_step = min(column.first_step, step_number)
         return column
 
     def _forget_unused_columns(self) -> None:
-        used = columns_in(self._last_rows)
-        for key in self.marks:
-            if key not in used:
+        used_keys = find_used_columns(self._latest_rows)
+        for key in self.mark_keys:
+            if key not in used_keys:
                 del self.columns[key]
 
-    def _add_status(self, row: DeviceRow, step: int) -> None:
+    def _add_statuses(self, row: DeviceRow, step_number: int) -> None:
+        """Widen the status column as needed for the name and the statuses of one device."""
         if not row.name and not row.statuses:
             return
-        column = self._column(STATUS, step)
-        name_width = min(_WIDEST_HEADING, math.ceil(2 * room_for(row.name)) / 2)
+        name_width = min(_MAX_HEADING_WIDTH, _round_up_to_half(measure_rounded(row.name)))
         self.name_width = max(self.name_width, name_width)
-        widths = [min(_WIDEST_STATUS, status.width) for status in row.statuses]
-        if self._with_spare_room:
-            widths.append(_SPARE_STATUS)
-        widest = max(widths, default=0)
-        demand = Demand(min(widest, _WRAPPED_VALUE), widest)
-        column.in_one_line = column.in_two_lines = column.in_one_line.joined(demand)
 
-    def _add_mark(self, device: int, mark: Mark, step: int, company: Company) -> None:
-        column = self._column(ColumnKey(mark.kind, mark.name), step)
-        in_one_line, in_two_lines, as_note = _measure(mark, company, self._with_spare_room)
-        column.in_one_line = column.in_one_line.joined(in_one_line)
-        column.in_two_lines = column.in_two_lines.joined(in_two_lines)
-        column.as_note[device] = max(as_note, column.as_note.get(device, 0))
+        widths = [min(_MAX_STATUS_WIDTH, status.width) for status in row.statuses]
+        if self._expects_growth:
+            widths.append(_SPARE_STATUS_WIDTH)
+        width = max(widths, default=0)
+        demand = WidthDemand(minimum=min(width, _WRAP_WIDTH), preferred=width)
+        column = self._ensure_column(STATUS_COLUMN, step_number)
+        column.in_one_line = column.in_one_line.combine(demand)
+        column.in_two_lines = column.in_one_line  # A status is never wrapped.
+
+    def _add_mark(self, device: int, mark: Mark, step_number: int, context: MarkContext) -> None:
+        """Widen the column of a mark as needed for its value at one device."""
+        column = self._ensure_column(get_mark_key(mark), step_number)
+        needs = _measure_mark(mark, context, self._expects_growth)
+        column.in_one_line = column.in_one_line.combine(needs.in_one_line)
+        column.in_two_lines = column.in_two_lines.combine(needs.in_two_lines)
+        column.note_widths[device] = max(needs.note_width, column.note_widths.get(device, 0))
+
+
+class _MarkNeeds(NamedTuple):
+    in_one_line: WidthDemand
+    in_two_lines: WidthDemand
+    note_width: float
 
 
 @lru_cache(maxsize=2048)
-def _measure(mark: Mark, company: Company, with_spare_room: bool) -> tuple[Demand, Demand, float]:
-    """Return what a mark demands in one line and in two, and its width as a note."""
-    heading = min(_WIDEST_HEADING, room_for(mark.name) + 0.2)
-    demands = []
-    for lines in (1, 2):
+def _measure_mark(mark: Mark, context: MarkContext, expects_growth: bool) -> _MarkNeeds:
+    """Return what a mark needs in a column with its heading, and its width as a note."""
+    min_width = min(_MAX_HEADING_WIDTH, measure_rounded(mark.name) + _HEADING_PADDING)
+    if expects_growth:
+        min_width = max(min_width, _SPARE_VALUE_WIDTH)
+
+    def measure_column(lines: int) -> WidthDemand:
         if mark.kind == "cells":
-            demand = _demand_of_cells(mark, lines, with_spare_room)
+            demand = _measure_cells(mark, lines, expects_growth)
+        elif mark.kind == "pips":
+            demand = _measure_pips(mark, lines)
+        elif mark.kind == "dots":
+            demand = _measure_dots(mark, lines, context)
         else:
-            demand = _demand_of_value(mark, lines, company)
-        least = max(heading, _SPARE_VALUE) if with_spare_room else heading
-        demands.append(demand.joined(Demand(least, least)))
-    tiles = () if is_blank(mark) else note_rows(mark, WIDEST_NOTE, company)
-    as_note = math.ceil(max((tile.width for tile in tiles), default=0))
-    return demands[0], demands[1], as_note
+            demand = _measure_text_value(mark, lines, context)
+        return demand.combine(demand_exactly(min_width))
+
+    note_rows = () if is_blank(mark) else draw_note(mark, _MAX_NOTE_WIDTH, context)
+    note_width = math.ceil(max((row.width for row in note_rows), default=0))
+    return _MarkNeeds(measure_column(lines=1), measure_column(lines=2), note_width)
 
 
-def _demand_of_value(mark: Mark, lines: int, company: Company) -> Demand:
-    if mark.kind == "pips":
-        # Its widest text, so that the column does not grow as the count does.
-        total = mark.numbers[1]
-        width = room_for(f"{max(mark.numbers)} of {total}", bold=True)
-        if lines > 1 and total <= MOST_DOTS:
-            width = max(width, _PIP * total)
-        return Demand(width, width)
-    width = value_tile(mark, _WIDEST_VALUE, 1, company).width
-    if mark.kind == "dots":
-        if len(company.labels) > MOST_DOTS:
-            width = room_for(f"{len(company.labels)} of {len(company.labels)}", bold=True)
-        elif lines > 1 and width > _WRAPPED_VALUE:
-            width = width / 2 + _PIP
-        return Demand(width + 0.1, width + 0.1)
-    if lines > 1 and width > _WRAPPED_VALUE:
-        # Half of the text and its longest word always fit into two lines.
-        longest_word = max((room_for(word, True) for word in mark.text.split()), default=width)
-        width = min(width, max(_WRAPPED_VALUE, (width + longest_word) / 2))
-    return Demand(min(width, _NARROWEST_VALUE), width + 0.05)
+def _measure_largest_count(count: int, total: int) -> float:
+    """Return the width of ``5 of 5`` for ``2 of 5``, so that a column need not grow with it."""
+    return measure_rounded(f"{max(count, total)} of {total}", bold=True)
 
 
-def _demand_of_cells(mark: Mark, lines: int, with_spare_room: bool) -> Demand:
-    is_log = bool(mark.numbers)
-    length = length_of(mark)
-    measure = width_in_line if lines == 1 else cell_width
-    cell = max(map(measure, mark.cells), default=1.6)
-    count = length
-    if with_spare_room:
-        count = max(length + length % 2, _SPARE_LOG_CELLS if is_log else _SPARE_QUEUE_CELLS)
-        if is_log and not mark.cells:
-            cell = _USUAL_LOG_CELL
-    pitch = cell + CELL_GAP
-    # Counts are measured as two digits at least, so that the column does not grow with them.
-    folded_start = room_for_folded_start(max(10, length))
-    folded_end = room_for(f"+{max(10, length)}")
-    wanted = min(count, MOST_COLUMNS) * pitch + CELL_GAP / 2
-    if length > MOST_COLUMNS:
-        wanted += folded_start + folded_end
-    if mark.replaced and not with_spare_room:
-        wanted += _ROOM_FOR_REPLACED
-    least = pitch + room_for_folded_start(length) + room_for(f"+{length}")
-    return Demand(min(least, max(1, length) * pitch), wanted)
+def _measure_unwrapped(mark: Mark, context: MarkContext) -> float:
+    return draw_column_value(mark, _MAX_VALUE_WIDTH, lines=1, context=context).width
+
+
+def _measure_pips(mark: Mark, lines: int) -> WidthDemand:
+    """Return the demand of a count such as ``2 of 5``, which has pips above it in a tall row."""
+    count, total = mark.numbers
+    width = _measure_largest_count(count, total)
+    if lines > 1 and total <= MAX_DOTS:
+        width = max(width, _PIP_WIDTH * total)
+    return demand_exactly(width)
+
+
+def _measure_dots(mark: Mark, lines: int, context: MarkContext) -> WidthDemand:
+    """Return the demand of a set of devices: a dot for each, or a count if there are too many."""
+    device_count = len(context.labels)
+    if device_count > MAX_DOTS:
+        width = _measure_largest_count(device_count, device_count)
+    else:
+        width = _measure_unwrapped(mark, context)
+        if lines > 1 and width > _WRAP_WIDTH:
+            width = width / 2 + _PIP_WIDTH
+    return demand_exactly(width + _DOTS_PADDING)
+
+
+def _measure_text_value(mark: Mark, lines: int, context: MarkContext) -> WidthDemand:
+    """Return the demand of a value or a pointer, which can be wrapped or cut short."""
+    width = _measure_unwrapped(mark, context)
+    if lines > 1 and width > _WRAP_WIDTH:
+        # A text always fits into two lines that are half as wide as it and its longest word.
+        word_widths = [measure_rounded(word, bold=True) for word in mark.text.split()]
+        wrapped_width = (width + max(word_widths, default=width)) / 2
+        width = min(width, max(_WRAP_WIDTH, wrapped_width))
+    return WidthDemand(minimum=min(width, _MIN_ELIDED_WIDTH), preferred=width + _TEXT_PADDING)
+
+
+def _measure_cells(mark: Mark, lines: int, expects_growth: bool) -> WidthDemand:
+    """Return the demand of a log or a queue: at least one cell, and at best all visible ones."""
+    length = count_cells(mark)
+    pitch = _estimate_cell_width(mark, lines, expects_growth) + CELL_GAP
+    cell_count = _estimate_future_length(mark) if expects_growth else length
+    preferred = min(cell_count, MAX_VISIBLE_CELLS) * pitch + CELL_GAP / 2
+    if length > MAX_VISIBLE_CELLS:
+        count = max(_MIN_MEASURED_COUNT, length)
+        preferred += measure_folded_start(count) + measure_folded_end(count)
+    if mark.replaced and not expects_growth:
+        preferred += _REPLACED_NOTE_WIDTH
+
+    folded_width = pitch + measure_folded_start(length) + measure_folded_end(length)
+    unfolded_width = max(1, length) * pitch
+    return WidthDemand(min(folded_width, unfolded_width), preferred)
+
+
+def _estimate_cell_width(mark: Mark, lines: int, expects_growth: bool) -> float:
+    """Return the width of a mark's widest cell, or a guess if it has no cells yet."""
+    if not mark.cells:
+        return _TYPICAL_LOG_CELL_WIDTH if expects_growth and is_log(mark) else MIN_CELL_WIDTH
+    if lines == 1:
+        return max(measure_one_line_cell(cell) for cell in mark.cells)
+    return max(measure_cell(cell) for cell in mark.cells)
+
+
+def _estimate_future_length(mark: Mark) -> int:
+    """Return the number of cells to leave space for. It grows in steps of two."""
+    length = count_cells(mark)
+    min_length = _SPARE_LOG_CELLS if is_log(mark) else _SPARE_QUEUE_CELLS
+    return max(length + length % 2, min_length)

@@ -1,4 +1,7 @@
-"""Rings of running timers. player/src/timer_rings.ts is its twin."""
+"""Draws a ring around a device's disc that shrinks as its timer runs out.
+
+player/src/timer_rings.ts does the same for a page.
+"""
 
 from __future__ import annotations
 
@@ -6,21 +9,28 @@ import math
 
 from emulators.visualization.description import RunningTimer
 from emulators.visualization.drawing import Shape
+from emulators.visualization.shapes import Point, flatten_points
 
-_AWAY, _WIDTH = 0.26, 0.2
-_PARTS = 48
-"""A whole ring is so many straight lines."""
+_DISTANCE_FROM_DISC = 0.26
+_LINE_WIDTH = 0.2
+_SEGMENTS_PER_CIRCLE = 48
 
 
-def ring_of(timer: RunningTimer, time: float, radius: float) -> tuple[Shape, ...]:
-    """Return what is left of a timer at a time, clockwise from the top of a disc at the origin."""
-    left = min(1.0, (timer.due - time) / max(1, timer.due - timer.began))
-    if left <= 0:
+def draw_timer_ring(timer: RunningTimer, time: float, radius: float) -> tuple[Shape, ...]:
+    """Draw the part of a timer that remains at `time`, or nothing if it has run out.
+
+    The arc runs clockwise from the top of a disc of the given `radius`, centered on the origin.
+    """
+    duration = max(1, timer.due - timer.began)
+    remaining_share = min(1.0, (timer.due - time) / duration)
+    if remaining_share <= 0:
         return ()
-    scale = min(1.0, radius) ** 2
-    parts, reach = math.ceil(_PARTS * left), radius + scale * _AWAY
-    turns = (math.tau * left * part / parts for part in range(parts + 1))
-    points = tuple(
-        way for turn in turns for way in (reach * math.sin(turn), -reach * math.cos(turn))
-    )
-    return (Shape("line", points, "muted", width=scale * _WIDTH, opacity=0.75),)
+    scale = min(1.0, radius) ** 2  # A small disc gets a much thinner ring.
+    ring_radius = radius + scale * _DISTANCE_FROM_DISC
+    segment_count = math.ceil(_SEGMENTS_PER_CIRCLE * remaining_share)
+    points = []
+    for index in range(segment_count + 1):
+        angle = math.tau * remaining_share * index / segment_count
+        points.append(Point(ring_radius * math.sin(angle), -ring_radius * math.cos(angle)))
+    arc = Shape("line", flatten_points(points), "muted", width=scale * _LINE_WIDTH, opacity=0.75)
+    return (arc,)

@@ -1,113 +1,195 @@
-"""Traffic: all messages on their way at one moment of simulated time, each where it is then."""
+"""Animates messages while a run plays in simulated time: each is as far on its way as it is then.
+
+player/src/traffic.ts does the same for a page.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Mapping, Sequence
 from functools import lru_cache
+from itertools import islice
 from typing import NamedTuple
 
+from emulators.visualization.abbreviation import list_abbreviations
 from emulators.visualization.description import EventRow
-from emulators.visualization.drawing import Shape, measure_text
+from emulators.visualization.drawing import (
+    Shape,
+    get_device_color,
+    make_box,
+    make_centered_text,
+    measure_text,
+)
+from emulators.visualization.marks import has_held_item
+from emulators.visualization.network.curves import Curve
+from emulators.visualization.network.discs import draw_loss_cross, draw_token
 from emulators.visualization.network.layout import NetworkPicture
 from emulators.visualization.network.layout_canvas import Piece
-from emulators.visualization.network.link_layout import Curve
 from emulators.visualization.network.links import get_endpoints
-from emulators.visualization.network.mark_tiles import hexagon
-from emulators.visualization.shapes import Box, Point, arrow_head, short_texts
+from emulators.visualization.shapes import ORIGIN, Box, Point, compute_arrow_head, flatten_points
+from emulators.visualization.tiles import LINE_HEIGHT
 
-_MOST, _MOST_WAYS, _MOST_LABELS = 300, 24, 4
-_FIRST, _LAST = 0.03, 0.97
-"""The shares of its way between which a message is seen."""
-_WIDEST_LABEL, _WIDEST_LEGEND = 10.0, 19.0
-_KEY = 1.4
-"""Width of the sign before a text of the legend."""
+_MAX_MESSAGES = 300
+_MAX_GUIDE_LINES = 24
+_MAX_LABELS = 4
+_MIN_SHARE = 0.03
+_MAX_SHARE = 0.97
+"""A message stays between these shares of its way, so that it never disappears under a disc."""
+_DIRECTION_PROBE = 0.02
+_SIGN_SIZE = 1.3
+
+_MAX_LABEL_WIDTH = 10.0
+_LABEL_PADDING = 0.5
+_LABEL_DISTANCE = 0.8
+_MAX_LEGEND_WIDTH = 19.0
+_LEGEND_SIGN_WIDTH = 1.4
+_LEGEND_GAP = 0.4
+
+_LOSS_CROSS = tuple(draw_loss_cross(ORIGIN, "bad"))
 
 
 class Journey(NamedTuple):
-    """A message between the ticks at which it is `sent` and `arrives`, or would if it `is_lost`."""
+    """A message with the ticks at which it is `sent` and `arrives`, or would if it were not lost.
+
+    `row` is the event in which it was sent.
+    """
 
     row: EventRow
     sent: int
     arrives: int
     is_lost: bool = False
 
-    def share(self, time: float) -> float:
-        """Return how much of its way it has behind it at a time."""
-        return (time - self.sent) / (self.arrives - self.sent) if self.arrives > self.sent else 1.0
+    def compute_progress(self, time: float) -> float:
+        """Return the share of its way that the message has traveled at a time. It may exceed 1."""
+        if self.arrives <= self.sent:
+            return 1.0
+        return (time - self.sent) / (self.arrives - self.sent)
+
+
+class _LabelAnchor(NamedTuple):
+    """The position and the color of the message that a label belongs to."""
+
+    position: Point
+    ink: str
 
 
 class Traffic:
-    """Draws journeys into a picture that has no messages of its own."""
+    """Draws moving messages over a picture that shows no messages of its own."""
 
     def __init__(self, journeys: Sequence[Journey], picture: NetworkPicture) -> None:
-        self._journeys, self._picture = journeys[:_MOST], picture
+        self._journeys = journeys[:_MAX_MESSAGES]
+        self._picture = picture
         channels = {get_endpoints(journey.row) for journey in self._journeys}
-        self._courses = {ends: picture.links.course(*ends) for ends in channels}
+        self._paths = {channel: picture.links.find_message_path(*channel) for channel in channels}
 
     def at_time(self, time: float) -> tuple[list[Piece], list[Piece]]:
-        """Return the ways, which lie behind the devices, and the messages, which lie in front."""
-        ways: dict[Curve, Piece] = {}
-        messages, spots = [], dict[str, tuple[Point, str]]()
-        for journey in self._journeys:
-            row, share = journey.row, journey.share(time)
-            (way, reach), ink = self._courses[get_endpoints(row)], f"device {row.source}"
-            if journey.is_lost and share > 1:
-                continue
-            line = Shape("curve", sum(way, ()), ink, width=0.09, opacity=0.3)
-            if journey.is_lost and share >= reach:
-                messages.append(Piece(_CROSS, way.at(reach)))
-                continue
-            ways[way] = Piece([line])
-            share = min(_LAST, max(_FIRST, share))
-            spot = way.at(share)
-            piece = Piece([_sign(spot, way.at(share + 0.02), ink)])
-            if any(mark.kind == "holds" for mark in row.marks):
-                piece = Piece(hexagon(0, 0), spot)
-            messages.append(piece._replace(box=Box.around(spot, 1.3, 1.3), row=row.row))
-            if share < _LAST:
-                spots.setdefault(_short(row.text, self._picture.is_table), (spot, ink))
-        lines = [*ways.values()] if len(ways) <= _MOST_WAYS else []
-        return lines, [*self._labels(spots), *messages]
+        """Return the pieces for a time in two layers: one behind the devices, and one in front.
 
-    def _labels(self, spots: dict[str, tuple[Point, str]]) -> Iterator[Piece]:
-        """Return what the messages say, once for those that say the same, where there is room:
-        beside them, or above a table as a legend, each after the sign of its messages.
+        The first has the lines that the messages follow, and the second the messages and labels.
         """
-        taken: list[Box] = []
+        guide_lines: dict[Curve, Piece] = {}
+        messages = []
+        anchors_by_text: dict[str, _LabelAnchor] = {}
+        for journey in self._journeys:
+            curve, loss_share = self._paths[get_endpoints(journey.row)]
+            progress = journey.compute_progress(time)
+            if journey.is_lost and progress >= loss_share:
+                if progress <= 1:  # The cross stays until the message would have arrived.
+                    messages.append(Piece(_LOSS_CROSS, curve.at(loss_share)))
+                continue
+            ink = get_device_color(journey.row.source)
+            guide_lines[curve] = _draw_guide_line(curve, ink)
+            share = min(_MAX_SHARE, max(_MIN_SHARE, progress))
+            messages.append(_draw_message(journey.row, curve, share, ink))
+            if share < _MAX_SHARE:
+                text = _abbreviate(journey.row.text, is_legend=self._picture.is_table)
+                anchors_by_text.setdefault(text, _LabelAnchor(curve.at(share), ink))
+        back = list(guide_lines.values()) if len(guide_lines) <= _MAX_GUIDE_LINES else []
+        return back, self._draw_labels(anchors_by_text) + messages
+
+    def _draw_labels(self, anchors_by_text: Mapping[str, _LabelAnchor]) -> list[Piece]:
+        """Label the first few distinct messages, as far as there is space.
+
+        In a table the messages run too close together, so their texts form a legend above it.
+        """
         is_legend = self._picture.is_table
-        for text, ((x, y), ink) in [*spots.items()][:_MOST_LABELS]:
-            width = measure_text(text) + 0.5 + _KEY * is_legend
-            left = sum(box.width + 0.4 for box in taken) + 0.4
-            corners = [(x + 0.8, y - 0.7), (x - width - 0.8, y - 0.7)]
-            corners += [(x - width / 2, y - 2.2), (x - width / 2, y + 0.8)]
-            for corner in [(left, 0.4)] if is_legend else corners:
-                box = Box(*corner, width, 1.4)
-                if text and self._picture.is_free(box) and not any(map(box.overlaps, taken)):
-                    taken.append(box)
-                    yield _legend(text, box, ink) if is_legend else _label(text, box, ink)
-                    break
+        taken_boxes: list[Box] = []
+        pieces = []
+        for text, (position, ink) in islice(anchors_by_text.items(), _MAX_LABELS):
+            if not text:
+                continue
+            width = measure_text(text) + _LABEL_PADDING
+            if is_legend:
+                candidates = [_place_legend_entry(width, taken_boxes)]
+            else:
+                candidates = _list_label_boxes(position, width)
+            if box := self._find_free_box(candidates, taken_boxes):
+                taken_boxes.append(box)
+                draw = _draw_legend_entry if is_legend else _draw_label
+                pieces.append(draw(text, box, ink))
+        return pieces
+
+    def _find_free_box(self, candidates: Sequence[Box], label_boxes: Sequence[Box]) -> Box | None:
+        """Return the first candidate that covers neither the picture nor another label."""
+        for box in candidates:
+            if self._picture.is_free(box) and not any(box.overlaps(other) for other in label_boxes):
+                return box
+        return None
 
 
-def _sign(spot: Point, ahead: Point, ink: str) -> Shape:
-    """Return the sign of a message at a spot, which points to one `ahead`."""
-    head = arrow_head(spot.move_towards(ahead, 0.7), spot, 1.3)
-    return Shape("polygon", sum(head, ()), "surface", ink, width=0.06)
+def _place_legend_entry(text_width: float, earlier_entries: Sequence[Box]) -> Box:
+    """Return the box of the next entry in the line at the top of the picture."""
+    left = sum(box.width + _LEGEND_GAP for box in earlier_entries) + _LEGEND_GAP
+    return Box(left, _LEGEND_GAP, text_width + _LEGEND_SIGN_WIDTH, LINE_HEIGHT)
 
 
-def _label(text: str, box: Box, ink: str) -> Piece:
-    ground = Shape("box", (*box, 0.4), ink, "surface", width=0.07)
-    return Piece([ground, Shape("text", box.center, ink, "", text, anchor="middle")])
+def _list_label_boxes(position: Point, width: float) -> list[Box]:
+    """Return the boxes to try for the label of a message: right, left, above and below."""
+    x, y = position
+    corners = [
+        Point(x + _LABEL_DISTANCE, y - LINE_HEIGHT / 2),
+        Point(x - width - _LABEL_DISTANCE, y - LINE_HEIGHT / 2),
+        Point(x - width / 2, y - (_LABEL_DISTANCE + LINE_HEIGHT)),
+        Point(x - width / 2, y + _LABEL_DISTANCE),
+    ]
+    return [Box(corner.x, corner.y, width, LINE_HEIGHT) for corner in corners]
 
 
-def _legend(text: str, box: Box, ink: str) -> Piece:
+def _draw_guide_line(curve: Curve, ink: str) -> Piece:
+    return Piece([Shape("curve", flatten_points(curve), ink, width=0.09, opacity=0.3)])
+
+
+def _draw_message(event: EventRow, curve: Curve, share: float, ink: str) -> Piece:
+    """Draw a clickable message at a share of its way: a token if it has one, else a triangle."""
+    position = curve.at(share)
+    box = Box.around(position, _SIGN_SIZE, _SIGN_SIZE)
+    if has_held_item(event.marks):
+        return Piece(draw_token(0, 0), position, box, row=event.row)
+    triangle = _draw_triangle(position, curve.at(share + _DIRECTION_PROBE), ink)
+    return Piece([triangle], box=box, row=event.row)
+
+
+def _draw_triangle(position: Point, target: Point, ink: str) -> Shape:
+    """Draw the sign of a message at a position, pointing toward `target`."""
+    tip = position.move_towards(target, distance=0.7)
+    corners = compute_arrow_head(tip, position, _SIGN_SIZE)
+    return Shape("polygon", flatten_points(corners), ink="surface", fill=ink, width=0.06)
+
+
+def _draw_label(text: str, box: Box, ink: str) -> Piece:
+    background = make_box(box, corner_radius=0.4, ink=ink, fill="surface", line_width=0.07)
+    return Piece([background, make_centered_text(text, *box.center, ink=ink)])
+
+
+def _draw_legend_entry(text: str, box: Box, ink: str) -> Piece:
+    """Draw the sign of a message at the left of a box, and its text in the rest."""
     x, y = box.center
-    sign = _sign(Point(x - box.width / 2 + _KEY / 2, y), box.center, ink)
-    return Piece([sign, Shape("text", (x + _KEY / 2, y), ink, "", text, anchor="middle")])
+    sign_position = Point(x - box.width / 2 + _LEGEND_SIGN_WIDTH / 2, y)
+    sign = _draw_triangle(sign_position, box.center, ink)
+    return Piece([sign, make_centered_text(text, x + _LEGEND_SIGN_WIDTH / 2, y, ink=ink)])
 
 
 @lru_cache(maxsize=256)
-def _short(text: str, is_legend: bool) -> str:
-    return short_texts(text, _WIDEST_LEGEND if is_legend else _WIDEST_LABEL, measure_text)[0]
-
-
-_CROSS = tuple(Shape("line", (-0.5, -y, 0.5, y), "bad", width=0.28) for y in (0.5, -0.5))
+def _abbreviate(text: str, is_legend: bool) -> str:
+    """Return the longest version of a message's text that fits into a label or the legend."""
+    max_width = _MAX_LEGEND_WIDTH if is_legend else _MAX_LABEL_WIDTH
+    return list_abbreviations(text, max_width, measure_text)[0]

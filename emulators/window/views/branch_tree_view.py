@@ -23,7 +23,7 @@ from emulators.visualization.description import EventRow
 from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.layout import NetworkPicture
 from emulators.visualization.network.link_layout import Flight
-from emulators.visualization.network.links import Pill
+from emulators.visualization.network.pills import Pill
 from emulators.visualization.sentences import format_event_row
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import BranchView, Snapshot

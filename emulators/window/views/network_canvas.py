@@ -25,7 +25,8 @@ from emulators.visualization.network.lane_table import LaneTable, fit_table
 from emulators.visualization.network.layout import LAYOUTS, NetworkPicture, compute_positions
 from emulators.visualization.network.layout_canvas import Piece
 from emulators.visualization.network.link_layout import Flight
-from emulators.visualization.network.links import build_pill, get_endpoints
+from emulators.visualization.network.links import get_endpoints
+from emulators.visualization.network.pills import build_pill
 from emulators.visualization.network.traffic import Journey, Traffic
 from emulators.visualization.shapes import Box, Point
 from emulators.window.model.session import Session

@@ -19,12 +19,13 @@ from emulators.visualization.description import DeviceView, EventRow, Failure, F
 from emulators.visualization.drawing import measure_text
 from emulators.visualization.marks import flag_changes, parse_marks
 from emulators.visualization.network.board import BoardBuilder
+from emulators.visualization.network.curves import Curve
 from emulators.visualization.network.lane_board import LaneBoardBuilder
 from emulators.visualization.network.lane_table import LaneTable, fit_table
 from emulators.visualization.network.layout import NetworkPicture, compute_positions
 from emulators.visualization.network.layout_canvas import crosses
-from emulators.visualization.network.link_layout import Curve, Flight
-from emulators.visualization.network.links import build_pill
+from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.network.pills import build_pill
 from emulators.visualization.packing import pack_description
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.tiles import shift_shapes

@@ -19,7 +19,8 @@ from emulators.visualization.drawing import Shape
 from emulators.visualization.marks import flag_changes, parse_marks
 from emulators.visualization.network.layout_canvas import Sheet
 from emulators.visualization.network.link_layout import Flight, LinkLayout
-from emulators.visualization.network.links import Link, build_pill
+from emulators.visualization.network.links import Link
+from emulators.visualization.network.pills import build_pill
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.tiles import draw_wrapped_text
 from tests.framework.visualization.networks import (

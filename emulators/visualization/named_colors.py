@@ -1,0 +1,64 @@
+"""The colors that a device can choose in its ``appearance()``, and readable text on them."""
+
+from __future__ import annotations
+
+import math
+import re
+
+_COLORS_BY_NAME = {
+    "red": "#e5484d",
+    "green": "#37a266",
+    "yellow": "#f2c230",
+    "blue": "#3f7fe0",
+    "orange": "#f08c2e",
+    "purple": "#9b5de5",
+    "violet": "#9b5de5",
+    "pink": "#ec6fa7",
+    "magenta": "#d6409f",
+    "cyan": "#2fb5c7",
+    "turquoise": "#2fb5c7",
+    "brown": "#9c6b4a",
+    "black": "#1b1b1b",
+    "white": "#ffffff",
+    "gray": "#8d939c",
+    "grey": "#8d939c",
+    "lightgray": "#c9ced6",
+    "lightgrey": "#c9ced6",
+    "darkgray": "#5c636e",
+    "darkgrey": "#5c636e",
+    "lightblue": "#9cc4f5",
+    "darkblue": "#274c9b",
+    "lightgreen": "#9fdcb5",
+    "darkgreen": "#1f6b42",
+    "darkred": "#9c2b2f",
+    "gold": "#e3b505",
+}
+_DARK_TEXT = "#111111"
+_LIGHT_TEXT = "#ffffff"
+
+
+def parse_color(name: str) -> str:
+    """Convert a color such as ``light blue`` or ``#f80`` to ``#rrggbb``, or to "" if unknown."""
+    color = name.strip().lower().replace(" ", "")
+    if re.fullmatch("#[0-9a-f]{6}", color):
+        return color
+    if re.fullmatch("#[0-9a-f]{3}", color):
+        return "#" + "".join(2 * digit for digit in color[1:])
+    return _COLORS_BY_NAME.get(color, "")
+
+
+def choose_text_color(color: str) -> str:
+    """Return black or white, whichever has more contrast with a background of ``#rrggbb``."""
+    # These are the formulas of WCAG 2 for relative luminance and for the contrast ratio.
+    red, green, blue = (_linearize(channel / 255) for channel in bytes.fromhex(color[1:7]))
+    luminance = 0.2126 * red + 0.7152 * green + 0.0722 * blue
+    contrast_with_black = (luminance + 0.05) / 0.05
+    contrast_with_white = 1.05 / (luminance + 0.05)
+    return _DARK_TEXT if contrast_with_black > contrast_with_white else _LIGHT_TEXT
+
+
+def _linearize(channel: float) -> float:
+    """Undo the gamma encoding of sRGB for a color channel between 0 and 1."""
+    if channel <= 0.04:
+        return channel / 12.92
+    return math.pow((channel + 0.055) / 1.055, 2.4)

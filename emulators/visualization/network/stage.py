@@ -1,0 +1,202 @@
+"""The stage is the part of the network view that seldom changes: where the devices are, how large
+they are, and which channels connect them. Consecutive steps usually share one.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from enum import Enum, auto
+from functools import lru_cache
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from emulators.course.layout import Positions
+from emulators.scenarios.topology import circle
+from emulators.visualization.description import Network
+from emulators.visualization.drawing import Shape
+from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK, MAX_SMALL_NETWORK
+from emulators.visualization.network.discs import draw_token
+from emulators.visualization.network.links import Link, build_channel_links, build_cut_links
+from emulators.visualization.partitions import Groups, Partition, combine_splits
+from emulators.visualization.tiles import measure_rounded
+
+_SMALL_NETWORK_RADIUS = 1.55
+_SMALL_COLUMN_RADIUS = 1.25
+_MEDIUM_NETWORK_RADIUS = 1.05
+_CROWD_RADIUS = 0.92
+_MAX_RADIUS = 2.2
+_LABEL_MARGIN = 0.15
+
+_SMALL_NETWORK_CARD_SIZE = (7.3, 4.6)
+_MEDIUM_NETWORK_CARD_SIZE = (6.4, 3.0)
+
+_GROUP_GAP = 0.4
+"""The gap between two groups on a circle, as a share of the arc that one device takes."""
+_MIN_EXTENT = 0.5
+"""Positions that span less than this along an axis are not stretched over all of it."""
+_POSITION_TOLERANCE = 0.001
+_POSITION_DECIMALS = 4
+
+
+class Stage(Struct, frozen=True):
+    """The positions and the radius of the devices' discs, and the channels between them.
+
+    `places` run from -0.5 to 0.5. If some devices form a `ring`, they run from 0 to 1 instead.
+    `room` is the width and height that a card usually needs. It is empty for a crowd, which shows
+    only its most important devices in detail. `token` is the drawing for a held item.
+
+    A partition has `groups` and `cuts`. If the devices stand in a line, `order` is their order.
+    """
+
+    places: Positions
+    radius: float
+    channels: tuple[Link, ...]
+    room: tuple[float, ...] = ()
+    ring: tuple[int, ...] = ()
+    token: tuple[Shape, ...] = draw_token(0, 0)
+    groups: Groups = ()
+    cuts: tuple[Link, ...] = ()
+    order: tuple[int, ...] = ()
+
+    @property
+    def is_crowd(self) -> bool:
+        """Whether there are too many devices to give each of them a card."""
+        return not self.room
+
+
+class LineDirection(Enum):
+    """The direction of a straight line of devices, whose marks can be shown as a table."""
+
+    ROW = auto()
+    COLUMN = auto()
+
+
+@lru_cache(maxsize=16)
+def find_line_direction(network: Network, device_count: int) -> LineDirection | None:
+    """Return whether the devices stand in a row or in a column, or None if they do neither."""
+    if device_count < 2 or network.ring:
+        return None
+    places = _get_places(network, device_count)
+    if len({y for _, y in places}) == 1:
+        return LineDirection.ROW
+    if len({x for x, _ in places}) == 1:
+        return LineDirection.COLUMN
+    return None
+
+
+def _get_places(network: Network, device_count: int) -> Positions:
+    """Return the positions in the network, or a circle if it does not have one for each device."""
+    if len(network.places) == device_count:
+        return network.places
+    return tuple(circle(device_count))
+
+
+@lru_cache(maxsize=16)
+def build_stage(network: Network, labels: tuple[str, ...], lanes: tuple[int, ...]) -> Stage:
+    """Return the stage for devices with the given labels.
+
+    If their positions carry no meaning, the devices are sorted by the groups of a partition, and
+    those in a line follow the order of the diagram's `lanes`.
+    """
+    device_count = len(labels)
+    places = _get_places(network, device_count)
+    direction = find_line_direction(network, device_count)
+    is_line = direction is not None
+    partition = combine_splits(network.splits, device_count)
+    may_reorder = network.edges is None and not network.ring
+
+    order = tuple(range(device_count))
+    if is_line and may_reorder and len(lanes) == device_count:
+        order = lanes
+    # Devices in a line get positions on a circle too, for a frame in which no table fits.
+    if partition.groups and may_reorder and (is_line or _is_circle(places)):
+        order = partition.sort_by_group(order)
+        places = _place_groups_on_circle(partition, order)
+    elif is_line:
+        places = tuple(_round_position(x, y) for x, y in circle(device_count))
+
+    return Stage(
+        places=places if network.ring else _center_on_origin(places),
+        radius=_choose_radius(labels, direction),
+        channels=build_channel_links(replace(network, places=places)),
+        room=_choose_card_size(device_count),
+        ring=network.ring,
+        groups=partition.groups,
+        cuts=build_cut_links(partition),
+        order=order if is_line else (),
+    )
+
+
+def _choose_radius(labels: Sequence[str], direction: LineDirection | None) -> float:
+    """Return the radius of the discs: smaller for many devices, and larger for long labels."""
+    if len(labels) > MAX_MEDIUM_NETWORK:
+        usual_radius = _CROWD_RADIUS
+    elif len(labels) > MAX_SMALL_NETWORK:
+        usual_radius = _MEDIUM_NETWORK_RADIUS
+    elif direction is LineDirection.COLUMN:
+        usual_radius = _SMALL_COLUMN_RADIUS
+    else:
+        usual_radius = _SMALL_NETWORK_RADIUS
+    label_width = max((measure_rounded(label, bold=True) for label in labels), default=0.0)
+    radius = max(usual_radius, label_width / 2 + _LABEL_MARGIN)
+    return round(min(_MAX_RADIUS, radius), 2)
+
+
+def _choose_card_size(device_count: int) -> tuple[float, ...]:
+    """Return the width and height to keep free for each card, or nothing for a crowd."""
+    if device_count <= MAX_SMALL_NETWORK:
+        return _SMALL_NETWORK_CARD_SIZE
+    if device_count <= MAX_MEDIUM_NETWORK:
+        return _MEDIUM_NETWORK_CARD_SIZE
+    return ()
+
+
+def _is_circle(places: Positions) -> bool:
+    """Return whether the devices stand on the default circle, in the order of their indices."""
+    return all(
+        math.dist(place, place_on_circle) < _POSITION_TOLERANCE
+        for place, place_on_circle in zip(places, circle(len(places)), strict=True)
+    )
+
+
+def _place_groups_on_circle(partition: Partition, order: Sequence[int]) -> Positions:
+    """Return positions on a circle, with a gap after each group and the first group at the top.
+
+    `order` lists the devices clockwise, group by group. The result is in the order of the indices.
+    """
+    group_indices = partition.group_indices
+    # Distances along the circle, in units of the arc that one device takes.
+    offsets = {}
+    for rank, device in enumerate(order):
+        preceding_gaps = group_indices.get(device, len(partition.groups))
+        offsets[device] = rank + _GROUP_GAP * preceding_gaps
+    circumference = offsets[order[-1]] + 1 + _GROUP_GAP
+    top_offset = (len(partition.groups[0]) - 1) / 2
+
+    places = []
+    for device in range(len(order)):
+        angle = math.tau * (offsets[device] - top_offset) / circumference
+        places.append(_round_position(0.5 + math.sin(angle) / 2, 0.5 - math.cos(angle) / 2))
+    return tuple(places)
+
+
+def _round_position(x: float, y: float) -> tuple[float, float]:
+    return round(x, _POSITION_DECIMALS), round(y, _POSITION_DECIMALS)
+
+
+def _center_on_origin(places: Positions) -> Positions:
+    """Move and stretch positions, so that they run from -0.5 to 0.5 along both axes."""
+    if not places:
+        return ()
+    xs = _normalize([x for x, _ in places])
+    ys = _normalize([y for _, y in places])
+    return tuple(_round_position(x, y) for x, y in zip(xs, ys, strict=True))
+
+
+def _normalize(coordinates: Sequence[float]) -> list[float]:
+    """Move and stretch the coordinates along one axis, so that they run from -0.5 to 0.5."""
+    middle = (min(coordinates) + max(coordinates)) / 2
+    extent = max(_MIN_EXTENT, max(coordinates) - min(coordinates))
+    return [(coordinate - middle) / extent for coordinate in coordinates]

@@ -1,0 +1,200 @@
+"""Places a table of marks in the network view, and the discs of its devices along it.
+
+In a row table the discs stand above the table, and in a column table to its left. The space beyond
+the discs is kept free for the arcs of messages.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from emulators.visualization.network.board import Board
+from emulators.visualization.network.detail_panel import PANEL_HEIGHT
+from emulators.visualization.network.device_picture import HEAL_BUTTON
+from emulators.visualization.network.layout_canvas import Piece, Sheet
+from emulators.visualization.network.mark_table import Table, draw_conflict_band
+from emulators.visualization.network.placement import DISC_RIM
+from emulators.visualization.shapes import Box, Point
+from emulators.visualization.tiles import LINE_HEIGHT
+
+_DIVIDER_HEIGHT = 1.9
+"""The gap between the first two groups of a column, which holds the name of the partition."""
+_DIVIDER_PADDING = 0.8
+_PILL_HEIGHT = 1.9
+"""The height that is kept free above a column for the text of a message."""
+_MIN_HEIGHT_ABOVE_ROW = 2.6
+_ROW_POSITION = 0.42
+"""How far down the frame the discs of a row stand, if the table leaves the choice."""
+
+_MIN_ARC_WIDTH = 3
+_COMFORTABLE_GUTTER = 12
+_MAX_GUTTER = 23
+"""The gutter is the space to the left of a column table, for discs, arcs and messages."""
+_MAX_EXTRA_PITCH = 4.0
+_DISC_CLEARANCE = 0.15
+
+_DISC_TO_STRIP = 0.5
+_COLUMN_INDENT = 0.1
+_DISC_TO_COLUMN = 0.6
+"""The sum of the two distances above."""
+
+
+class TablePlacement(NamedTuple):
+    """Where the devices of a table stand, and what else the table has left space for."""
+
+    centers: list[Point]
+    radii: dict[int, float]
+    """The radii of discs that may have to be smaller than the stage says."""
+    panel: Box | None = None
+    divider: Point | None = None
+    """The left end of the middle of the gap for the name of a partition."""
+
+
+def choose_table(board: Board, frame: Box) -> Table | None:
+    """Return the first table that fits into a frame, if necessary in place of the notes.
+
+    During a partition the line of notes stays, because it may have to show the partition's name.
+    """
+    extra_height = 0 if board.partition else _get_height_of_notes(board)
+    for table in board.tables:
+        if _measure_spare_height(board, table, frame) + extra_height >= 0:
+            return table
+    return None
+
+
+def _get_height_of_notes(board: Board) -> float:
+    """Return the height that a table gains without the notes: none if a tree lies between."""
+    return 0 if board.trees else LINE_HEIGHT
+
+
+def _measure_spare_height(board: Board, table: Table, frame: Box) -> float:
+    """Return how much of a frame's height a table leaves, or less than 0 if it does not fit."""
+    strip_width, strip_height = table.size
+    device_count = len(table.strips)
+    diameter = 2 * board.stage.radius
+    if table.is_row:
+        needed_width = table.legend.width + device_count * strip_width
+        spare_height = frame.height - _MIN_HEIGHT_ABOVE_ROW - diameter - strip_height
+    else:
+        needed_width = strip_width + diameter + _MIN_ARC_WIDTH
+        spare_height = frame.height - LINE_HEIGHT - device_count * table.pitch
+    return spare_height if needed_width <= frame.width else -math.inf
+
+
+def has_comfortable_gutter(table: Table, frame: Box) -> bool:
+    """Return whether a table is a column with enough space to its left for arcs and messages."""
+    strip_width, _ = table.size
+    return not table.is_row and frame.width - strip_width >= _COMFORTABLE_GUTTER
+
+
+class TableLayout:
+    """Places one of a board's tables in the frame of a sheet."""
+
+    def __init__(self, sheet: Sheet, board: Board, table: Table) -> None:
+        self._sheet = sheet
+        self._board = board
+        self._table = table
+        self._radius = board.stage.radius
+        self.has_divider = self._can_divide()
+        self._divider_height = _DIVIDER_HEIGHT if self.has_divider else 0
+
+    def _measure_spare_height(self) -> float:
+        return _measure_spare_height(self._board, self._table, self._sheet.frame)
+
+    def _can_divide(self) -> bool:
+        """Return whether the name of a partition can stand in the table, below the first group."""
+        stage = self._board.stage
+        if self._table.is_row or not stage.groups:
+            return False
+        if self._measure_spare_height() + _get_height_of_notes(self._board) < _DIVIDER_HEIGHT:
+            return False
+        first_group = stage.groups[0]
+        return stage.order[: len(first_group)] == first_group
+
+    def displaces_notes(self) -> bool:
+        """Return whether the table fits only if it takes over the line of notes below the frame."""
+        return self._measure_spare_height() < self._divider_height
+
+    def place_devices(self) -> TablePlacement:
+        """Put the headings of the table on the sheet, and return where the devices stand.
+
+        Height that the table does not need goes to a panel below it, and to messages above it.
+        """
+        left, top, width, height = self._sheet.frame
+        spare_height = self._measure_spare_height() - self._divider_height
+        panel = None
+        if spare_height >= PANEL_HEIGHT + 2 * _PILL_HEIGHT:
+            height -= PANEL_HEIGHT
+            panel = Box(left, top + height, width, PANEL_HEIGHT)
+        if self._table.is_row:
+            centers = self._place_row(Box(left, top, width, height))
+            return TablePlacement(centers, radii={}, panel=panel)
+        if spare_height >= _PILL_HEIGHT:
+            top += _PILL_HEIGHT
+            height -= _PILL_HEIGHT
+        return self._place_column(Box(left, top, width, height))._replace(panel=panel)
+
+    def _place_row(self, area: Box) -> list[Point]:
+        """Put the names of the marks into an area, and return the centers of a row of devices."""
+        legend = self._table.legend
+        strip_width, strip_height = self._table.size
+        device_count = len(self._table.strips)
+        left = area.x + (area.width - legend.width - device_count * strip_width) / 2
+        max_depth = area.height - strip_height - self._radius - _DISC_TO_STRIP
+        y = area.y + min(_ROW_POSITION * area.height, max_depth)
+        self._sheet.put(legend, left, y + self._radius + _DISC_TO_STRIP)
+        ranks = [self._board.stage.order.index(device) for device in range(device_count)]
+        return [Point(left + legend.width + (rank + 0.5) * strip_width, y) for rank in ranks]
+
+    def _place_column(self, area: Box) -> TablePlacement:
+        """Put the headings into an area, and return the positions for a column of devices."""
+        table = self._table
+        strip_width, _ = table.size
+        device_count = len(table.strips)
+        max_pitch = (area.height - LINE_HEIGHT - self._divider_height) / device_count
+        pitch = min(table.pitch + _MAX_EXTRA_PITCH, max_pitch)
+        table_height = LINE_HEIGHT + self._divider_height + device_count * pitch
+        left = area.x + min(area.width - strip_width, _MAX_GUTTER)
+        top = area.y + (area.height - table_height) / 2
+        if table.band:
+            self._sheet.back.append(Piece([draw_conflict_band(table, left, top, table_height)]))
+        self._sheet.put(table.legend, left, top)
+
+        stage = self._board.stage
+        centers_by_device = {}
+        divider = None
+        y = top + LINE_HEIGHT
+        for rank, device in enumerate(stage.order):
+            if self.has_divider and rank == len(stage.groups[0]):
+                divider = Point(self._find_divider_start(area, left), y + _DIVIDER_HEIGHT / 2)
+                y += _DIVIDER_HEIGHT
+            centers_by_device[device] = Point(left - self._radius - _DISC_TO_COLUMN, y + pitch / 2)
+            y += pitch
+        centers = [centers_by_device[device] for device in range(device_count)]
+        radius = min(self._radius, max(table.radius, pitch / 2 - DISC_RIM - _DISC_CLEARANCE))
+        return TablePlacement(centers, radii=dict.fromkeys(stage.order, radius), divider=divider)
+
+    def _find_divider_start(self, area: Box, table_left: float) -> float:
+        """Return the x of a partition's name: the table's edge, or less if it would stick out."""
+        name = self._board.partition
+        assert name is not None
+        max_x = area.x + area.width - name.width - HEAL_BUTTON.width - _DIVIDER_PADDING
+        return min(table_left, max_x)
+
+    def put_strips(self, centers: Sequence[Point]) -> None:
+        """Put the marks of each device below its disc in a row, or beside its disc in a column."""
+        width, height = self._table.size
+        distance = self._radius + _DISC_TO_STRIP
+        for device, (center, strip) in enumerate(zip(centers, self._table.strips, strict=True)):
+            if self._table.is_row:
+                box = Box(center.x - width / 2, center.y + distance, width, height)
+            else:
+                box = Box(
+                    center.x + distance + _COLUMN_INDENT, center.y - height / 2, width, height
+                )
+            for spot in strip:
+                corner = Point(box.x + spot.x, box.y + spot.y)
+                self._sheet.front.append(Piece(spot.tile.shapes, corner, owner=device))
+            self._sheet.taken.append(box)
