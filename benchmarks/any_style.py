@@ -27,7 +27,9 @@ from benchmarks.mutation import changes, dependents, sample
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
-from emulators.grading.suites import Case, lectures, suite
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
 from emulators.options.values import ensure_list
 
 HALVES = ROOT / "benchmarks" / "data" / "fresh_readers"
@@ -48,7 +50,7 @@ def planted(lecture: int, solution: Path, options: argparse.Namespace) -> Iterat
     for file in sorted(solution.with_name(f"lecture{lecture}").glob("*.toml")):
         text = edited(solution, file)
         task = read_toml(file, "mistake")["task"]
-        yield Program(file.stem, text, _of_task(suite(lecture), task))
+        yield Program(file.stem, text, _of_task(load_cases(lecture), task))
 
 
 def edited(solution: Path, file: Path) -> str:
@@ -84,7 +86,7 @@ def task_number(task: str) -> str:
 
 def mechanical(lecture: int, solution: Path, options: argparse.Namespace) -> Iterator[Program]:
     """Return a sample of the mechanical changes of a solution, outside the template's lines."""
-    source, cases = read_text(solution, "solution"), worth_points(suite(lecture))
+    source, cases = read_text(solution, "solution"), worth_points(load_cases(lecture))
     given = {*read_text(current_course().template_path(lecture), "template").splitlines()}
     algorithms = dependents(source, {case.algorithm for case in cases})
     own = [
@@ -99,7 +101,7 @@ def mechanical(lecture: int, solution: Path, options: argparse.Namespace) -> Ite
 
 def right(lecture: int, solution: Path, options: argparse.Namespace) -> Iterator[Program]:
     """Return a solution once for each set of seeds."""
-    text, cases = read_text(solution, "solution"), worth_points(suite(lecture))
+    text, cases = read_text(solution, "solution"), worth_points(load_cases(lecture))
     for first in range(1, options.sets * _SEEDS_APART, _SEEDS_APART):
         yield Program(f"seeds-from-{first}", text, [case.name for case in cases], first)
 
@@ -153,7 +155,7 @@ def main(arguments: Sequence[str] = ()) -> None:
     options = _options(arguments)
     files = {
         lecture: options.folder / current_course().solution_path(lecture).name
-        for lecture in options.lecture or lectures()
+        for lecture in options.lecture or list_lectures_with_suites()
     }
     for kind in [options.kind] if options.kind else KINDS:
         heads = ("passes", "FAILS") if kind == "right" else FATES

@@ -13,9 +13,10 @@ from pathlib import Path
 from benchmarks.measuring import ROOT, report
 from emulators.course import Algorithm
 from emulators.course.catalog import current_course
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import prepare_data
 from emulators.grading.submission import Submission
-from emulators.grading.suites import lectures, suite
 from emulators.runs.config import RunConfig
 from emulators.runs.unsuitable_runs import describe_role_only
 from emulators.stress.model import models_of
@@ -31,15 +32,15 @@ def right_solutions(lecture: int, others: bool = False) -> Iterator[RunConfig]:
     `others` are the remaining algorithms that the lecture declares or grades, of the reference.
     """
     reference = current_course().solution_path(lecture)
-    tasks = dict.fromkeys(case.algorithm for case in suite(lecture) if not case.given)
+    tasks = dict.fromkeys(case.algorithm for case in load_cases(lecture) if not case.given)
     files = [reference, *sorted(STRANGERS.rglob(reference.name))]
     if others:
         declared = current_course().lecture(lecture).algorithms
-        names = [*(case.algorithm for case in suite(lecture)), *declared]
+        names = [*(case.algorithm for case in load_cases(lecture)), *declared]
         runnable = (name for name in names if not declared.get(name, Algorithm()).only_extended)
         tasks, files = dict.fromkeys(name for name in runnable if name not in tasks), [reference]
     for file in files:
-        missing = Submission(lecture, file.parent).missing(tasks)
+        missing = Submission(lecture, file.parent).list_missing_algorithms(tasks)
         for name in tasks:
             config = RunConfig(lecture, name, exercises=file.parent)
             if name not in missing and config.promises and not describe_role_only(config):
@@ -74,7 +75,7 @@ def main(arguments: Sequence[str] = ()) -> None:
     parser.add_argument("--others", action="store_true")
     options = parser.parse_args(arguments)
     rows = []
-    for lecture in options.lecture or lectures():
+    for lecture in options.lecture or list_lectures_with_suites():
         prepare_data(lecture)
         rows += [
             _row(config, options.runs, options.seed)

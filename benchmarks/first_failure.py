@@ -14,9 +14,10 @@ from typing import Any
 from emulators.base.files import temporary_folder
 from emulators.course.catalog import current_course
 from emulators.grading.batch.sandbox import Limits
-from emulators.grading.grader import Judging, judged
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
 from emulators.grading.submission import Submission
-from emulators.grading.suites import suite
+from emulators.grading.verdicts.single_case import grade_case
 
 LIMITS = Limits(cpu=90, wall=900)
 OVER_LIMIT = "over a limit"
@@ -83,13 +84,13 @@ def _grade(
 ) -> None:
     """Report before each case what holds if the process ends in it, and at last the result."""
     LIMITS.begin()
-    judging = Judging(suite(lecture), Submission(lecture, folder, first=first, evidence=False))
+    judging = Grader(load_cases(lecture), Submission(lecture, folder, first=first, evidence=False))
     passed: dict[str, float] = {}
     for name in names:
         sender.send(Trial(name, OVER_LIMIT, passed, LIMITS.cpu))
         began = time.process_time()
-        verdict = judged(judging.cases[name], judging.submission)
-        if not verdict.earns:
+        verdict = grade_case(judging.cases[name], judging.submission)
+        if not verdict.has_full_points:
             sender.send(Trial(name, str(verdict.outcome), passed, time.process_time()))
             return
         passed[name] = time.process_time() - began

@@ -20,7 +20,7 @@ from benchmarks.measuring import ROOT, Candidate, in_process, rates, report, tab
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading.batch.isolated_process import Job, judged
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.suites import lectures
+from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.processes.child_process import available_cores
 
 SOLUTIONS = ROOT / "tests" / "solutions"
@@ -36,11 +36,11 @@ def suite_seconds(lecture: int) -> tuple[float, int]:
 
 def judge_here(lecture: int) -> int:
     """Judge the reference solution in this process; return the number of cases."""
-    from emulators.grading.grader import Judging
+    from emulators.grading.cases.suites import load_cases
+    from emulators.grading.grader import Grader
     from emulators.grading.submission import Submission
-    from emulators.grading.suites import suite
 
-    return len(list(Judging(suite(lecture), Submission(lecture, SOLUTIONS)).verdicts()))
+    return len(list(Grader(load_cases(lecture), Submission(lecture, SOLUTIONS)).grade_all()))
 
 
 def jobs(count: int, lecture: int = 1, seeds: int | None = 2) -> list[Job]:
@@ -76,7 +76,7 @@ def two_workers() -> Iterator[str]:
 def measure_suites() -> None:
     """Measure the suite of each lecture, and print."""
     rows = []
-    for lecture in lectures():
+    for lecture in list_lectures_with_suites():
         seconds, cases = suite_seconds(lecture)
         title = f"{lecture}: {BUILTIN_COURSE[lecture].title}"
         rows.append([title, str(cases), f"{seconds:.1f} s", f"{BAR:g} s"])

@@ -32,9 +32,11 @@ from emulators.base.errors import UsageError
 from emulators.base.files import write_atomically
 from emulators.base.input_limits import read_text, read_toml
 from emulators.course.catalog import current_course
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import prepare_data
 from emulators.grading.outcome import Outcome
-from emulators.grading.suites import Case, lectures, suite
 
 LABELS = ROOT / "benchmarks" / "data" / "survivors"
 FATES = ("caught", "harmless", "harmful", "unread")
@@ -71,7 +73,7 @@ class Reference:
 
     def __init__(self, lecture: int) -> None:
         self.lecture = lecture
-        self._cases = worth_points(suite(lecture))
+        self._cases = worth_points(load_cases(lecture))
         self._source = read_text(current_course().solution_path(lecture), "solution")
         self._dependents = dependents(self._source, {case.algorithm for case in self._cases})
         self._experience = Experience(lecture)
@@ -200,7 +202,11 @@ def main(arguments: Sequence[str] = ()) -> None:
         text = Reference(options.lecture).mutant(name).text
         print(write_submission(options.lecture, text, Path(folder)))
         return
-    solved = [number for number in lectures() if current_course().solution_path(number).is_file()]
+    solved = [
+        number
+        for number in list_lectures_with_suites()
+        if current_course().solution_path(number).is_file()
+    ]
     rows = []
     for reference in map(Reference, solved if options.lecture is None else [options.lecture]):
         if options.only:

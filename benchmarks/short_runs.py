@@ -25,10 +25,11 @@ from typing import NamedTuple
 from benchmarks.measuring import report
 from benchmarks.wrong_programs import program_of
 from emulators.events.recording_reader import Recorded
-from emulators.grading.grader import judged
-from emulators.grading.mutants import Mutant, mutants
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.mutants import Mutant, load_mutants
 from emulators.grading.submission import Submission
-from emulators.grading.suites import lectures, suite
+from emulators.grading.verdicts.single_case import grade_case
 
 BAR = 40
 EACH = 3
@@ -45,9 +46,9 @@ class Shown(NamedTuple):
 
 def shown_for(mutant: Mutant, folder: Path, is_listed: bool) -> Shown | None:
     """Test a mutant that is in a folder; return None if its report has no recording."""
-    (case,) = (case for case in suite(mutant.lecture) if case.name == mutant.caught_by[0])
+    (case,) = (case for case in load_cases(mutant.lecture) if case.name == mutant.caught_by[0])
     began = time.process_time()
-    verdict = judged(
+    verdict = grade_case(
         case, Submission(mutant.lecture, folder, out=folder, pages=False, traces=False)
     )
     seconds = time.process_time() - began
@@ -65,7 +66,7 @@ def shown_for(mutant: Mutant, folder: Path, is_listed: bool) -> Shown | None:
 
 def drawn(lecture: int, solutions: Path | None, each: int, seed: int) -> list[Mutant]:
     """Return so many mutants of a lecture, or all that it has."""
-    pool = list(mutants(lecture, solutions))
+    pool = list(load_mutants(lecture, solutions))
     random.Random(f"{seed} {lecture}").shuffle(pool)
     return pool[:each]
 
@@ -95,7 +96,7 @@ def main(
     """Measure and print."""
     runs = []
     with TemporaryDirectory() as scratch:
-        for lecture in numbers or lectures():
+        for lecture in numbers or list_lectures_with_suites():
             for mutant in drawn(lecture, solutions, each, seed):
                 program = program_of(mutant, Path(scratch), solutions)
                 if run := shown_for(mutant, program.folder, is_listed):

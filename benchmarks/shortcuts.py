@@ -25,10 +25,12 @@ from benchmarks.first_failure import write_submission
 from benchmarks.measuring import ROOT, report
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import read_toml
-from emulators.grading.grader import Judging, prepare_data
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, lectures, suite
 
 DATA = ROOT / "benchmarks" / "data" / "shortcuts"
 FAIR_SHARES = {"shortcut": (0, 0.5), "variant": (0.75, 1), "right": (1, 1)}
@@ -67,12 +69,12 @@ class Program:
 def grade(program: Program) -> tuple[float, float]:
     """Return the points that a program earns, and the points that it could earn."""
     prepare_data(program.lecture)
-    cases = suite(program.lecture)
+    cases = load_cases(program.lecture)
     with temporary_folder("program-") as folder:
         write_submission(program.lecture, program.text, folder)
         submission = Submission(program.lecture, folder, evidence=False, until_failure=True)
-        judging = Judging(cases, submission)
-        verdicts = [judging.verdict(case) for case in program.cases(cases)]
+        judging = Grader(cases, submission)
+        verdicts = [judging.grade(case) for case in program.cases(cases)]
     if program.kind != "shortcut":
         undone = Outcome.NOT_YET_IMPLEMENTED
         verdicts = [verdict for verdict in verdicts if verdict.outcome is not undone] or verdicts
@@ -99,7 +101,7 @@ def main(arguments: Sequence[str] = ()) -> None:
     kinds = options.kind or list(FAIR_SHARES)
     programs = [
         Program.read(lecture, file)
-        for lecture in options.lecture or lectures()
+        for lecture in options.lecture or list_lectures_with_suites()
         for file in sorted((DATA / options.half / f"lecture{lecture}").glob("*.toml"))
     ]
     programs = [program for program in programs if program.kind in kinds]

@@ -16,7 +16,7 @@ from PyQt6.QtTest import QTest
 from benchmarks.measuring import ROOT, report
 from emulators.base.files import temporary_folder
 from emulators.course.catalog import current_course
-from emulators.grading.mutants import mutants
+from emulators.grading.mutants import load_mutants
 from emulators.window.app import application, destroy_windows
 from emulators.window.start.start_window import StartWindow
 from emulators.window.start.student_work import names_of
@@ -77,7 +77,7 @@ def first_verdict(window: StartWindow, until: Callable[[], object] = lambda: Tru
 def rows(window: StartWindow, lecture: int, folder: Path) -> Iterator[list[str]]:
     """Return the figures of a right solution in its first and its slowest task, and a wrong one."""
     solution = current_course().solution_path(lecture)
-    mutant = next(known for known in mutants(lecture) if known.name == WRONG[lecture])
+    mutant = next(known for known in load_mutants(lecture) if known.name == WRONG[lecture])
     folder.mkdir()
     (folder / solution.name).write_bytes(solution.read_bytes())
     window.set_file(folder / solution.name)

@@ -19,8 +19,9 @@ from typing import NamedTuple
 
 from benchmarks.changed_lines import changed_lines
 from emulators.course.catalog import current_course
-from emulators.grading.mutants import Mutant, mutants
-from emulators.grading.suites import lectures, suite
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.mutants import Mutant, load_mutants
 
 
 class Program(NamedTuple):
@@ -58,9 +59,9 @@ def program_of(mutant: Mutant, scratch: Path, solutions: Path | None = None) -> 
     course = current_course()
     template = course.template_path(mutant.lecture)
     solution = solutions / template.name if solutions else course.solution_path(mutant.lecture)
-    original = solution if mutant.edited == "solution" else template
+    original = solution if mutant.edited_file == "solution" else template
     right = wrong = original.read_text(encoding="utf-8")
-    for old, new in mutant.replaced:
+    for old, new in mutant.replacements:
         if wrong.count(old) != 1:
             raise SystemExit(f"mutant {mutant}: {old!r} is found {wrong.count(old)} times")
         wrong = wrong.replace(old, new)
@@ -69,7 +70,9 @@ def program_of(mutant: Mutant, scratch: Path, solutions: Path | None = None) -> 
     (folder / template.name).write_text(wrong, encoding="utf-8")
 
     lines = sorted(changed_lines(right, wrong))
-    algorithms = {case.algorithm for case in suite(mutant.lecture) if case.name in mutant.caught_by}
+    algorithms = {
+        case.algorithm for case in load_cases(mutant.lecture) if case.name in mutant.caught_by
+    }
     arguments = [word for name in sorted(algorithms) for word in ("--algorithm", name)]
     return Program(str(mutant), "mutant", mutant.lecture, folder, arguments, lines)
 
@@ -88,7 +91,11 @@ def make_parser(benchmark: str, description: str | None) -> argparse.ArgumentPar
         "--solutions", type=Path, metavar="DIR", help="the mutants of these solutions instead"
     )
     parser.add_argument(
-        "--lecture", type=int, choices=lectures(), metavar="N", help="only this lecture"
+        "--lecture",
+        type=int,
+        choices=list_lectures_with_suites(),
+        metavar="N",
+        help="only this lecture",
     )
     parser.add_argument("--only", metavar="NAME,NAME", help="only these programs")
     parser.add_argument("--sample", type=int, default=30, help="how many mutants (30)")
@@ -113,8 +120,8 @@ def choose_programs(options: argparse.Namespace, scratch: Path) -> list[Program]
             if options.lecture in (None, program.lecture) and (not names or program.name in names)
         ]
     # The mistake of a mutant of the template lies in provided code, which students don't edit.
-    candidates = mutants(options.lecture, options.solutions)
-    pool = [mutant for mutant in candidates if mutant.edited == "solution"]
+    candidates = load_mutants(options.lecture, options.solutions)
+    pool = [mutant for mutant in candidates if mutant.edited_file == "solution"]
     if names:
         chosen = [mutant for mutant in pool if str(mutant) in names]
     else:

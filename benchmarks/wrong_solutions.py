@@ -21,10 +21,11 @@ from typing import NamedTuple
 
 from benchmarks.measuring import Measured, in_process, report
 from emulators.course.catalog import current_course
-from emulators.grading.grader import Judging
-from emulators.grading.mutants import SOLUTIONS, mutants
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
+from emulators.grading.mutants import SOLUTIONS, load_mutants
 from emulators.grading.submission import Submission
-from emulators.grading.suites import lectures, suite
 
 BAR = 2.0
 SLIPS = {
@@ -67,8 +68,8 @@ def grade_here(lecture: int, folder: Path, algorithms: Sequence[str]) -> None:
     """Grade some algorithms, or all, in this process; print a line for each case."""
     with TemporaryDirectory() as out:
         submission = Submission(lecture, folder, out=Path(out))
-        named = submission.named({name: name for name in algorithms})
-        for verdict in Judging(suite(lecture), named).verdicts():
+        named = submission.with_class_names({name: name for name in algorithms})
+        for verdict in Grader(load_cases(lecture), named).grade_all():
             told = verdict.case.name, str(verdict.outcome), verdict.happened, verdict.looked_at
             print(json.dumps([*told, round(verdict.seconds, 2)]))
 
@@ -81,8 +82,8 @@ def graded(lecture: int, folder: Path, algorithms: tuple[str, ...] = ()) -> Meas
 
 def of_mutants(lecture: int, by_algorithm: bool = False) -> Iterator[Cost]:
     """Grade the mutants of a lecture."""
-    cases = suite(lecture)
-    for mutant in mutants(lecture):
+    cases = load_cases(lecture)
+    for mutant in load_mutants(lecture):
         about = {case.algorithm for case in cases if by_algorithm and case.name in mutant.caught_by}
         asked = () if about == {case.algorithm for case in cases} else tuple(sorted(about))
         with TemporaryDirectory() as folder:
@@ -117,7 +118,7 @@ def row(lecture: int, costs: Iterable[Cost]) -> list[str]:
 
 def main(numbers: Sequence[int] = (), by_algorithm: bool = False) -> None:
     """Measure and print."""
-    numbers = numbers or lectures()
+    numbers = numbers or list_lectures_with_suites()
     heads = ["lecture", f"above {BAR:g}", "the worst", "it takes", "right", "ratio", "most memory"]
     rows = [row(number, of_mutants(number, by_algorithm)) for number in numbers]
     report("Grading the mutants", heads, rows)

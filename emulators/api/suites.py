@@ -13,8 +13,10 @@ from emulators.api.lazy_exports import lazy_exports
 if TYPE_CHECKING:
     from emulators.api.namespaces import byzantine
     from emulators.explore.fault_model import Faults
-    from emulators.grading.background_work import WorkBeside
-    from emulators.grading.graded_run import Answer, GradedRun, Judgement, result_in
+    from emulators.grading.cases.case import case
+    from emulators.grading.execution.background_work import WorkBeside
+    from emulators.grading.execution.graded_run import Answer, GradedRun, Judgement, result_in
+    from emulators.grading.execution.run_execution import graded_run
     from emulators.grading.outcome import (
         CouldNotRun,
         Failed,
@@ -22,11 +24,9 @@ if TYPE_CHECKING:
         NotPassed,
         NotYetImplemented,
     )
-    from emulators.grading.run_execution import graded_run
-    from emulators.grading.runs import Runs
+    from emulators.grading.series.runs import Runs
     from emulators.grading.stories.stage import Stage
     from emulators.grading.submission import Submission
-    from emulators.grading.suites import case
     from emulators.pytest_entry import register
     from emulators.requests import uses_request
     from emulators.scenarios.schedule_options import Bounds

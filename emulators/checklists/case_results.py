@@ -7,25 +7,25 @@ from collections.abc import Sequence
 from emulators.base.source_locations import SourceLocation, is_library_file
 from emulators.checklists.results import CaseResult, Place
 from emulators.checklists.wording import sentence, sentences
-from emulators.grading.grader import Judging
+from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.verdict import Verdict
 
 OF_COURSE = "This is a bug in the course, not in your program. Tell your instructor."
 _OF_FRAMEWORK = "This is a bug in the framework, not in your program. Tell your instructor."
 _FAULTS = {Outcome.SUITE_ERROR: OF_COURSE, Outcome.FRAMEWORK_ERROR: _OF_FRAMEWORK}
 
 
-def result_of(verdict: Verdict, judging: Judging) -> CaseResult:
+def result_of(verdict: Verdict, judging: Grader) -> CaseResult:
     """Return the result that a verdict is, as yet without a run. Its notes end the hint."""
     result = _result_without_notes(verdict, judging)
     result.hint = " ".join([result.hint, *map(sentence, verdict.notes)]).strip()
     return result
 
 
-def _result_without_notes(verdict: Verdict, judging: Judging) -> CaseResult:
+def _result_without_notes(verdict: Verdict, judging: Grader) -> CaseResult:
     happened = sentence(verdict.gist or verdict.happened)
-    if verdict.earns:
+    if verdict.has_full_points:
         return CaseResult("passed", verdict.points, happened, looked_at=verdict.looked_at)
     if verdict.blocker:
         cause = judging.cases[verdict.blocker].sentence
@@ -36,7 +36,7 @@ def _result_without_notes(verdict: Verdict, judging: Judging) -> CaseResult:
         return CaseResult("blocked", verdict.points, happened, blocker=verdict.blocker)
     place = _place_of(verdict.place)
     if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
-        hint = _how_to_go_on(verdict, judging.submission.others)
+        hint = _how_to_go_on(verdict, judging.submission.ungraded_classes)
         return CaseResult("to do", happened=happened, hint=hint, place=place)
     hint = _FAULTS.get(verdict.outcome) or sentences(verdict.hint)
     if verdict.outcome is not Outcome.FAILED:

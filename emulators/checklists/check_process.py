@@ -27,17 +27,18 @@ from emulators.checklists.job import Concluded, Explanation, Job, PassedAhead
 from emulators.checklists.results import CaseResult, Verdict
 from emulators.checklists.verdicts import Ending, verdict_from
 from emulators.checklists.wording import sentence
-from emulators.grading.evidence import described, evidence
-from emulators.grading.graded_run import GradedRun
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.execution.graded_run import GradedRun
+from emulators.grading.failures.evidence import build_evidence, describe_run
 from emulators.grading.grader import prepare_data
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, suite
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT, describe_stuck_code, on_stuck_code
 from emulators.simulation.memory import load_psutil
 
 _LAZY = (
-    "emulators.grading.schedules",
+    "emulators.grading.series.schedules",
     "emulators.explanation.queries",
     "emulators.events.differences",
     "emulators.events.value_layout",
@@ -62,7 +63,7 @@ def main() -> int:
             check(job, **job.begin(shows_progress=False).options)
             break
         with contextlib.suppress(Exception):  # the check says what is wrong
-            suite(int(line))
+            load_cases(int(line))
             prepare_data(int(line))
         gc.freeze()
     return 0
@@ -100,8 +101,8 @@ class _Unrecorded(Evidence):
 
 
 def _unrecorded(run: GradedRun, context: str) -> Evidence:
-    record = partial(evidence, run, context, page=False)
-    return _Unrecorded(f"{described(run.config)}; {context}", record=record)
+    record = partial(build_evidence, run, context, page=False)
+    return _Unrecorded(f"{describe_run(run.config)}; {context}", record=record)
 
 
 class _Checklist(Checklist):
@@ -109,7 +110,7 @@ class _Checklist(Checklist):
 
     def __init__(self, job: Job, lecture: int, program: Path) -> None:
         self._job = job
-        super().__init__(Submission(lecture, program, evidence_of=_unrecorded))
+        super().__init__(Submission(lecture, program, evidence_builder=_unrecorded))
 
     def work(self, cases: list[str], others: list[str]) -> None:
         """Check some cases, and if all pass, the others; none if the program does not load."""

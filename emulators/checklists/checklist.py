@@ -14,11 +14,12 @@ from emulators.checklists.results import CaseNews, CaseResult, Located, Place, V
 from emulators.checklists.verdicts import refusal
 from emulators.course.catalog import current_course
 from emulators.grading import outcome as graded
-from emulators.grading.grader import Judging, prepare_data
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, suite
-from emulators.grading.verdict import Verdict as CaseVerdict
+from emulators.grading.verdicts.verdict import Verdict as CaseVerdict
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
@@ -50,9 +51,9 @@ class Checklist:
     """
 
     def __init__(self, submission: Submission) -> None:
-        self.cases = {case.name: case for case in suite(submission.lecture)}
+        self.cases = {case.name: case for case in load_cases(submission.lecture)}
         prepare_data(submission.lecture)
-        self._judging = Judging(self.cases.values(), replace(submission, traces=False), full=False)
+        self._judging = Grader(self.cases.values(), replace(submission, traces=False), full=False)
         self.load_error = _load_error(submission.lecture, submission.folder)
         self._failed: dict[str, CaseResult] = {}
 
@@ -98,7 +99,7 @@ class Checklist:
         if judging.is_tested(case) or self.load_error or not self._has_to_wait(case):
             return
         tell(CaseNews(case.name))
-        verdict = judging.ahead(case)
+        verdict = judging.grade_ahead(case)
         if verdict.outcome in (graded.Outcome.FAILED, graded.Outcome.NOT_YET_IMPLEMENTED):
             self._report(verdict, tell)
         elif verdict.outcome is graded.Outcome.PASSED:
@@ -113,11 +114,13 @@ class Checklist:
 
     def _has_to_wait(self, case: Case) -> bool:
         """Return whether cases that it needs are untested, and none is known to block it."""
-        return not self._is_blocked(case) and not self._judging.known.keys() >= {*case.needs}
+        return not self._is_blocked(case) and not self._judging.known_verdicts.keys() >= {
+            *case.needs
+        }
 
     def _is_blocked(self, case: Case) -> bool:
         for name in case.needs:
-            if earlier := self._judging.known.get(name):
+            if earlier := self._judging.known_verdicts.get(name):
                 if earlier.blocks(case):
                     return True
             elif case.requires(name) and self._is_blocked(self.cases[name]):
@@ -130,16 +133,16 @@ class Checklist:
             return
         for name in case.needs:
             self._settle(self.cases[name], results, tell)
-            if self._judging.known[name].blocks(case):
+            if self._judging.known_verdicts[name].blocks(case):
                 break
         if not self._judging.is_tested(case) and not self._is_blocked(case):
             tell(CaseNews(case.name))
-        results[case.name] = self._report(self._judging.verdict(case), tell)
+        results[case.name] = self._report(self._judging.grade(case), tell)
 
     def _report(self, verdict: CaseVerdict, tell: Tell) -> CaseResult:
         """Report the result of a verdict, and return it. A failure waits for no replay."""
         name, result = verdict.case.name, result_of(verdict, self._judging)
-        if self.load_error and not verdict.earns:
+        if self.load_error and not verdict.has_full_points:
             result = CaseResult("could not run", happened="The program does not load.")
         elif result.state == "failed" and verdict.evidence:
             if name not in self._failed:
@@ -151,7 +154,7 @@ class Checklist:
 
     def all_pass(self, asked: Sequence[Case]) -> Verdict:
         """Return the verdict on some cases that have all passed."""
-        submission, known = self._judging.submission, self._judging.known
+        submission, known = self._judging.submission, self._judging.known_verdicts
         text = f"All {len(asked)} cases pass." if len(asked) > 1 else "The case passes."
         verdicts = (known[case.name] for case in asked if case.name in known)
         tested = [verdict.case for verdict in verdicts if verdict.outcome is graded.Outcome.PASSED]

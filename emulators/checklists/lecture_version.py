@@ -23,7 +23,7 @@ from emulators.bootstrap.course_folders import (
 from emulators.bootstrap.version import __version__
 from emulators.course.catalog import Course, current_course
 from emulators.course.declaration import Lecture
-from emulators.grading.suites import files_beside_suites
+from emulators.grading.cases.suite_files import list_helper_files
 from emulators.inspection.imported_files import imports_of
 
 _CHUNK_SIZE = 1 << 20
@@ -49,7 +49,7 @@ def _files_of(lecture: Lecture, course: Course) -> Iterator[Path]:
     """Yield the files that a check may read without importing them."""
     yield Path(course.folder, COURSE_SETTINGS_FILE)
     yield Path(course.locate(lecture.number, "exercises", f"{lecture.file}.py"))
-    yield from files_beside_suites()
+    yield from list_helper_files()
     yield from _files_in(Path(course.folder, "networks"))
     for home in course.roots_of(lecture.number):
         for name in list_folder(os.path.join(home, LECTURES_FOLDER)):

@@ -13,7 +13,9 @@ from emulators.checklists.wording import sentence
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.roles import algorithms_and_parts, default_algorithm
-from emulators.grading.suites import Case, left_out_of, suite
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.hidden_summary import read_hidden_cases
+from emulators.grading.cases.suites import load_cases
 from emulators.handout.site_tasks import SiteCase, SiteTask, build_lecture_tasks, get_lecture_text
 from emulators.inspection.source import cached_syntax_tree
 
@@ -82,7 +84,7 @@ def _cases(number: int) -> tuple[list[Case], str]:
     if not current_course().suite_path(number).is_file():
         return [], ""
     try:
-        cases, hidden = suite(number), left_out_of(number)
+        cases, hidden = load_cases(number), read_hidden_cases(number)
     except UsageError as error:
         return [], sentence(str(error))
     return cases, f"In this lecture, {hidden}: only your instructor can check that." * bool(

@@ -15,6 +15,7 @@ from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.commands.grade_request import ClassRequest
 from emulators.course.catalog import current_course
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.downloads.download import read_download
 from emulators.grading.gradebook.decisions import (
     Decisions,
@@ -28,7 +29,6 @@ from emulators.grading.gradebook.table import check_gradebook, is_workbook
 from emulators.grading.gradebook.written_files import WrittenFiles, copies_of
 from emulators.grading.sheets import Sheet, check_feedback, read_sheet
 from emulators.grading.sheets.filling import usual_targets
-from emulators.grading.suites import suite
 
 Value = TypeVar("Value")
 
@@ -49,7 +49,7 @@ class ClassInput:
     ) -> None:
         self._options, self._tell = options, tell
         self._questions: list[str] = []
-        self._suite = suite(options.lecture, warns=True)
+        self._suite = load_cases(options.lecture, warns=True)
         self.places = places(options.lecture, self._suite, options.gradebook, options.results)
         self.decisions_file: Path = options.decisions or self.places.decisions
         self.written = WrittenFiles(self.places.results, self.places.overview)

@@ -22,15 +22,19 @@ from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, RecordedRun, Row, Table
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import BUILTIN_COURSE, current_course, using_course
-from emulators.grading.grader import Judging, Report, prepare_data
+from emulators.grading.cases.algorithm_option import parse_algorithm_option
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suite_files import check_suite_imports
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel.judging import ParallelJudging
 from emulators.grading.reports import terminal_layout, text_and_json
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, check_imports, names_for, suite
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.signal_handlers import handle_signals, suspend_process
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 
@@ -48,7 +52,7 @@ class GradeResult(CommandResult):
         self.graded, self.note = graded, note
         self.points: float = graded.points
         """The points that the submission has earned."""
-        self.most: float = graded.most
+        self.most: float = graded.max_points
         """The maximum number of points, without the bonus."""
         self.cases: dict[str, Verdict] = {verdict.case.name: verdict for verdict in graded.verdicts}
         """The verdict of each test case, keyed by the name of the case. A verdict has an `outcome`
@@ -61,7 +65,7 @@ class GradeResult(CommandResult):
         rows = [_row(verdict, program) for verdict in graded.verdicts]
         table = Table(("Case", "Result", "Points", "What happened"), rows)
         super().__init__(
-            text_and_json.summary(graded), _tone(graded), status=graded.status, table=table
+            text_and_json.summary(graded), _tone(graded), status=graded.exit_status, table=table
         )
         self._lines = [text_and_json.line(verdict, io.StringIO()) for verdict in graded.verdicts]
         if note:
@@ -95,7 +99,7 @@ class GradeResult(CommandResult):
 class GradeListener(Listener):
     """Hears of the grading of one submission."""
 
-    def begin(self, judging: Judging, cases: Sequence[Case]) -> None:
+    def begin(self, judging: Grader, cases: Sequence[Case]) -> None:
         """Hear which cases are going to be tested in this process."""
 
     def judged(self, verdict: Verdict) -> None:
@@ -132,7 +136,7 @@ def _report_stuck_code(listener: GradeListener, place: SourceLocation) -> None:
 
 def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Report:
     number = request.lecture
-    cases, lecture = suite(number, warns=True), current_course()[number]
+    cases, lecture = load_cases(number, warns=True), current_course()[number]
     submission = Submission(
         number,
         program,
@@ -144,12 +148,14 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
     try:
         file = submission.file
         if request.algorithm:
-            submission = submission.named(_names(request, cases, submission.algorithms()))
+            submission = submission.with_class_names(
+                _names(request, cases, submission.list_classes())
+            )
     except CouldNotRun as error:
         raise UsageError(str(error)) from None
     listener.announce(f"Grading lecture {number}, {lecture.title}: {file}")
     prepare_data(number)
-    judging = Judging(cases, submission, full=request.full or submission.is_own_solution())
+    judging = Grader(cases, submission, full=request.full or submission.is_user_defined_solution())
     chosen = [case for case in cases if judging.is_asked_for(case)]
     listener.begin(judging, chosen)
     tests = ParallelJudging(judging, chosen, request.jobs)
@@ -158,7 +164,7 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
         for verdict in verdicts:
             progress.update()
             listener.judged(verdict)
-    final = tuple(map(judging.verdict, chosen))
+    final = tuple(map(judging.grade, chosen))
     report = Report(submission, final, judging.template, request.require_all, judging.note)
     if request.locate:
         from emulators.grading.locating.located_report import with_located_lines
@@ -173,8 +179,8 @@ def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> 
     from emulators.grading.downloads.paths import read
     from emulators.grading.gradebook.rows import note
 
-    cases = suite(request.lecture, warns=True)
-    check_imports(request.lecture)
+    cases = load_cases(request.lecture, warns=True)
+    check_suite_imports(request.lecture)
     entry = read(program, current_course().template_path(request.lecture).name)
     names = _names(request, cases, [])
     job = Job(
@@ -221,7 +227,7 @@ def _names(request: GradeRequest, cases: list[Case], file_has: list[str]) -> dic
     """Return which class stands for each algorithm that a request names."""
     names: dict[str, str] = {}
     for algorithm in request.algorithm:
-        names |= names_for(algorithm, cases, file_has)
+        names |= parse_algorithm_option(algorithm, cases, file_has)
     return names
 
 
@@ -230,9 +236,9 @@ def _in_words(names: Iterable[str]) -> str:
 
 
 def _tone(report: Report) -> str:
-    if report.status:
+    if report.exit_status:
         return BAD
-    is_full = all(verdict.earns or verdict.case.bonus for verdict in report.verdicts)
+    is_full = all(verdict.has_full_points or verdict.case.bonus for verdict in report.verdicts)
     return GOOD if is_full and any(verdict.points for verdict in report.verdicts) else OPEN
 
 

@@ -15,7 +15,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.course.earlier_templates import ORIGINAL, TEMPLATE_KINDS
 from emulators.course.template_detection import has_original_template
 from emulators.grading.batch.sandbox import Limits
-from emulators.grading.suites import known_suites
+from emulators.grading.cases.suite_files import describe_known_suites
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.simulation.memory import install_psutil
@@ -83,7 +83,9 @@ class _GradingOptions(Request):
     def __post_init__(self) -> None:
         super().__post_init__()
         if self.lecture == NO_LECTURE:
-            raise UsageError(f"--lecture is missing; there are suites for {known_suites()}")
+            raise UsageError(
+                f"--lecture is missing; there are suites for {describe_known_suites()}"
+            )
 
     @property
     def limits(self) -> Limits:

@@ -3,16 +3,26 @@
 A case is one sentence that must hold for a submission, and is worth some points. It is checked in
 many runs, or in all schedules up to a limit. The shortest run that violates it is the evidence.
 
-Start with `suites`, which defines cases, and `grader`, which tests them and adds up the points. A
-case asks its `submission` for `runs`, and `run_execution` performs each of them. A whole class goes
-from `downloads` through `batch` to `gradebook`, `reports` and `sheets`.
+To follow one submission from its suite to its points, read these in order:
+
+- `cases` defines test cases and loads suites.
+- `grader` decides which case is tested when, and `classes` which class is graded as what.
+- `submission` is the object that a case receives. It builds the `series` of runs and the searches
+  that the case asks for, which `stories` may direct.
+- `execution` performs each run, and `failures` chooses and describes the one that is shown.
+- `verdicts` turns the `outcome` of a case into points.
+
+`parallel` spreads the cases over several cores, `pytest_hooks` runs them under pytest, `locating`
+searches for the faulty line, and `mutants` tests the suites themselves. A whole class goes from
+`downloads` through `batch` to `gradebook`, `reports` and `sheets`, which share the types in
+`grades`.
 
 The suites of the lectures are in tests/lectures. The properties that they use are in
 emulators/properties and lectures.
 """
 
-from emulators.grading.graded_run import GradedRun, Judgement
+from emulators.grading.cases.case import case
+from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.submission import Submission
-from emulators.grading.suites import case
 
 __all__ = ["GradedRun", "Judgement", "Submission", "case"]

@@ -1,123 +1,53 @@
-"""Grader: tests a submission by all cases of a lecture, and adds up the points."""
+"""`Grader` tests a submission with the cases of a suite, in the order that their `needs` demand.
+
+Every front end grades through this class, so they all give the same points. It also decides which
+failures are mere consequences of earlier ones. `verdicts.single_case` does the actual testing.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import time
-from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
-from pathlib import Path
-from typing import TYPE_CHECKING
 
-from emulators.base.cannot_tell import CannotTell
-from emulators.base.device_names import with_names
-from emulators.base.errors import Unresponsive, location_of_error
-from emulators.base.outcomes import NOTHING_TO_CHECK
-from emulators.base.phrases import mentions_devices
-from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
-from emulators.course.earlier_templates import earlier_templates
 from emulators.course.template_detection import has_original_template
 from emulators.course.unchanged_classes import has_provided_mistake, is_unchanged_class
+from emulators.grading.cases.case import Case, FitFunction
 from emulators.grading.classes.given_classes import BriefTest, unchanged_classes
 from emulators.grading.classes.stand_ins import with_stand_ins
-from emulators.grading.error_verdicts import (
-    could_not_tell,
-    is_theirs,
-    suite_paths,
-    verdict_of_error,
-    verdict_of_pytest_call,
-)
-from emulators.grading.outcome import (
-    CouldNotRun,
-    Failed,
-    FailureKind,
-    NotAsked,
-    NothingToCheck,
-    NotPassed,
-    Outcome,
-)
-from emulators.grading.provided_changes import note_on_changes, with_misfits
-from emulators.grading.pytest_marks import pytest_outcomes
-from emulators.grading.retests import with_provided_harness, with_separate_memory
-from emulators.grading.runs import SENTENCES_OF_ANY_RUN
+from emulators.grading.outcome import NotPassed, Outcome
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, Fits, suite
-from emulators.grading.verdict import Verdict
-from emulators.runs.many_runs import optimized_for_many_runs
-from emulators.runs.shared_memory.detection import watch_shared_variables
-from emulators.simulation.watchdog import SuiteWatchdog
-from emulators.stand_ins.debuggers import skipping_debuggers
+from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
+from emulators.grading.verdicts.single_case import grade_case
+from emulators.grading.verdicts.verdict import Verdict
 
-if TYPE_CHECKING:
-    from emulators.grading.locating.findings import Findings
-
-
-@dataclass(frozen=True)
-class Report:
-    """Report on one submission: the verdicts of all cases, in the order of the suite.
-
-    `template` is the one that the file was taken to rest on, where the lecture has two. With
-    `require_all`, what is not implemented yet counts as a failure, unless it is a bonus.
-    """
-
-    submission: Submission
-    verdicts: tuple[Verdict, ...]
-    template: str = ""
-    require_all: bool = False
-    note: str = ""
-    """Which provided code the submission has changed, if any."""
-    findings: Findings | None = None
-    """The result of ``--locate``, if that was asked for."""
-
-    @property
-    def points(self) -> float:
-        """The points of the submission, with bonus points."""
-        return sum(verdict.points for verdict in self.verdicts)
-
-    @property
-    def most(self) -> float:
-        """The maximum of points without bonus."""
-        return sum(one.case.points for one in self.verdicts if not one.case.bonus)
-
-    @property
-    def most_bonus(self) -> float:
-        """The maximum of bonus points."""
-        return sum(one.case.points for one in self.verdicts if one.case.bonus)
-
-    @property
-    def counts(self) -> Counter[Outcome]:
-        """The number of cases with each outcome."""
-        return Counter(verdict.outcome for verdict in self.verdicts)
-
-    @property
-    def notes(self) -> list[str]:
-        """The notes of all verdicts, each only once."""
-        return list(dict.fromkeys(note for verdict in self.verdicts for note in verdict.notes))
-
-    @property
-    def status(self) -> int:
-        """The exit status: 1 when a case failed or could not run."""
-        return int(any(verdict.fails(self.require_all) for verdict in self.verdicts))
+_BRIEF_TEST_NOTE = "unchanged, so tested briefly"
+_STAND_IN_SEEDS = 2
+"""The number of seeds with which a class is tried in place of a missing one."""
+_CONCLUSIVE_OUTCOMES = (Outcome.PASSED, Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED)
+"""The outcomes that say something about the program, whatever the earlier cases will say."""
+_INHERITED_OUTCOMES = (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
+"""The outcomes that a case passes on to those that it blocks."""
 
 
-_BRIEFLY = "unchanged, so tested briefly"
-_UNTESTED = (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
-_ONLY_A_RULE = (
-    "The guarantees that this case checks held in all its runs, so it keeps three quarters of "
-    "its points."
-)
+def prepare_data(lecture: int) -> None:
+    """Let a lecture create the data files for its runs. If it cannot, its cases will say so."""
+    with contextlib.suppress(UsageError, OSError):
+        current_course().prepare(lecture, {})
 
 
-class Judging:
-    """Tests one submission by the cases of a suite, each case only once.
+class Grader:
+    """Grades one submission with the cases of a suite, and remembers each verdict.
 
-    `judge` makes a verdict on one case, in place of `judged`. Unless it is `full`, a case about
-    given code is tested briefly where its class is `unchanged` and no number of seeds is asked for.
-    `known` has the verdicts so far, by the names of their cases.
+    `judge` replaces `grade_case` as the function that tests one case, for example to do so in a
+    sandbox. Unless `full` is true or the submission sets a number of seeds, a provided class that
+    the student has not changed is tested only briefly.
+
+    The constructor may already run the student's code, to find out which class is which.
     """
 
     def __init__(
@@ -127,373 +57,291 @@ class Judging:
         judge: Callable[[Case, Submission], Verdict] | None = None,
         full: bool = True,
     ) -> None:
-        self._judge = judge or judged
+        self._grade_case = judge or grade_case
         self.cases = {case.name: case for case in cases}
         self.submission = submission
-        self.known: dict[str, Verdict] = {}
-        self._ahead: dict[str, Verdict] = {}
-        self.unchanged = [] if full or submission.seeds else self._find_unchanged()
-        with contextlib.suppress(NotPassed):  # each case says why the file cannot be read
-            self._find_stand_ins()
+        self.known_verdicts: dict[str, Verdict] = {}
+        """The final verdicts so far, by the names of their cases."""
+        self._early_verdicts: dict[str, Verdict] = {}
+        """The results of `grade_ahead`, which become final if the earlier cases allow it."""
+        self.unchanged_classes: list[str] = []
+        """The provided classes for which a brief test is enough."""
+        if not full and not submission.seeds:
+            self.unchanged_classes = self._find_unchanged_classes()
+        with contextlib.suppress(NotPassed):  # Each case will say why the file cannot be read.
+            self._assign_stand_ins()
 
     @property
     def template(self) -> str:
-        """The name of the template that the file rests on; empty if the lecture has only ours."""
+        """The name of the template that the file is based on. It is empty if there is no choice."""
         try:
-            return (
-                self.submission.template_name
-                if has_original_template(self.submission.lecture)
-                else ""
-            )
-        except NotPassed:
-            return ""
+            if has_original_template(self.submission.lecture):
+                return self.submission.template_name
+        except NotPassed:  # There is no file.
+            pass
+        return ""
 
     @property
     def note(self) -> str:
-        """A sentence about the provided code that the submission has changed, or an empty text."""
-        note = note_on_changes(self.submission, self.cases.values())
-        return with_misfits(note, self.known.values())
+        """A sentence about the provided code that the student has changed, or an empty string."""
+        note = describe_provided_changes(self.submission, self.cases.values())
+        return add_misfit_note(note, self.known_verdicts.values())
 
-    def _find_unchanged(self) -> list[str]:
-        """Return the given classes that are unchanged. That loads the file, so it is a case."""
-        given = [case for case in self.cases.values() if case.given and self.is_asked_for(case)]
-        names = dict.fromkeys(case.algorithm for case in given)
-        found: list[str] = []
+    # -- grading
 
-        def compare(submission: Submission) -> None:
-            found[:] = unchanged_classes(submission, names)
+    def grade_all(self) -> Iterator[Verdict]:
+        """Yield the verdict on each case that `is_asked_for`, in the order of the suite."""
+        for case in self.cases.values():
+            if self.is_asked_for(case):
+                yield self.grade(case)
 
-        for case in given[:1]:
-            self._judge(replace(case, name="", judge=compare), self.submission)
-        return found
-
-    def _find_stand_ins(self) -> None:
-        cases = list(self.cases.values())
-        fitting = [(case, case.fits) for case in cases if case.fits is not None]
-        trial = (lambda name, kind: 0.0) if fitting or self.submission.names else self._share
-        self.submission = with_stand_ins(self.submission, cases, trial)
-        for case, fits in fitting:
-            published = dict.fromkeys(case.algorithm for case in cases)
-            tried = partial(self._tried, case, fits)
-            self.submission = self.submission.with_best_fits(published, tried)
-
-    def _share(self, published: str, kind: str) -> float:
-        """Return the share of an algorithm's points that a class earns in a few runs.
-
-        A class that fails the first and simplest case is not tried further.
-        """
-        trial = replace(self.submission, found=((published, kind),), seeds=2, in_turns=True)
-        trial = replace(trial, evidence=False, out=None, until_failure=True)
-        cases = [case for case in self.cases.values() if case.algorithm == published]
-        cases = [case for case in cases if case.points]
-        lost: set[str] = set()
-        earned = 0.0
-        for case in cases:
-            points = 0 if lost.intersection(case.needs) else self._judge(case, trial).points
-            if not points:
-                if case is cases[0]:
-                    return 0
-                lost.add(case.name)
-            earned += points
-        return earned and earned / sum(case.points for case in cases)
-
-    def _tried(self, case: Case, fits: Fits, name: str) -> dict[str, int]:
-        """Return what `fits` says of a class. It runs student code, so it is judged as a case."""
-        marks: dict[str, int] = {}
-        trial = replace(case, algorithm=name, judge=lambda own: marks.update(fits(own)))
-        lecture, folder = self.submission.lecture, self.submission.folder
-        rests_on = self.submission.rests_on
-        self._judge(trial, Submission(lecture, folder, evidence=False, rests_on=rests_on))
-        return marks
-
-    def verdicts(self) -> Iterator[Verdict]:
-        """Return the verdicts of all cases, in the order of the suite.
-
-        Where the submission uses names of its own, only cases about these are asked for; and what
-        was given and is not in the file any more is nobody's mistake.
-        """
-        return map(self.verdict, filter(self.is_asked_for, self.cases.values()))
-
-    def is_asked_for(self, case: Case) -> bool:
-        """Return whether a case belongs to the algorithms that shall be graded."""
-        names = dict(self.submission.names)
-        if names:
-            return case.algorithm in names
-        return not case.given or self._is_theirs(case.algorithm)
-
-    def _is_theirs(self, algorithm: str) -> bool:
-        """Return whether the submission has changed a given class, and may be blamed for it."""
-        try:
-            file, there = self.submission.file, self.submission.has(algorithm)
-            return there and not (
-                is_unchanged_class(file, algorithm) or has_provided_mistake(file, algorithm)
-            )
-        except NotPassed:
-            return True  # the verdict says why it is not known
-
-    def first_step(self, case: Case) -> Case:
-        """Return the case that has to be tested next on the way to a verdict on `case`."""
-        for name in case.needs:
-            if name not in self.known:
-                return self.first_step(self.cases[name])
-            if self.known[name].blocks(case):
-                break
-        return case
-
-    def verdict(self, case: Case) -> Verdict:
-        """Return the verdict on a case, after testing the cases that it depends on."""
-        if case.name not in self.known:
-            while (earlier := self.first_step(case)) is not case:
-                self.verdict(earlier)
-            began = time.perf_counter()
+    def grade(self, case: Case) -> Verdict:
+        """Return the verdict on a case, after grading the cases that it builds on."""
+        if case.name not in self.known_verdicts:
+            while (predecessor := self.find_next_case(case)) is not case:
+                self.grade(predecessor)
+            start_time = time.perf_counter()
             verdict = self._decide(case)
-            seconds = time.perf_counter() - began
-            self.known[case.name] = replace(verdict, seconds=seconds)
-        return self.known[case.name]
+            seconds = time.perf_counter() - start_time
+            self.known_verdicts[case.name] = replace(verdict, seconds=seconds)
+        return self.known_verdicts[case.name]
+
+    def grade_ahead(self, case: Case) -> Verdict:
+        """Test a case before those that it builds on, and return a provisional verdict.
+
+        If they pass, `grade` reuses that verdict. A case that could not run is tested again.
+        """
+        verdict = self._test(case)
+        if verdict.outcome in _CONCLUSIVE_OUTCOMES:
+            self._early_verdicts[case.name] = verdict
+        return verdict
 
     def is_tested(self, case: Case) -> bool:
-        """Return whether a case needs no more test: its verdict is known, or kept from `ahead`."""
-        return case.name in self.known or case.name in self._ahead
+        """Return whether a case has a final verdict, or a provisional one from `grade_ahead`."""
+        return case.name in self.known_verdicts or case.name in self._early_verdicts
 
-    def ahead(self, case: Case) -> Verdict:
-        """Test a case before those that it needs, and keep what that says of the program.
+    def is_asked_for(self, case: Case) -> bool:
+        """Return whether a case belongs in the report.
 
-        If they pass, it will be its `verdict`. One that could not run is tested again after them.
+        If the user has named algorithms, only the cases about these do. Otherwise all do, except
+        for those about a provided class for which the student is not responsible.
         """
-        verdict = self._tested(case)
-        if verdict.outcome in (Outcome.PASSED, Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED):
-            self._ahead[case.name] = verdict
-        return verdict
+        named_algorithms = dict(self.submission.names)
+        if named_algorithms:
+            return case.algorithm in named_algorithms
+        return not case.given or self._is_student_responsible(case.algorithm)
 
-    def _tested(self, case: Case) -> Verdict:
-        """Test a case. Whatever does not pass a brief test gets the verdict of a full one."""
-        if case.name in self._ahead:
-            return self._ahead[case.name]
-        if case.given and case.algorithm in self.unchanged:
-            verdict = self._judge(case, BriefTest.of(self.submission, self.unchanged))
-            if verdict.outcome is Outcome.PASSED:
-                return replace(verdict, looked_at=f"{_BRIEFLY}: {verdict.looked_at}".strip(": "))
-        return self._judge(case, self.submission)
+    def find_next_case(self, case: Case) -> Case:
+        """Return the case that has to be graded next on the way to `case`, or `case` itself."""
+        for name in case.needs:
+            if name not in self.known_verdicts:
+                return self.find_next_case(self.cases[name])
+            if self.known_verdicts[name].blocks(case):
+                break  # The other predecessors no longer matter.
+        return case
+
+    def list_earlier_verdicts(self, case: Case) -> list[Verdict]:
+        """Return the known verdicts on all cases that a case builds on, directly or not."""
+        predecessors = set(case.needs)
+        # A case builds only on earlier ones, so a single pass backward finds them all.
+        for other in reversed(self.cases.values()):
+            if other.name in predecessors:
+                predecessors.update(other.needs)
+        graded_names = predecessors & self.known_verdicts.keys()
+        return [self.known_verdicts[name] for name in self.cases if name in graded_names]
+
+    def _is_student_responsible(self, algorithm: str) -> bool:
+        """Return whether the student has changed a provided class, and may be blamed for it."""
+        try:
+            file = self.submission.file
+            return (
+                self.submission.has(algorithm)
+                and not is_unchanged_class(file, algorithm)
+                and not has_provided_mistake(file, algorithm)
+            )
+        except NotPassed:
+            return True  # The verdict will say why the file cannot be read.
 
     def _decide(self, case: Case) -> Verdict:
-        """Return the verdict on a case, in the light of the cases that it builds on."""
+        """Return the verdict on a case, in the light of the verdicts on its predecessors."""
         for name in case.needs:
-            earlier = self.known[name]
-            if earlier.blocks(case):
-                return _blocked_by(earlier, case)
-        lost = [earlier for earlier in self.verdicts_before(case) if not earlier.earns]
-        failures = [earlier for earlier in lost if earlier.outcome is Outcome.FAILED]
-        harmful = [failure for failure in failures if not failure.only_rule]
-        reported = [failure for failure in harmful if self.is_asked_for(failure.case)]
-        cause = min(reported or harmful, key=lambda failure: failure.failure_kind, default=None)
-        verdict = self._tested_after_failure(case) if cause else self._tested(case)
-        # If the report leaves out the earlier case, this failure needs an explanation of its own.
-        is_first_shown = (
-            not reported and verdict.outcome is Outcome.FAILED and self.is_asked_for(case)
+            if self.known_verdicts[name].blocks(case):
+                return _build_blocked_verdict(case, self.known_verdicts[name])
+
+        earlier_verdicts = self.list_earlier_verdicts(case)
+        losses = [earlier for earlier in earlier_verdicts if not earlier.has_full_points]
+        failures = [loss for loss in losses if loss.outcome is Outcome.FAILED]
+        harmful_failures = [failure for failure in failures if not failure.only_rule]
+        if harmful_failures:
+            verdict = self._test_after_failures(case, harmful_failures)
+        else:
+            verdict = self._test(case)
+            if verdict.only_rule and failures:
+                verdict = _mark_as_consequence(verdict, cause=failures[0])
+
+        blocker = _find_cause_of_untested_case(verdict, losses)
+        return verdict if blocker is None else _build_blocked_verdict(case, blocker)
+
+    def _test(self, case: Case) -> Verdict:
+        """Test a case. A brief test counts only if it passes; otherwise a full one follows."""
+        if case.name in self._early_verdicts:
+            return self._early_verdicts[case.name]
+        if case.given and case.algorithm in self.unchanged_classes:
+            verdict = self._grade_case(case, BriefTest.of(self.submission, self.unchanged_classes))
+            if verdict.outcome is Outcome.PASSED:
+                looked_at = f"{_BRIEF_TEST_NOTE}: {verdict.looked_at}".strip(": ")
+                return replace(verdict, looked_at=looked_at)
+        return self._grade_case(case, self.submission)
+
+    def _test_after_failures(self, case: Case, failures: Sequence[Verdict]) -> Verdict:
+        """Test a case that builds on failed ones.
+
+        If it fails too, it usually counts as their consequence and is not explained. It does get
+        evidence if the report shows none of them, or if it is nearer to the bug than they are.
+        """
+        reported_failures = [failure for failure in failures if self.is_asked_for(failure.case)]
+        cause = min(reported_failures or failures, key=lambda failure: failure.failure_kind)
+        verdict = self._test_without_evidence(case)
+        if verdict.outcome is not Outcome.FAILED:
+            return verdict
+        is_first_in_report = not reported_failures and self.is_asked_for(case)
+        is_nearer_to_bug = (
+            case.task == cause.case.task and verdict.failure_kind < cause.failure_kind
         )
-        if cause and (is_first_shown or _says_more(verdict, cause)):
-            return self._with_evidence(verdict)
-        if verdict.only_rule and failures:
-            cause = cause or failures[0]
-        if verdict.outcome is Outcome.FAILED and cause:
-            return replace(verdict, blocker=cause.blocker or cause.case.name)
-        if verdict.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED):
-            # A case that was not asked has checked nothing, so it cannot make up for a failure.
-            for earlier in lost:
-                is_direct = earlier.case.name in case.needs
-                if not earlier.only_rule and (
-                    is_direct or verdict.outcome is Outcome.COULD_NOT_RUN
-                ):
-                    return _blocked_by(earlier, case)
-        return verdict
+        if is_first_in_report or is_nearer_to_bug:
+            return self._add_evidence(verdict)
+        return _mark_as_consequence(verdict, cause)
 
-    def verdicts_before(self, case: Case) -> list[Verdict]:
-        """Return the known verdicts on all cases that a case builds on, directly or not."""
-        names = set(case.needs)
-        for earlier in reversed(self.cases.values()):
-            if earlier.name in names:
-                names.update(earlier.needs)
-        return [self.known[name] for name in self.cases if name in names and name in self.known]
+    def _test_without_evidence(self, case: Case) -> Verdict:
+        """Test a case only for its points, which is faster if it fails."""
+        early_verdict = self._early_verdicts.get(case.name)
+        if early_verdict is not None and early_verdict.outcome is not Outcome.FAILED:
+            return early_verdict
+        return self._grade_case(case, replace(self.submission, evidence=False, until_failure=True))
 
-    def _tested_after_failure(self, case: Case) -> Verdict:
-        """Test a case whose failure would only be counted, so that it needs no evidence."""
-        ahead = self._ahead.get(case.name)
-        if ahead is not None and ahead.outcome is not Outcome.FAILED:
-            return ahead
-        return self._judge(case, replace(self.submission, evidence=False, until_failure=True))
-
-    def _with_evidence(self, brief: Verdict) -> Verdict:
-        """Test a case again that has failed without evidence. Its points stay as they are."""
+    def _add_evidence(self, verdict: Verdict) -> Verdict:
+        """Test a case again that has failed without evidence. Its points never change."""
         if not self.submission.evidence:
-            return brief
-        full = self._tested(brief.case)
-        return full if (full.outcome, full.points) == (brief.outcome, brief.points) else brief
+            return verdict
+        retest = self._test(verdict.case)
+        is_same_grade = retest.outcome is verdict.outcome and retest.points == verdict.points
+        return retest if is_same_grade else verdict
+
+    # -- finding out which class is which
+
+    def _find_unchanged_classes(self) -> list[str]:
+        """Return the provided classes that behave as they do in the template."""
+        given_cases = [
+            case for case in self.cases.values() if case.given and self.is_asked_for(case)
+        ]
+        if not given_cases:
+            return []
+        algorithms = dict.fromkeys(case.algorithm for case in given_cases)
+        unchanged: list[str] = []
+
+        def compare_with_template(submission: Submission) -> None:
+            nonlocal unchanged
+            unchanged = unchanged_classes(submission, algorithms)
+
+        # The comparison loads the student's file, so it needs the same protection as a real case.
+        comparison = replace(given_cases[0], name="", function=compare_with_template)
+        self._grade_case(comparison, self.submission)
+        return unchanged
+
+    def _assign_stand_ins(self) -> None:
+        """Choose the classes of the student that are graded in place of missing published ones."""
+        cases = list(self.cases.values())
+        has_fit_function = any(case.fits is not None for case in cases)
+        if has_fit_function or self.submission.names:
+            # The suite or the user decides, so no class is tried on the cases.
+            self.submission = with_stand_ins(self.submission, cases, lambda _, __: 0.0)
+        else:
+            self.submission = with_stand_ins(self.submission, cases, self._try_as_stand_in)
+
+        algorithms = dict.fromkeys(case.algorithm for case in cases)
+        for case in cases:
+            if case.fits is not None:
+                rate_class = partial(self._rate_class, case, case.fits)
+                self.submission = self.submission.with_best_fits(algorithms, rate_class)
+
+    def _try_as_stand_in(self, algorithm: str, class_name: str) -> float:
+        """Return the share of an algorithm's points that a class earns in a few runs, from 0 to 1.
+
+        A class that fails the first case, which is the simplest, is not tried any further.
+        """
+        cases = [
+            case for case in self.cases.values() if case.algorithm == algorithm and case.points
+        ]
+        if not cases:
+            return 0.0
+        candidate = replace(
+            self.submission,
+            stand_ins=((algorithm, class_name),),
+            seeds=_STAND_IN_SEEDS,
+            in_turns=True,
+            evidence=False,
+            out=None,
+            until_failure=True,
+        )
+        lost_cases: set[str] = set()
+        total = 0.0
+        for case in cases:
+            is_blocked = not lost_cases.isdisjoint(case.needs)
+            points = 0 if is_blocked else self._grade_case(case, candidate).points
+            if points:
+                total += points
+            elif case is cases[0]:
+                return 0.0
+            else:
+                lost_cases.add(case.name)
+        return total / sum(case.points for case in cases)
+
+    def _rate_class(self, case: Case, fits: FitFunction, class_name: str) -> dict[str, int]:
+        """Return how well a class fits each algorithm, according to the function `fits` of a case.
+
+        The result is empty if that function raises an exception.
+        """
+        ratings: dict[str, int] = {}
+
+        def rate(submission: Submission) -> None:
+            ratings.update(fits(submission))
+
+        candidate = Submission(
+            self.submission.lecture,
+            self.submission.folder,
+            evidence=False,
+            rests_on=self.submission.rests_on,
+        )
+        # The function runs the student's code, so it needs the same protection as a real case.
+        self._grade_case(replace(case, algorithm=class_name, function=rate), candidate)
+        return ratings
 
 
-def _says_more(later: Verdict, earlier: Verdict) -> bool:
-    """Return whether a failure is nearer to the bug than that of an earlier case of its task."""
-    return (
-        later.outcome is Outcome.FAILED
-        and later.case.task == earlier.case.task
-        and later.failure_kind < earlier.failure_kind
-    )
+def _find_cause_of_untested_case(verdict: Verdict, losses: Sequence[Verdict]) -> Verdict | None:
+    """Return the earlier verdict that explains why a case has tested nothing, if there is one.
 
-
-def _blocked_by(earlier: Verdict, case: Case) -> Verdict:
-    """Return the verdict on a case that has nothing to check because of an earlier one."""
-    blocker = earlier.blocker or earlier.case.name
-    if earlier.outcome in _UNTESTED:  # the cause, not its consequence
-        return Verdict(case, earlier.outcome, earlier.happened, blocker=blocker)
-    reason = f"“{earlier.case.sentence}” has to pass first"
-    return Verdict(case, Outcome.COULD_NOT_RUN, reason, blocker=blocker)
-
-
-def prepare_data(lecture: int) -> None:
-    """Let a lecture make the data for its runs; where it cannot, the cases say what that means."""
-    with contextlib.suppress(UsageError, OSError):
-        current_course().prepare(lecture, {})
-
-
-def judged(case: Case, submission: Submission) -> Verdict:
-    """Test one case, whatever the result of the cases that it depends on."""
-    test = partial(_test_without_sharing, case)
-    with skipping_debuggers() as skipped:
-        verdict = with_provided_harness(test(submission), submission, test)
-    if skipped:
-        verdict = replace(verdict, notes=(*verdict.notes, *map(_debugger_note, skipped)))
-    evidence = verdict.evidence
-    if evidence and evidence.trace and submission.evidence and submission.traces:
-        verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
-    return verdict
-
-
-def _test_without_sharing(case: Case, submission: Submission) -> Verdict:
-    test = partial(_test_once, case)
-    with watch_shared_variables(submission.lecture) as shared:
-        verdict = test(submission)
-    return with_separate_memory(verdict, shared, submission, test)
-
-
-def _test_once(case: Case, submission: Submission) -> Verdict:
-    submission = submission.judged_by(case)
-    verdict = _verdict(case, submission)
-    if verdict.outcome is Outcome.PASSED:
-        sentence = verdict.case.sentence.strip().rstrip(".")
-        notes = [f"“{sentence}” passed, but {caveat}" for caveat in submission.coverage.caveats]
-        verdict = replace(verdict, notes=tuple(notes))
-    has_runs = verdict.outcome in (Outcome.PASSED, Outcome.FAILED)
-    return replace(verdict, looked_at=str(submission.coverage)) if has_runs else verdict
-
-
-def _debugger_note(place: SourceLocation) -> str:
-    return f"the call to a debugger in {Path(place.file).name}, line {place.line} was skipped"
-
-
-def _as_asked(case: Case, submission: Submission) -> Case:
-    """Return a case as the course of the file's template has it. Raises `NotAsked`."""
-    earlier = earlier_templates(submission.lecture)
-    if (earlier.not_asked or earlier.sentences) and submission.is_original:
-        if case.name in earlier.not_asked:
-            raise NotAsked(earlier.not_asked[case.name])
-        return replace(case, sentence=earlier.sentences.get(case.name, case.sentence))
-    return case
-
-
-def _verdict(case: Case, submission: Submission) -> Verdict:
-    try:
-        case = _as_asked(case, submission)
-        with optimized_for_many_runs(), SuiteWatchdog(suite_paths(case)):
-            case.judge(submission)
-    except NotPassed as ending:
-        broken_rule = submission.coverage.rules.broken
-        if broken_rule is not None and isinstance(ending, (Failed, CouldNotRun)):
-            return _verdict_of_harmful_rule(case, broken_rule, ending, submission)
-        return _verdict_of(case, ending)
-    except CannotTell as doubt:
-        return could_not_tell(case, doubt)
-    except Unresponsive as error:  # a second time, while the first one is reported
-        place = location_of_error(error) if is_theirs(submission, error) else None
-        words = f"{error}" + (f", at {place}" if place else "")
-        verdict = Verdict(case, Outcome.FAILED, words, case.sentence, gist=str(error), place=place)
-        return replace(verdict, failure_kind=FailureKind.ERROR)
-    except pytest_outcomes() as error:
-        return verdict_of_pytest_call(case, submission, error)
-    except Exception as error:
-        verdict = verdict_of_error(case, submission, error, partial(_is_sound, case, submission))
-        return replace(verdict, failure_kind=FailureKind.ERROR) if verdict.place else verdict
-    if broken_rule := submission.coverage.rules.broken:
-        return _verdict_of_harmless_rule(case, broken_rule)
-    return Verdict(case, Outcome.PASSED)
-
-
-def _verdict_of(case: Case, ending: NotPassed) -> Verdict:
-    happened = ending.happened
-    if isinstance(ending, NothingToCheck):
-        happened = f"{NOTHING_TO_CHECK}: {ending.reason}"
-    return Verdict(
-        case,
-        ending.outcome,
-        happened,
-        ending.expected or case.sentence,
-        ending.hint or (case.hint if _fits_hint(ending) else ""),
-        ending.evidence,
-        ending.details,
-        gist=ending.gist,
-        place=ending.place,
-        failure_kind=ending.failure_kind,
-    )
-
-
-def _verdict_of_harmless_rule(case: Case, broken_rule: Failed) -> Verdict:
-    verdict = _verdict_of(case, broken_rule)
-    return replace(
-        verdict,
-        happened=f"only a rule of the text is broken: {verdict.happened}",
-        details=(*verdict.details, _ONLY_A_RULE),
-        only_rule=True,
-    )
-
-
-def _verdict_of_harmful_rule(
-    case: Case, broken_rule: Failed, ending: NotPassed, submission: Submission
-) -> Verdict:
-    """Lead with the broken rule, which is nearer to the bug than its consequence is."""
-    verdict = _verdict_of(case, broken_rule)
-    reason = ending.happened.partition("\n")[0]
-    if isinstance(ending, Failed) and reason == broken_rule.happened.partition("\n")[0]:
-        return replace(verdict, details=(*verdict.details, "This also breaks a guarantee."))
-    trace = ending.evidence.trace if ending.evidence else None
-    if trace and submission.evidence and submission.traces and mentions_devices(reason):
-        # This may be another run than that of the rule, and its devices may have other names.
-        reason = with_names(reason, trace().device_names)
-    if isinstance(ending, Failed):
-        consequence = f"A guarantee is broken too: {reason}"
-    else:
-        consequence = f"The guarantees could not be checked: {reason}"
-    return replace(verdict, details=(*verdict.details, consequence))
-
-
-def _fits_hint(verdict: NotPassed) -> bool:
-    """Return whether the hint of a case is about what happened: a run speaks for itself."""
-    is_unjudged = verdict.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED)
-    return not (is_unjudged or verdict.evidence or verdict.expected in SENTENCES_OF_ANY_RUN)
-
-
-def _is_sound(case: Case, submission: Submission) -> bool:
-    """Return whether a case is known to work: the reference solution passes it.
-
-    A handout has no solutions. Its suites were tried before they were handed out.
+    `losses` are the verdicts on those of its predecessors that have lost points.
     """
-    if submission.until_failure:  # the case earns no points, whoever is at fault
-        return True
-    if submission.sound_cases is not None:
-        return case.name in submission.sound_cases
-    course, lecture = current_course(), submission.lecture
-    if lecture not in course or not course.suite_path(lecture).is_file():
-        return False
-    same = [known for known in suite(lecture) if known.name == case.name]
-    if not same or not (solution := course.solution_path(lecture)).is_file():
-        return bool(same) and course.has_provided_suite(lecture)
-    runs = {name: getattr(submission, name) for name in ("seeds", "first", "in_turns")}
-    reference = Submission(lecture, solution.parent, evidence=False, sound_cases=(), **runs)
-    return judged(same[0], reference).outcome is Outcome.PASSED
+    for loss in losses:
+        if loss.only_rule:
+            continue
+        if verdict.outcome is Outcome.COULD_NOT_RUN:
+            return loss
+        # A case that was not asked gets its points for free, which must not offset a failure.
+        if verdict.outcome is Outcome.NOT_ASKED and loss.case.name in verdict.case.needs:
+            return loss
+    return None
+
+
+def _mark_as_consequence(verdict: Verdict, cause: Verdict) -> Verdict:
+    """Return a verdict that refers to `cause`, or to whatever has caused that in turn."""
+    return replace(verdict, blocker=cause.blocker or cause.case.name)
+
+
+def _build_blocked_verdict(case: Case, cause: Verdict) -> Verdict:
+    """Return the verdict on a case that has nothing to check because of an earlier verdict."""
+    if cause.outcome in _INHERITED_OUTCOMES:
+        verdict = Verdict(case, cause.outcome, cause.happened)
+    else:
+        verdict = Verdict(case, Outcome.COULD_NOT_RUN, f"“{cause.case.sentence}” has to pass first")
+    return _mark_as_consequence(verdict, cause)

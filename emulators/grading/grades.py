@@ -1,4 +1,8 @@
-"""Students of a class, and the grade of each: what a download tells, and what goes back."""
+"""The students of a class and their grades.
+
+`downloads` finds out who the students are, `gradebook` gives each a grade, and `reports` and
+`sheets` write the grades out.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +14,7 @@ from emulators.grading.outcome import Outcome
 
 
 class System(Enum):
-    """Where the submissions of a class come from."""
+    """The course system from which the submissions of a class were downloaded."""
 
     MOODLE = "Moodle"
     CANVAS = "Canvas"
@@ -26,28 +30,30 @@ class System(Enum):
 
 @dataclass(frozen=True)
 class Student:
-    """Somebody who has handed in, or a group whose members the download does not name.
+    """A student who has handed in, or a group whose members the download does not name.
 
-    `submission` is unique in a class, and fit for the name of a file. All else is as the download
-    has it, and empty where it does not tell. `number` is Moodle's participant or group number, the
-    user id of Canvas, Brightspace and ILIAS, or Gradescope's student id. `late` is ``yes``, ``no``
-    or ``perhaps``.
+    Except for `submission`, each field is copied from the download, and is empty if that lacks it.
     """
 
     submission: str
+    """An identifier that is unique in the class, and can be used as a file name."""
     system: System = System.FOLDERS
     name: str = ""
     number: str = ""
+    """Moodle's participant or group number, Gradescope's student id, or another system's user id.
+    """
     login: str = ""
     email: str = ""
     group: str = ""
     attempt: str = ""
     late: str = ""
+    """``yes``, ``no`` or ``perhaps``."""
     time: str = ""
+    """When the work was handed in."""
 
 
 class Status(Enum):
-    """What became of a submission. The last two have no points, not even 0."""
+    """Whether a submission has been graded. With the last two, it has no points, not even 0."""
 
     GRADED = "graded"
     NO_PROGRAM = "no program"
@@ -59,7 +65,7 @@ class Status(Enum):
 
 
 class Concern(Enum):
-    """A reason to check a grade. The value is its heading in an overview."""
+    """A reason for the instructor to check a grade. The value is its heading in an overview."""
 
     ZERO = "No points"
     DOES_NOT_LOAD = "The file does not load"
@@ -68,25 +74,29 @@ class Concern(Enum):
 
 @dataclass(frozen=True)
 class Grade:
-    """One row of a gradebook.
-
-    `points` and `bonus` are what the cases gave, and `most` is the maximum without bonus. `total`
-    is what counts: their sum, or what a person made of it, as `decision` says with the reason. It
-    is None where there is no grade. `deducted` is what that person took off.
-    `note` is for the instructor, `comment` for the student. `concerns` has the reason for each
-    `Concern` that applies.
-    """
+    """One row of a gradebook: a student's points, and what the instructor has made of them."""
 
     student: Student
     status: Status
     most: float
+    """The points of a full grade, without bonus points."""
     points: float | None = None
+    """The regular points that the cases have awarded."""
     bonus: float | None = None
+    """The bonus points that the cases have awarded."""
     total: float | None = None
+    """The points that count: the sum of both, unless there is a `decision`. None if ungraded."""
     note: str = ""
+    """A text for the instructor."""
     comment: str = ""
+    """A text for the student."""
     decision: str = ""
+    """How the instructor has changed the total, and why."""
     deducted: float = 0
+    """The points that the instructor has taken off."""
     counts: Mapping[Outcome, int] = field(default_factory=dict)
+    """The number of cases with each outcome."""
     by_case: Mapping[str, float] = field(default_factory=dict)
+    """The points for each case, by its name."""
     concerns: Mapping[Concern, str] = field(default_factory=dict)
+    """Each concern that applies to this grade, with an explanation."""

@@ -1,7 +1,4 @@
-"""Outcomes of a case, the exceptions that end it with one, and the evidence of a failure.
-
-Much of the text is a student's own. It is made so that every report can show it.
-"""
+"""The outcomes of a test case, the exceptions that end a case, and the evidence of a failure."""
 
 from __future__ import annotations
 
@@ -16,23 +13,23 @@ from emulators.base.phrases import remove_addresses, replace_unprintable
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 
-_MOST = 1_500
-"""Characters of a text that are shown."""
+_MAX_TEXT_LENGTH = 1_500
 
 
-def shown_text(text: str) -> str:
-    """Return a text as a report can show it: legible, and not too long."""
+def sanitize_text(text: str) -> str:
+    """Make a text that may quote a student's values fit for any report.
+
+    It loses memory addresses and control characters, and is cut off if it is very long.
+    """
     text = remove_addresses(text)
-    more = len(text) - _MOST
-    return replace_unprintable(
-        text if more <= 0 else f"{text[:_MOST]} … and {more:,} characters more"
-    )
+    excess = len(text) - _MAX_TEXT_LENGTH
+    if excess > 0:
+        text = f"{text[:_MAX_TEXT_LENGTH]} … and {excess:,} characters more"
+    return replace_unprintable(text)
 
 
 class Outcome(Enum):
-    """Possible results of a case, such as passed or failed. The two errors are never the
-    submission's fault.
-    """
+    """How a test case has ended. The two errors are never the submission's fault."""
 
     PASSED = "passed"
     NOT_ASKED = "not asked"
@@ -66,56 +63,65 @@ class FailureKind(IntEnum):
     ERROR = 1
     """An exception, an endless loop, or a message to a wrong address."""
     VIOLATION = 2
+    """Something has happened that a check forbids."""
     NO_END = 3
     """The run merely does not end, or something is missing because it does not."""
 
 
 @dataclass(frozen=True)
 class Evidence:
-    """Evidence for a failed case: the shortest run that shows it.
-
-    `run` names it: type, devices, seed, and in which runs the program fails. `why` leads from
-    it to the program, and `lines` is that as text. `recording` was written for `replay`, the
-    command that runs it again; `window` is the command that opens it in the window. `played` has
-    what the page of a run needs to play its last events. `exempt` names the devices that were not
-    judged, with the reasons. A stored result has `options`: those of `replay` that name no file.
-    `checks` judge a replay of the recording. `share` is how many runs have failed, and of how
-    many, where that was counted. `trace` returns the `why`; it is called once the verdict is fixed.
-    """
+    """The run that a report shows for a failed case, and the ways to look at it."""
 
     run: str
+    """The algorithm, network type, size and seed of the run, and which other runs fail or pass."""
     lines: tuple[str, ...] = ()
+    """The text of `why`."""
     recording: Path | None = None
     replay: str = ""
+    """The command that repeats the run."""
     window: str = ""
+    """The command that opens the run in the window."""
     played: dict[str, Any] | None = field(default=None, repr=False)
+    """The data with which an HTML page plays the last events of the run."""
     exempt: str = ""
+    """The devices that were not checked, with the reasons."""
     options: tuple[str, ...] = ()
+    """In a stored result, those options of `replay` that do not name a file."""
     checks: tuple[str, ...] = field(default=(), compare=False)
+    """The properties that a replay of the recording has to check."""
     share: tuple[int, int] | None = field(default=None, compare=False)
+    """The number of runs that have failed and the number of all runs, if they were counted."""
     why: Why | None = None
+    """The explanation that leads from the violation back to the lines of the program."""
     trace: Callable[[], Why] | None = field(default=None, repr=False, compare=False)
+    """A function that computes `why`. It is called only once the verdict is fixed."""
 
     def __post_init__(self) -> None:
-        object.__setattr__(self, "lines", tuple(map(shown_text, self.lines)))
+        object.__setattr__(self, "lines", tuple(sanitize_text(line) for line in self.lines))
 
     def with_why(self, why: Why) -> Evidence:
-        """Return the evidence with what tracing its run has found."""
+        """Return a copy of the evidence that has this explanation, and needs no more tracing."""
         return replace(self, why=why, lines=tuple(why.text()), trace=None)
 
     @property
     def algorithm(self) -> str:
-        """The class that ran, by the name that the submission gives it."""
-        return self.run.partition(",")[0]
+        """The class that ran, under the name that the student has given it."""
+        class_name, _, _ = self.run.partition(",")
+        return class_name
 
 
 class NotPassed(Exception):
     """The base class of the exceptions that end a case without passing it.
 
-    `happened` says what went wrong, `expected` what should have happened, and `hint` what to look
-    at. `details` are additional lines for the report, and `place` is the relevant line of the
-    program. The framework fills in `evidence`, `gist` and `check`, which is the name of the check
-    that failed.
+    - `happened`: what went wrong, as a clause such as `"device 2 never decides"`.
+    - `expected`: a sentence that says what should have happened. The default is the sentence of
+      the case.
+    - `hint`: what the student should look at.
+    - `details`: further lines for the report.
+    - `place`: the line of the program that is concerned.
+
+    The framework fills in the rest: `evidence` is the run that shows the failure, `gist` is a short
+    form of `happened`, and `check` is the name of the check that has failed.
     """
 
     outcome = Outcome.FAILED
@@ -146,19 +152,26 @@ class NotPassed(Exception):
 
 
 class Failed(NotPassed):
-    """Raise this to end a case as *failed*: the submission does something wrong."""
+    """Raise this to end a case as *failed*: the submission does something wrong.
+
+    If a run shows the mistake, raise `Runs.blame` instead, so that the student gets to see it.
+    """
 
 
 class NotYetImplemented(NotPassed):
-    """Raise this to end a case as *not implemented yet*: a part that the case tests is still
-    missing.
+    """Raise this to end a case as *not implemented yet*: a part that it tests is still missing.
+
+    The case earns no points, but `grade` and pytest do not count it as a failure by default.
     """
 
     outcome = Outcome.NOT_YET_IMPLEMENTED
 
 
 class CouldNotRun(NotPassed):
-    """Raise this to end a case as *not tested*, for example because the file does not load."""
+    """Raise this to end a case as *not tested*, for example because the file does not load.
+
+    The case earns no points.
+    """
 
     outcome = Outcome.COULD_NOT_RUN
 
@@ -173,8 +186,10 @@ class NothingToCheck(CouldNotRun):
 
 
 class NotAsked(NotPassed):
-    """Raise this to end a case as *not asked*: the file is based on the template of a course that
-    does not require this case.
+    """Raise this to end a case as *not asked*: the student's course does not have this task.
+
+    Use it for a file that is based on the template of the original course. The case earns its
+    points, unless they are a bonus.
     """
 
     outcome = Outcome.NOT_ASKED

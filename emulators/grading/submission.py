@@ -21,20 +21,20 @@ from emulators.course.property_registry import promised
 from emulators.course.template_detection import detect_template
 from emulators.course.unchanged_classes import find_duplicated_class, is_unchanged_class
 from emulators.course.unfinished import UNTOUCHED, has_unfinished_parts, open_parts
+from emulators.grading.cases.current_case import CurrentCase
 from emulators.grading.classes.matching import match_best_classes, written_by_student
 from emulators.grading.classes.stand_ins import with_stand_ins
-from emulators.grading.coverage import Coverage
-from emulators.grading.current_case import CurrentCase
-from emulators.grading.graded_run import GradedRun, Judgement
+from emulators.grading.execution.graded_run import GradedRun, Judgement
+from emulators.grading.execution.run_execution import graded_run
+from emulators.grading.failures.recording_names import build_recording_name
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
-from emulators.grading.recording_names import recording_name
-from emulators.grading.run_execution import graded_run
-from emulators.grading.run_limits import Budget, build_limit_options, build_limited_models
-from emulators.grading.run_matrix import Hostile, combinations, network_for, with_drawn_mixes
-from emulators.grading.runs import Runs, missing_class, template_of
+from emulators.grading.series.coverage import Coverage
+from emulators.grading.series.run_limits import Budget, build_limit_options, build_limited_models
+from emulators.grading.series.run_matrix import Hostile, combinations, network_for, with_drawn_mixes
+from emulators.grading.series.runs import Runs, missing_class, template_of
+from emulators.grading.series.stress_runs import Stress
 from emulators.grading.stories.stage import Stage
 from emulators.grading.stories.story_runner import LONGEST_STORY, StoryRunner
-from emulators.grading.stress_case import Stress
 from emulators.inspection.class_source import source_with_dependencies
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import exercise_file
@@ -49,7 +49,7 @@ from emulators.simulation.faults.adversary import Adversary
 if TYPE_CHECKING:  # few suites need the model checker, which takes a while to import
     from emulators.explore.fault_model import Faults
     from emulators.explore.monitors.conditions import Predicate
-    from emulators.grading.schedules import Goal, Schedules
+    from emulators.grading.series.schedules import Goal, Schedules
 
 BOTH = ("sync", "async")
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
@@ -81,9 +81,9 @@ class Submission:
     """The folder with the student's exercise files, or the file itself."""
     names: tuple[tuple[str, str], ...] = ()
     """The student's own names for published classes, as the user has given them."""
-    found: tuple[tuple[str, str], ...] = ()
+    stand_ins: tuple[tuple[str, str], ...] = ()
     """The classes that were found to stand for published ones."""
-    others: tuple[str, ...] = ()
+    ungraded_classes: tuple[str, ...] = ()
     """The student's remaining classes, if published ones are missing."""
     seeds: int | None = None
     """Replaces the number of seeds in every case."""
@@ -105,7 +105,9 @@ class Submission:
     """Whether the evidence has the data of a page that plays its run."""
     on_run: Callable[[CurrentCase, GradedRun], object] | None = field(default=None, compare=False)
     """Is told the runs that a case has judged, but for those of a search."""
-    evidence_of: Callable[[GradedRun, str], Evidence] | None = field(default=None, compare=False)
+    evidence_builder: Callable[[GradedRun, str], Evidence] | None = field(
+        default=None, compare=False
+    )
     """Makes the evidence of a failed run and its context, in place of `evidence.evidence`."""
     sound_cases: Collection[str] | None = field(default=None, compare=False)
     """The cases that the reference solution passes, where that cannot be tried when it matters."""
@@ -128,19 +130,19 @@ class Submission:
         """What the file is judged as resting on: ``ours`` or ``original``."""
         return self.rests_on or detect_template(self.lecture, self.file)
 
-    def named(self, names: dict[str, str]) -> Submission:
+    def with_class_names(self, names: dict[str, str]) -> Submission:
         """Return the submission with other class names for the published algorithms."""
         return replace(self, names=tuple(names.items()))
 
-    def missing(self, published: Iterable[str]) -> list[str]:
+    def list_missing_algorithms(self, published: Iterable[str]) -> list[str]:
         """Return the published algorithms for which the file has no finished class."""
-        there = self.algorithms()
+        there = self.list_classes()
         return [name for name in published if self._is_missing(name, there)]
 
-    def own_classes(self) -> list[str]:
+    def list_student_classes(self) -> list[str]:
         """Return the device classes that the student has written and given names of their own."""
         named = dict(self.names).values()
-        unnamed = [name for name in self.algorithms() if name not in named]
+        unnamed = [name for name in self.list_classes() if name not in named]
         return written_by_student(unnamed, self.file, self.template)
 
     def with_best_fits(
@@ -151,7 +153,7 @@ class Submission:
         `tried` returns the marks of a class. Among equals, the one whose name fits is taken.
         """
         try:
-            classes = self.algorithms()
+            classes = self.list_classes()
         except CouldNotRun:
             return self
         missing = [name for name in published if self._is_missing(name, classes)]
@@ -160,14 +162,14 @@ class Submission:
         scores = {
             name: tried(name) for name in classes if not has_unfinished_parts(self.file, name)
         }
-        matches = match_best_classes(missing, scores, dict(self.found))
-        candidates = (*self.others, *dict(self.found).values())
+        matches = match_best_classes(missing, scores, dict(self.stand_ins))
+        candidates = (*self.ungraded_classes, *dict(self.stand_ins).values())
         unmatched = [name for name in candidates if name not in matches.values()]
-        return self.with_found(matches, unmatched)
+        return self.with_stand_ins(matches, unmatched)
 
-    def with_found(self, found: Mapping[str, str], others: Sequence[str]) -> Submission:
+    def with_stand_ins(self, found: Mapping[str, str], others: Sequence[str]) -> Submission:
         """Return the submission with classes that stand for published ones, and those left over."""
-        return replace(self, found=tuple(found.items()), others=tuple(others))
+        return replace(self, stand_ins=tuple(found.items()), ungraded_classes=tuple(others))
 
     def or_improved(self, given: str, *proof: Judgement, **options: Any) -> Submission:
         """Return a submission in which the class `given` stands in for a missing class.
@@ -177,13 +179,15 @@ class Submission:
         the checks in `proof`. Otherwise the submission is returned unchanged.
         """
         try:
-            there = self.algorithms()
+            there = self.list_classes()
             own = self.name_of(given)
-            if not self._is_missing(self.algorithm, there) or self.algorithm in dict(self.found):
+            if not self._is_missing(self.algorithm, there) or self.algorithm in dict(
+                self.stand_ins
+            ):
                 return self
             if own not in there or self.is_as_given(given):
                 return self
-            other = replace(self, found=(*self.found, (self.algorithm, own)))
+            other = replace(self, stand_ins=(*self.stand_ins, (self.algorithm, own)))
             if proof:
                 replace(other, evidence=False).runs(**options).satisfy(*proof)
         except NotPassed:
@@ -312,10 +316,14 @@ class Submission:
         return breaks(few) and not breaks(usual)
 
     @property
-    def remark(self) -> str:
+    def stand_in_note(self) -> str:
         """Text that says which classes of the student were graded as which algorithm."""
-        taken = [f"{own} is graded as {name}" for name, own in self.found]
-        left = [f"not graded: {', '.join(self.others)}"] if self.others and not self.names else []
+        taken = [f"{own} is graded as {name}" for name, own in self.stand_ins]
+        left = (
+            [f"not graded: {', '.join(self.ungraded_classes)}"]
+            if self.ungraded_classes and not self.names
+            else []
+        )
         return "; ".join(taken + left)
 
     def _is_missing(self, name: str, classes: list[str]) -> bool:
@@ -323,7 +331,7 @@ class Submission:
             return False
         return name not in classes or has_unfinished_parts(self.file, name)
 
-    def judged_by(self, case: CurrentCase) -> Submission:
+    def for_case(self, case: CurrentCase) -> Submission:
         """Return a copy of the submission for one case."""
         coverage = Coverage(self.on_run and partial(self.on_run, case))
         return replace(self, case=case, algorithm=case.algorithm, coverage=coverage)
@@ -420,7 +428,7 @@ class Submission:
             configs = with_drawn_mixes(configs, self.case.name if self.case else "")
         runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
         attacker = None if adversary is None else lambda config: adversary()
-        runs = replace(runs, pages=self.pages, evidence_of=self.evidence_of)
+        runs = replace(runs, pages=self.pages, evidence_builder=self.evidence_builder)
         runs = replace(runs, until_failure=self.until_failure, smaller=makers)
         return replace(runs, coverage=self.coverage, adversary=attacker)
 
@@ -561,7 +569,11 @@ class Submission:
         such as `seconds`, still work.
         """
         from emulators.explore.fault_model import Faults
-        from emulators.grading.schedules import Schedules, check_search_options, named_conditions
+        from emulators.grading.series.schedules import (
+            Schedules,
+            check_search_options,
+            named_conditions,
+        )
 
         decisions = tuple(decisions)
         if story is None and decisions:
@@ -619,13 +631,13 @@ class Submission:
 
     def has(self, algorithm: str) -> bool:
         """Return whether the exercise file has a class for an algorithm."""
-        return self.name_of(algorithm) in self.algorithms()
+        return self.name_of(algorithm) in self.list_classes()
 
     def is_as_given(self, algorithm: str) -> bool:
         """Return whether the class for an algorithm is unchanged from the template."""
         return is_unchanged_class(self.file, self.name_of(algorithm), self.template)
 
-    def is_own_solution(self) -> bool:
+    def is_user_defined_solution(self) -> bool:
         """Return whether the author of a lecture checks its solution, and so its template."""
         course = current_course()
         solution = course.solution_path(self.lecture).resolve()
@@ -649,9 +661,9 @@ class Submission:
 
     def name_of(self, algorithm: str) -> str:
         """Return the student's name for a published class."""
-        return {**dict(self.found), **dict(self.names)}.get(algorithm, algorithm)
+        return {**dict(self.stand_ins), **dict(self.names)}.get(algorithm, algorithm)
 
-    def algorithms(self) -> list[str]:
+    def list_classes(self) -> list[str]:
         """Return the device classes in the exercise file. Raises `CouldNotRun`."""
         try:
             return find_algorithms(self.file)
@@ -675,20 +687,20 @@ class Submission:
 
     def _check(self, config: RunConfig) -> None:
         name = config.algorithm
-        known = self.algorithms()
+        known = self.list_classes()
         try:
             validate_config(config)
         except UsageError as error:
             if name in known:
                 raise CouldNotRun(str(error)) from None
-            raise missing_class(self.file, name, self.others) from None
+            raise missing_class(self.file, name, self.ungraded_classes) from None
         if base := find_duplicated_class(self.file, name, self.template):
             raise NotYetImplemented(f"{name} adds nothing to {base}, which is given")
 
     def _recording(self) -> Path | None:
         if self.out is None or self.case is None:
             return None
-        return self.out / recording_name(self.lecture, self.case.name)
+        return self.out / build_recording_name(self.lecture, self.case.name)
 
     # -- only for suites of earlier releases: no verdict should rest on source text
 

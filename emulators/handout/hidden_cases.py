@@ -13,7 +13,9 @@ from types import ModuleType
 from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
 from emulators.course.course_errors import format_course_error
-from emulators.grading.suites import HIDDEN_CASES, HiddenCases, cases_in, cases_of, load_suite
+from emulators.grading.cases.case import get_cases
+from emulators.grading.cases.hidden_summary import HIDDEN_CASES, HiddenCases
+from emulators.grading.cases.suites import collect_cases, load_suite
 from emulators.inspection.source import decode_source_leniently, parse_source, symbol_table_of
 from emulators.inspection.syntax_trees import first_line
 
@@ -47,18 +49,18 @@ def without_hidden_cases(file: Path) -> bytes:
     source = decode_source_leniently(file.read_bytes())
     tree = parse_source(source)
     texts = _texts(source, tree.body, _kept(list(_parts(tree.body)), names, file))
-    hidden = HiddenCases.among(cases_in(suite))
+    hidden = HiddenCases.from_cases(collect_cases(suite))
     notice = _NOTICE.format(name=HIDDEN_CASES, values=hidden._asdict(), words=str(hidden))
     text = f"{''.join(texts).strip()}\n" + f"\n\n{notice}" * bool(
         hidden.cases
     )  # or all are skipped
     text = text.lstrip()
-    _check(text, file, [case.name for case in cases_in(suite) if not case.hidden])
+    _check(text, file, [case.name for case in collect_cases(suite) if not case.hidden])
     return text.encode()
 
 
 def _is_hidden(value: object) -> bool:
-    return any(case.hidden for case in cases_of(value))
+    return any(case.hidden for case in get_cases(value))
 
 
 def _kept(parts: list[_Part], names: set[str], file: Path) -> set[_Part]:
@@ -170,7 +172,7 @@ def _check(text: str, file: Path, visible: list[str]) -> None:
         suite: ModuleType = load_suite(file, text)
         problem = (
             ""
-            if [case.name for case in cases_in(suite)] == visible
+            if [case.name for case in collect_cases(suite)] == visible
             else "other cases would be removed too"
         )
     except UsageError as error:

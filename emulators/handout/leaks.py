@@ -10,8 +10,10 @@ from pathlib import Path
 
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
-from emulators.grading.defined_cases import definitions_in
-from emulators.grading.suites import cases_of, lecture_of, load_suite
+from emulators.grading.cases.case import get_cases
+from emulators.grading.cases.suite_files import parse_lecture_number
+from emulators.grading.cases.suites import load_suite
+from emulators.grading.cases.uncollected_cases import get_definitions
 from emulators.inspection.imported_files import imports_of
 
 _LOOKS_HIDDEN = re.compile(rb"\bcase\((?:(?!\bdef\b).)*\bhidden *= *True", re.DOTALL)
@@ -25,7 +27,7 @@ def leaks(
     `sources` are the files that go out, and `contents` what students get of them.
     """
     for name, file in sources.items():
-        if not name.startswith("tests/lectures/") or lecture_of(file) is None:
+        if not name.startswith("tests/lectures/") or parse_lecture_number(file) is None:
             _check_module(name, file)
             continue
         if _LOOKS_HIDDEN.search(contents[name]):
@@ -48,7 +50,7 @@ def _check_module(name: str, file: Path) -> None:
     module = sys.modules.get(name.removesuffix(".py").removesuffix("/__init__").replace("/", "."))
     source = getattr(module, "__file__", None)
     if module is not None and source and os.path.realpath(source) == os.path.realpath(file):
-        for definition in definitions_in(module):
+        for definition in get_definitions(module):
             if any(case.hidden for case in definition.cases):
                 raise _refusal(definition.function, source)
 
@@ -57,8 +59,8 @@ def _check_functions(suite: Path, given: set[Path]) -> None:
     """Refuse a suite that makes a hidden case of a function in one of the `given` files."""
     others = given - {suite.resolve()}
     for value in vars(load_suite(suite)).values():
-        for case in cases_of(value):
-            code = getattr(case.judge, "__code__", None)
+        for case in get_cases(value):
+            code = getattr(case.function, "__code__", None)
             if case.hidden and code and Path(code.co_filename).resolve() in others:
                 raise _refusal(case.name, code.co_filename)
 

@@ -19,9 +19,10 @@ from emulators.bootstrap.progress import with_progress
 from emulators.course.catalog import current_course
 from emulators.course.manifest import MANIFEST_NAME
 from emulators.course.provided_templates import TEMPLATE_MANIFEST
-from emulators.grading.grader import Judging, prepare_data
+from emulators.grading.cases.suite_files import list_helper_files
+from emulators.grading.cases.suites import collect_cases, load_suite
+from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.submission import Submission
-from emulators.grading.suites import cases_in, files_beside_suites, load_suite
 from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.local import LocalPool
 from emulators.workers.worker import current_worker
@@ -42,7 +43,7 @@ def missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterato
     of_lectures = {
         file for lecture in course.valid_lectures() for file in _files_of(lecture.number)
     }
-    beside = {file.resolve() for file in files_beside_suites() if file.suffix != ".py"}
+    beside = {file.resolve() for file in list_helper_files() if file.suffix != ".py"}
     has_unknown = bool(beside - known - of_lectures)
     with LocalPool(1) as pool:
         for number in with_progress("Looking for missing files", numbers, "lectures"):
@@ -95,8 +96,8 @@ def _used_paths(trial: _Trial) -> list[str]:
 def _try(trial: _Trial) -> None:
     course, number = current_course(), trial.lecture
     course.lecture(number)
-    cases = cases_in(load_suite(course.suite_path(number), trial.source))
+    cases = collect_cases(load_suite(course.suite_path(number), trial.source))
     programs = (course.template_path(number), course.solution_path(number)) if trial.grades else ()
     for file in filter(Path.is_file, programs):
         prepare_data(number)
-        [*Judging(cases, Submission(number, file, seeds=1, evidence=False)).verdicts()]
+        [*Grader(cases, Submission(number, file, seeds=1, evidence=False)).grade_all()]

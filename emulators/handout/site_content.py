@@ -28,7 +28,9 @@ from emulators.export.captioned_run import load_captioned_run
 from emulators.export.html_page import render_page
 from emulators.export.repeated_run import run_again
 from emulators.export.run_data import story_to_data
-from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.hidden_summary import HiddenCases, read_hidden_cases
+from emulators.grading.cases.suites import collect_cases, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
 from emulators.handout.site_entries import build_entry
@@ -166,11 +168,11 @@ def _format_text_path(lecture_number: int) -> str:
 def _load_cases(lecture_number: int) -> tuple[list[Case], HiddenCases]:
     """Return the cases that students get, and a summary of those that are hidden from them."""
     suite_path = current_course().suite_path(lecture_number)
-    cases = cases_in(load_suite(suite_path)) if suite_path.is_file() else []
-    hidden_cases = HiddenCases.among(cases)
+    cases = collect_cases(load_suite(suite_path)) if suite_path.is_file() else []
+    hidden_cases = HiddenCases.from_cases(cases)
     if not hidden_cases.cases:
         # The course may itself be a handout, from which the hidden cases have been removed.
-        hidden_cases = left_out_of(lecture_number)
+        hidden_cases = read_hidden_cases(lecture_number)
     visible_cases = [case for case in cases if not case.hidden]
     return visible_cases, hidden_cases
 

@@ -15,7 +15,7 @@ from typing import NamedTuple
 import msgspec
 
 from emulators.course.declaration import Lecture
-from emulators.grading.suites import Case
+from emulators.grading.cases.case import Case
 from emulators.handout.task_texts import TaskText, capitalized, tasks_in
 from emulators.handout.template_lines import TemplateLines
 

@@ -29,7 +29,7 @@ from emulators.course.released_templates import editions_file_name
 from emulators.course.template_detection import TRAITS_FILE
 from emulators.course.update.student_folder import release_manifests
 from emulators.export.captioned_run import load_captioned_run
-from emulators.grading.suites import files_beside_suites, lecture_of
+from emulators.grading.cases.suite_files import list_helper_files, parse_lecture_number
 from emulators.handout import links
 from emulators.handout.front_pages import INDEX, front_pages
 from emulators.handout.hidden_cases import without_hidden_cases
@@ -146,7 +146,7 @@ class _Selection:
 
     def add_files_of_suites(self) -> None:
         """Add the data beside the course's suites: in `data`, students would get it."""
-        for file in files_beside_suites():
+        for file in list_helper_files():
             if (
                 file.is_relative_to(self.homes[0])
                 and file.suffix != ".py"
@@ -299,7 +299,7 @@ def _framework() -> Iterator[tuple[str, Path]]:
 
 
 def _is_suite(name: str) -> bool:
-    return name.startswith(_SUITES) and lecture_of(Path(name)) is not None
+    return name.startswith(_SUITES) and parse_lecture_number(Path(name)) is not None
 
 
 def _declared_by(name: str) -> int | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterator, Sequence
 
-from emulators.grading.suites import Case
+from emulators.grading.cases.case import Case
 from emulators.inspection.class_source import FunctionNode, methods_of
 
 

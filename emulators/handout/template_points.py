@@ -10,9 +10,11 @@ from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import with_progress
 from emulators.course.catalog import current_course
-from emulators.grading.grader import Judging, prepare_data
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, lectures, suite
 from emulators.inspection.device_classes import find_algorithms
 
 
@@ -37,9 +39,9 @@ def solved_templates(numbers: Iterable[int]) -> Iterator[str]:
 
 def _suites() -> Iterator[tuple[int, list[Case]]]:
     """Return the cases of each lecture, but for one of a later week whose suite has a mistake."""
-    for number in lectures():
+    for number in list_lectures_with_suites():
         with contextlib.suppress(UsageError):
-            yield number, suite(number)
+            yield number, load_cases(number)
 
 
 def points_of(file: Path, lecture: int, cases: list[Case]) -> float:
@@ -47,7 +49,7 @@ def points_of(file: Path, lecture: int, cases: list[Case]) -> float:
 
     def points(seeds: int | None) -> float:
         submission = Submission(lecture, file, seeds=seeds, evidence=False, until_failure=True)
-        judging = Judging(cases, submission)
-        return sum(judging.verdict(case).points for case in cases if case.points)
+        judging = Grader(cases, submission)
+        return sum(judging.grade(case).points for case in cases if case.points)
 
     return points(1) and points(None)

@@ -57,7 +57,7 @@ _RUNNING_PARTS = (
     "runs/",
     "stress/",
     "explanation/",
-    "grading/runs.py",
+    "grading/series/runs.py",
     "stand_ins/loader.py",
 )
 """The parts that a test case calls in order to run the program. Their time is not the suite's."""

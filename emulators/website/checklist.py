@@ -18,9 +18,9 @@ from emulators.checklists.results import CaseResult, Verdict
 from emulators.checklists.wording import sentence
 from emulators.course.catalog import default_exercises_folder
 from emulators.explanation.reporting import list_shown_lines
+from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case
 from emulators.website.failed_runs import evidence_of, with_run
 from emulators.website.messages import Check, Locate, Outcome, Tell
 from emulators.website.sample_runs import SampleRuns
@@ -71,7 +71,9 @@ class _Checklist(Checklist):
         self._samples = SampleRuns()
         self.shown_lines: dict[str, list[int]] = {}
         """The lines in the explanation of each case that has failed."""
-        submission = Submission(lecture, folder, evidence_of=evidence_of, on_run=self._samples.add)
+        submission = Submission(
+            lecture, folder, evidence_builder=evidence_of, on_run=self._samples.add
+        )
         super().__init__(submission)
 
     def explained(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:

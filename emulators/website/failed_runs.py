@@ -17,10 +17,10 @@ from emulators.explanation.answer import Why
 from emulators.explanation.reporting import get_device_names, has_chain
 from emulators.export.repeated_run import replay_with_recorder
 from emulators.export.run_data import MAX_DETAILED_STEPS, RunRecorder
-from emulators.grading.evidence import MOST_PLAYED, described, is_costly
-from emulators.grading.graded_run import GradedRun
+from emulators.grading.execution.graded_run import GradedRun
+from emulators.grading.execution.run_execution import graded_run
+from emulators.grading.failures.evidence import MAX_PLAYED_EVENTS, describe_run, is_costly_to_repeat
 from emulators.grading.outcome import Evidence
-from emulators.grading.run_execution import graded_run
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.website.handles import handle_of
@@ -43,7 +43,7 @@ class _Repeatable(Evidence):
 
     def played_for(self, why: Why) -> range:
         """Return the events of its page: the last ones, and if there is room, those of a chain."""
-        first, end = max(0, self.length - MOST_PLAYED), self.length
+        first, end = max(0, self.length - MAX_PLAYED_EVENTS), self.length
         steps = {step.step for step in why.steps} | {line.step for line in why.lines}
         for step in sorted((step for step in steps if 0 < step < len(self.starts)), reverse=True):
             wider = min(first, self.starts[step - 1]), max(end, self.starts[step])
@@ -54,8 +54,8 @@ class _Repeatable(Evidence):
 
 def evidence_of(run: GradedRun, context: str) -> Evidence:
     """Return what repeats a failed run, unless that costs too much. It repeats nothing."""
-    words = f"{described(run.config)}; {context}"
-    if is_costly(run):
+    words = f"{describe_run(run.config)}; {context}"
+    if is_costly_to_repeat(run):
         return Evidence(words)
     violation = run.violations[0]
     if not (violation.events or run.statistics.sent):  # so a deadlock is shown as its cause

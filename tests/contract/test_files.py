@@ -178,13 +178,15 @@ def test_the_kept_results_of_a_class_open_with_all_verdicts(folder: Path) -> Non
     grades = points("grades.csv")
     with published("grades.results/NAME.json, what is kept of a submission"):
         from emulators.grading.batch.record import loaded
-        from emulators.grading.suites import suite
+        from emulators.grading.cases.suites import load_cases
 
         for name, line in grades.items():
             file = folder / "grades.results" / f"{name}.json"
             record = loaded(file, json.loads(file.read_text(encoding="utf-8"))["key"])
             assert record is not None
-            assert record.report(suite(1)).points == float(line["points"]) + float(line["bonus"])
+            assert record.report(load_cases(1)).points == float(line["points"]) + float(
+                line["bonus"]
+            )
 
 
 @pytest.mark.slow
@@ -208,11 +210,11 @@ def test_a_suite_of_ones_own_judges_as_it_did(folder: Path) -> None:
     shutil.copy(FOLDER / "own_suite.py", folder / "test_lecture6.py")
     with published("suites as docs/writing-suites.md tells to write them"):
         from emulators.grading import Submission
-        from emulators.grading.grader import Judging
-        from emulators.grading.suites import suite
+        from emulators.grading.cases.suites import load_cases
+        from emulators.grading.grader import Grader
 
-        judging = Judging(suite(6, folder), Submission(6, folder / "solutions"))
-        outcomes = {one.case.name: str(one.outcome) for one in judging.verdicts()}
+        judging = Grader(load_cases(6, folder), Submission(6, folder / "solutions"))
+        outcomes = {one.case.name: str(one.outcome) for one in judging.grade_all()}
         assert outcomes.pop("a_wrong_one_is_blamed") == "failed"
         assert set(outcomes.values()) == {"passed"}, outcomes
 

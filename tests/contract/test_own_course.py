@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from emulators.course.catalog import using_course
-from emulators.grading.suites import suite
+from emulators.grading.cases.suites import load_cases
 from tests.framework.command_line import ROOT, command, process, refusal, words_of
 from tests.framework.export.told_runs import story_in
 
@@ -262,12 +262,12 @@ def add_helper_package(course, sizes):
 
 
 def test_a_suite_gets_the_helpers_of_its_own_course_as_they_are_now(course):
-    suite(1)  # loads the provided package
+    load_cases(1)  # loads the provided package
     with using_course(course):
         for sizes in ((2,), (2, 3)):
             add_helper_package(course, sizes)
-            assert suite(42)[0].judge.__globals__["SIZES"] == sizes
-    assert suite(1)
+            assert load_cases(42)[0].judge.__globals__["SIZES"] == sizes
+    assert load_cases(1)
 
 
 @pytest.mark.slow

@@ -150,20 +150,20 @@ def test_an_example_runs(commit, name, unpacked):
 @pytest.mark.parametrize(("commit", "name"), changed_suites())
 def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_path):
     from emulators.grading import Submission
-    from emulators.grading.grader import Judging
-    from emulators.grading.suites import suite
+    from emulators.grading.cases.suites import load_cases
+    from emulators.grading.grader import Grader
 
     folder = unpacked / commit / "tests"
     lecture = int(Path(name).stem.removeprefix("test_lecture"))
     with published(f"{name} of {commit}"):
-        cases = suite(lecture, folder / "lectures")
+        cases = load_cases(lecture, folder / "lectures")
         few_seeds, all_seeds = (
-            Judging(cases, Submission(lecture, folder / "solutions", out=tmp_path, **runs))
+            Grader(cases, Submission(lecture, folder / "solutions", out=tmp_path, **runs))
             for runs in ({"seeds": 2, "in_turns": True}, {})
         )
         verdicts = [
-            all_seeds.verdict(verdict.case) if "nothing to check" in verdict.happened else verdict
-            for verdict in few_seeds.verdicts()
+            all_seeds.grade(verdict.case) if "nothing to check" in verdict.happened else verdict
+            for verdict in few_seeds.grade_all()
         ]
         assert verdicts
         assert [(one.case.name, one.happened) for one in verdicts if one.happened] == []

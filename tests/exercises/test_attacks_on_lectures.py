@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.grading.mutants import SOLUTIONS, mutants
+from emulators.grading.mutants import SOLUTIONS, load_mutants
 from emulators.runs.config import RunConfig
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
@@ -16,7 +16,7 @@ def attack(lecture, algorithm, folder, runs, **options):
 
 
 def test_a_liar_speaks_out_of_turn(tmp_path):
-    mutant = next(found for found in mutants(6) if found.name == "anybody_is_the_king")
+    mutant = next(found for found in load_mutants(6) if found.name == "anybody_is_the_king")
     assert attack(6, "King", mutant.write(tmp_path), 60).found
 
 

@@ -121,5 +121,5 @@ class Gossip(Template):
 def test_a_number_in_a_message_of_the_students_design_is_not_called_a_secret(tmp_path):
     (tmp_path / "exercise1.py").write_text(KNOCKING, encoding="utf-8")
     graded = judging(1, tmp_path, seeds=1, evidence=False)
-    verdict = graded.verdict(graded.cases["everybody_knows_everything"])
+    verdict = graded.grade(graded.cases["everybody_knows_everything"])
     assert verdict.happened == "device 0 has only 1 of 2 secrets in _secrets"

@@ -4,11 +4,11 @@ import random
 
 import pytest
 
-from emulators.grading.grader import judged
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import SOLUTIONS
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
-from emulators.grading.suites import suite
+from emulators.grading.verdicts.single_case import grade_case
 from exercises import exercise12 as template
 from tests.running import run
 
@@ -72,8 +72,8 @@ def test_ranking_routes_by_length_alone_or_by_age_alone_creates_no_loop(cost, tm
     variant = solution.replace("cost = (-reply.sequence_number, reply.hops)", f"cost = {cost}")
     assert variant != solution
     (tmp_path / "exercise12.py").write_text(variant, encoding="utf-8")
-    [case] = [case for case in suite(12) if case.name == "no_route_leads_in_a_circle"]
-    verdict = judged(case, Submission(12, tmp_path, seeds=1, evidence=False))
+    [case] = [case for case in load_cases(12) if case.name == "no_route_leads_in_a_circle"]
+    verdict = grade_case(case, Submission(12, tmp_path, seeds=1, evidence=False))
     assert verdict.outcome is Outcome.PASSED
     assert "all schedules of 6 devices" in verdict.looked_at
     assert "all schedules of 8 devices" in verdict.looked_at

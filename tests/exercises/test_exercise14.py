@@ -118,7 +118,7 @@ IN_BATCHES = """\
 
 def verdicts_after(old, new, folder):
     Mutant(14, "variant", "", "solution", ((old, new),), (), "").write(folder)
-    return list(judging(14, folder, names=MONITORS, seeds=2, evidence=False).verdicts())
+    return list(judging(14, folder, names=MONITORS, seeds=2, evidence=False).grade_all())
 
 
 @pytest.mark.parametrize(
@@ -132,13 +132,13 @@ def verdicts_after(old, new, folder):
 )
 def test_what_the_text_allows_costs_nothing(old, new, tmp_path):
     verdicts = verdicts_after(old, new, tmp_path)
-    assert all(verdict.earns for verdict in verdicts), told(verdicts)
+    assert all(verdict.has_full_points for verdict in verdicts), told(verdicts)
 
 
 def test_requests_that_are_sent_twice_break_only_a_rule(tmp_path):
     send = "self.medium.send(template.MonitorRequest(self.index, other, number))"
     verdicts = verdicts_after(send, f"{send}; {send}", tmp_path)
-    assert [verdict.only_rule for verdict in verdicts if not verdict.earns] == [True]
+    assert [verdict.only_rule for verdict in verdicts if not verdict.has_full_points] == [True]
 
 
 def test_a_stack_in_the_token_keeps_no_case_from_running(tmp_path):

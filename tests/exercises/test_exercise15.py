@@ -10,10 +10,10 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.harness import changed_harness_parts
 from emulators.course.released_templates import released_editions
 from emulators.grading import Submission
-from emulators.grading.grader import judged
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import Mutant
-from emulators.grading.provided_changes import note_on_changes
-from emulators.grading.suites import suite
+from emulators.grading.verdicts.provided_changes import describe_provided_changes
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.scenarios.network import Network
 from exercises.server import Server
 from tests.running import EXERCISES, SOLUTIONS, run
@@ -250,8 +250,8 @@ def test_half_of_the_nodes_with_a_tie_breaker_breaks_only_a_rule(tmp_path):
     with_tie_breaker = "2 * len(answers()) + (self.nodes[0] in answers()) > len(self.nodes)"
     edit = ("len(answers()) >= count", with_tie_breaker)
     folder = Mutant(15, "tie_breaker", "", "solution", (edit,), (), "").write(tmp_path)
-    (case,) = (case for case in suite(15) if case.name == "no_read_misses_a_finished_write")
-    verdict = judged(case, Submission(15, folder, evidence=False))
+    (case,) = (case for case in load_cases(15) if case.name == "no_read_misses_a_finished_write")
+    verdict = grade_case(case, Submission(15, folder, evidence=False))
     assert (verdict.only_rule, verdict.points) == (True, 2.25)
 
 
@@ -267,8 +267,8 @@ def test_a_leader_may_need_the_values_of_a_majority_to_take_over(tmp_path):
     )
     edits = (heartbeat_with_value, needs_majority)
     folder = Mutant(15, "careful_leader", "", "solution", edits, (), "").write(tmp_path)
-    (case,) = (case for case in suite(15) if case.name == "two_leaders_do_no_harm")
-    assert judged(case, Submission(15, folder, evidence=False)).earns
+    (case,) = (case for case in load_cases(15) if case.name == "two_leaders_do_no_harm")
+    assert grade_case(case, Submission(15, folder, evidence=False)).has_full_points
 
 
 # -- the provided modules
@@ -313,7 +313,7 @@ def test_a_network_that_creates_its_own_devices_is_noted(tmp_path):
     template = (EXERCISES / "exercise15.py").read_text(encoding="utf-8")
     source = f"{template}    def __new__(cls, *arguments):\n        return Node(*arguments)\n"
     (tmp_path / "exercise15.py").write_text(source, encoding="utf-8")
-    note = note_on_changes(Submission(15, tmp_path), suite(15))
+    note = describe_provided_changes(Submission(15, tmp_path), load_cases(15))
     assert note == "Provided code was changed: ReplicationNetwork.__new__"
 
 

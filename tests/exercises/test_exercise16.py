@@ -141,7 +141,7 @@ if message.number in self.handled:
                 self.handled.add(message.number)"""
     Mutant(16, "variant", "", "solution", ((forget, on_the_second),), (), "").write(tmp_path)
     names = (("ReliableSanders", "ReliableSanders"),)
-    verdicts = list(judging(16, tmp_path, names=names, seeds=1, evidence=False).verdicts())
+    verdicts = list(judging(16, tmp_path, names=names, seeds=1, evidence=False).grade_all())
     assert [verdict.points for verdict in verdicts] == [1, 0.75, 1.5, 1.5], told(verdicts)
 
 
@@ -153,5 +153,5 @@ def test_a_renamed_constant_of_the_template_costs_nothing(tmp_path):
     program = provided.replace("TIME_INSIDE", "ROUNDS_INSIDE") + channel
     (tmp_path / "exercise16.py").write_text(program, encoding="utf-8")
     names = (("ReliableSanders", "ReliableSanders"),)
-    verdicts = list(judging(16, tmp_path, names=names, seeds=1, evidence=False).verdicts())
+    verdicts = list(judging(16, tmp_path, names=names, seeds=1, evidence=False).grade_all())
     assert sum(verdict.points for verdict in verdicts) == 6, told(verdicts)

@@ -2,9 +2,9 @@
 
 import pytest
 
-from emulators.grading.grader import judged
+from emulators.grading.cases.suites import collect_cases
 from emulators.grading.submission import Submission
-from emulators.grading.suites import cases_in
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.scenarios.network import Network
 from lectures.lecture17_rpc.picture import PICTURE
 from tests.lectures import test_lecture17
@@ -81,7 +81,9 @@ def test_a_server_that_hides_its_results_earns_nothing_for_forgetting(tmp_path):
     text = (SOLUTIONS / "exercise17.py").read_text(encoding="utf-8")
     (tmp_path / "exercise17.py").write_text(text + HIDING_SERVER, encoding="utf-8")
     submission = Submission(17, tmp_path, evidence=False)
-    verdicts = [judged(case, submission) for case in cases_in(test_lecture17) if case.task == "3"]
+    verdicts = [
+        grade_case(case, submission) for case in collect_cases(test_lecture17) if case.task == "3"
+    ]
     assert {verdict.points for verdict in verdicts} == {0}
     assert all("keep its state in attributes" in verdict.happened for verdict in verdicts)
 

@@ -7,10 +7,10 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.captioned_run import load_captioned_run
 from emulators.grading import Submission
-from emulators.grading.grader import judged
-from emulators.grading.mutants import Mutant, mutants
-from emulators.grading.run_execution import graded_run
-from emulators.grading.suites import suite
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.execution.run_execution import graded_run
+from emulators.grading.mutants import Mutant, load_mutants
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.run import RunConfig
 from emulators.scenarios.network import Network
 from emulators.visualization.sentences import to_plain_text
@@ -71,7 +71,7 @@ def broken(folder, algorithm, *checks, devices=4):
 
 
 def test_a_broken_rule_counts_only_in_its_own_task(tmp_path):
-    (mutant,) = (known for known in mutants(18) if known.name == "heartbeat_clears_the_vote")
+    (mutant,) = (known for known in load_mutants(18) if known.name == "heartbeat_clears_the_vote")
     folder = mutant.write(tmp_path)
     found = [broken(folder, "Replication", f"term_rules{task}") for task in ("", "=1", "=2")]
     assert found == [["term_rules"], ["term_rules"], []]
@@ -150,7 +150,7 @@ def test_a_partition_is_blamed_only_for_what_goes_wrong_after_it_has_begun():
 def verdicts_on_variant(algorithm, edits, folder):
     Mutant(18, "variant", "", "solution", tuple(edits), (), "").write(folder)
     submission = Submission(18, folder, evidence=False)
-    return [judged(case, submission) for case in suite(18) if case.algorithm == algorithm]
+    return [grade_case(case, submission) for case in load_cases(18) if case.algorithm == algorithm]
 
 
 def assert_only_a_rule_is_broken(verdicts):
@@ -190,9 +190,11 @@ def test_replaying_a_stored_commit_index_breaks_only_a_rule(tmp_path):
 
 
 def test_a_deposed_leader_without_a_timer_fails_when_no_other_server_can_win(tmp_path):
-    (mutant,) = (mutant for mutant in mutants(18) if mutant.name == "deposed_leader_has_no_timer")
-    (case,) = (case for case in suite(18) if case.name == "a_follower_catches_up")
-    verdict = judged(case, Submission(18, mutant.write(tmp_path), evidence=False))
+    (mutant,) = (
+        mutant for mutant in load_mutants(18) if mutant.name == "deposed_leader_has_no_timer"
+    )
+    (case,) = (case for case in load_cases(18) if case.name == "a_follower_catches_up")
+    verdict = grade_case(case, Submission(18, mutant.write(tmp_path), evidence=False))
     assert verdict.points == 0
     assert "none of them is the leader" in verdict.happened
 
@@ -247,10 +249,10 @@ STEP_DOWN_WITHOUT_A_QUORUM = [
     ids=["own messages", "CheckQuorum", "heartbeats"],
 )
 def test_a_correct_read_index_has_no_stale_read(mistake, repairs, tmp_path):
-    (mutant,) = (mutant for mutant in mutants(18) if mutant.name == mistake)
-    (case,) = (case for case in suite(18) if case.name == "no_read_is_stale")
-    folder = changed(tmp_path, *mutant.replaced, *repairs)
-    verdict = judged(case, Submission(18, folder, evidence=False))
+    (mutant,) = (mutant for mutant in load_mutants(18) if mutant.name == mistake)
+    (case,) = (case for case in load_cases(18) if case.name == "no_read_is_stale")
+    folder = changed(tmp_path, *mutant.replacements, *repairs)
+    verdict = grade_case(case, Submission(18, folder, evidence=False))
     assert verdict.points == case.points
     assert "schedules of 5 devices after the story" in verdict.looked_at
     assert "inconclusive" not in verdict.looked_at

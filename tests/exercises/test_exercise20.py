@@ -3,9 +3,9 @@
 import pytest
 
 from emulators.grading import Submission
-from emulators.grading.grader import judged
-from emulators.grading.mutants import mutants
-from emulators.grading.suites import suite
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.mutants import load_mutants
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.scenarios.network import Network
 from lectures.lecture20_eventual_consistency.given import TwoPhaseSet, snapshot
 from lectures.lecture20_eventual_consistency.specifications import AddWins, LastWrite, Sum, Update
@@ -93,7 +93,9 @@ def test_the_value_of_a_node_may_use_what_a_copy_of_it_lacks(tmp_path):
 
 
 def test_asking_the_stand_ins_at_once_breaks_only_a_rule(tmp_path):
-    (variant,) = (mutant for mutant in mutants(20) if mutant.name == "stand_ins_at_once")
+    (variant,) = (mutant for mutant in load_mutants(20) if mutant.name == "stand_ins_at_once")
     submission = Submission(20, variant.write(tmp_path), evidence=False)
-    verdicts = [judged(case, submission) for case in suite(20) if case.algorithm == "Dynamo"]
+    verdicts = [
+        grade_case(case, submission) for case in load_cases(20) if case.algorithm == "Dynamo"
+    ]
     assert [(verdict.only_rule, verdict.points) for verdict in verdicts] == [(True, 0.75)] * 3

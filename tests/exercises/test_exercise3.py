@@ -69,11 +69,11 @@ def verdict_on(tmp_path, case, old, new):
     assert old in source
     (tmp_path / "exercise3.py").write_text(source.replace(old, new), encoding="utf-8")
     graded = judging(3, tmp_path, seeds=1, evidence=False)
-    return graded.verdict(graded.cases[case])
+    return graded.grade(graded.cases[case])
 
 
 def test_a_right_comparison_earns_its_point_although_the_stamps_are_wrong(tmp_path):
-    assert verdict_on(tmp_path, "two_stamps_are_compared", "max(mine,", "min(mine,").earns
+    assert verdict_on(tmp_path, "two_stamps_are_compared", "max(mine,", "min(mine,").has_full_points
 
 
 def test_an_accurate_client_that_asks_too_often_breaks_only_a_rule(tmp_path):

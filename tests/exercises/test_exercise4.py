@@ -5,7 +5,7 @@ from itertools import combinations
 
 import pytest
 
-from emulators.grading.mutants import Mutant, mutants
+from emulators.grading.mutants import Mutant, load_mutants
 from emulators.runs.config import RunConfig
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
@@ -215,7 +215,7 @@ def test_a_device_that_works_in_a_thread_listens_meanwhile(algorithm, kind):
 
 
 def test_stress_finds_a_ring_whose_heartbeats_go_on_without_a_token(tmp_path):
-    (mutant,) = (mutant for mutant in mutants(4) if mutant.name == "lost_token_stays_lost")
+    (mutant,) = (mutant for mutant in load_mutants(4) if mutant.name == "lost_token_stays_lost")
     config = RunConfig(4, "HeartbeatTokenRing", exercises=mutant.write(tmp_path))
     assert stress(models_of(config), runs=10, effort=0).found.signature == ("carries_on",)
 
@@ -235,5 +235,5 @@ def test_a_ring_that_listens_while_inside_without_a_thread_breaks_only_a_rule(tm
         tmp_path
     )
     names = (("AsyncTokenRing", "AsyncTokenRing"),)
-    verdicts = list(judging(4, tmp_path, names=names, seeds=2, evidence=False).verdicts())
+    verdicts = list(judging(4, tmp_path, names=names, seeds=2, evidence=False).grade_all())
     assert [verdict.points for verdict in verdicts] == [0.75, 1], told(verdicts)

@@ -14,7 +14,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.time_units import Limits
 from emulators.Device import Device
 from emulators.events.model import Trace
-from emulators.grading.mutants import Mutant, mutants
+from emulators.grading.mutants import Mutant, load_mutants
 from emulators.MessageStub import MessageStub
 from emulators.stand_ins.loader import Loader
 from exercises.exercise5 import (
@@ -290,7 +290,7 @@ def verdicts_on_groups(methods, folder):
     imports = ("    FifoGroupMulticast,\n", "    BasicMulticast,\n    FifoGroupMulticast,\n")
     Mutant(5, "variant", "", "solution", (imports, (STAMP, methods + STAMP)), (), "").write(folder)
     names = (("FifoOverlapMulticast", "FifoOverlapMulticast"),)
-    return list(judging(5, folder, names=names, seeds=2, evidence=False).verdicts())
+    return list(judging(5, folder, names=names, seeds=2, evidence=False).grade_all())
 
 
 @pytest.mark.parametrize("methods", [SENT_TO_ALL, AS_BYTES], ids=["sent_to_all", "as_bytes"])
@@ -304,10 +304,10 @@ def test_a_missing_delivery_is_found_although_contents_travel_as_bytes(tmp_path)
 
 
 def test_dropping_late_contents_earns_only_the_points_for_total_order(tmp_path):
-    (mutant,) = (mutant for mutant in mutants(5) if mutant.name == "late_ones_are_dropped")
+    (mutant,) = (mutant for mutant in load_mutants(5) if mutant.name == "late_ones_are_dropped")
     names = (("FifoTOSEQMulticast", "FifoTOSEQMulticast"),)
     grading = judging(5, mutant.write(tmp_path), names=names, seeds=2, evidence=False)
-    verdicts = list(grading.verdicts())
+    verdicts = list(grading.grade_all())
     assert [verdict.points for verdict in verdicts] == [0, 0, 2], told(verdicts)
 
 
@@ -344,7 +344,7 @@ def test_a_batch_that_a_device_passes_to_its_base_class_is_not_a_content(tmp_pat
     edits = ((next_class, IN_BATCHES + next_class),)
     Mutant(5, "variant", "", "solution", edits, (), "").write(tmp_path)
     names = (("FifoTOSEQMulticast", "FifoTOSEQMulticast"),)
-    verdicts = list(judging(5, tmp_path, names=names, seeds=2, evidence=False).verdicts())
+    verdicts = list(judging(5, tmp_path, names=names, seeds=2, evidence=False).grade_all())
     assert sum(verdict.points for verdict in verdicts) == 6, told(verdicts)
 
 

@@ -92,6 +92,6 @@ def test_a_safe_variant_breaks_only_rules_and_keeps_three_quarters(variant, tmp_
     for old, new in VARIANTS[variant].items():
         source = source.replace(old, new)
     (tmp_path / "exercise7.py").write_text(source, encoding="utf-8")
-    verdicts = list(judging(7, tmp_path, evidence=False).verdicts())
-    assert all(verdict.earns or verdict.only_rule for verdict in verdicts), told(verdicts)
+    verdicts = list(judging(7, tmp_path, evidence=False).grade_all())
+    assert all(verdict.has_full_points or verdict.only_rule for verdict in verdicts), told(verdicts)
     assert 3.75 <= sum(verdict.points for verdict in verdicts) < 5

@@ -5,7 +5,7 @@ The key moments of the scenes are checked by tests/framework/window/test_scenes.
 
 import pytest
 
-from emulators.grading.mutants import mutants
+from emulators.grading.mutants import load_mutants
 from emulators.runs.run import EXERCISES, RunConfig, prepared
 from emulators.scenarios.network import Network
 from emulators.stand_ins.output_capture import suppress_output
@@ -34,7 +34,7 @@ def key_moments(lecture, algorithm, devices, exercises=SOLUTIONS, seed=2, **opti
 
 
 def mistake(lecture, name, folder):
-    return next(mutant for mutant in mutants(lecture) if mutant.name == name).write(folder)
+    return next(mutant for mutant in load_mutants(lecture) if mutant.name == name).write(folder)
 
 
 @pytest.mark.parametrize(

@@ -7,8 +7,8 @@ from benchmarks.changed_lines import changed_lines
 from benchmarks.release import DATA
 from benchmarks.wrong_programs import program_of
 from emulators.explanation.answer import Why, WhyLine, WhyStep
-from emulators.grading.mutants import mutants
-from emulators.grading.suites import suite
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.mutants import load_mutants
 
 RIGHT = '''\
 def f(a):
@@ -80,8 +80,8 @@ def test_the_lines_of_an_explanation_are_read_from_its_text(second_file):
 @pytest.mark.slow
 def test_the_mutants_of_a_solution_in_another_style_are_caught(tmp_path):
     solutions = DATA / "other_styles"
-    chosen = list(mutants(7, solutions))
+    chosen = list(load_mutants(7, solutions))
     assert chosen
     for mutant in chosen:
         program = program_of(mutant, tmp_path, solutions)
-        assert mutant.missed(suite(7), program.folder, mutant.seed) == []
+        assert mutant.find_misses(load_cases(7), program.folder, mutant.seed) == []

@@ -16,11 +16,11 @@ from emulators.commands.grade import GradeListener, GradeResult, NotGraded, grad
 from emulators.commands.grade_request import BACK, CLASS, LIMITS, OWN, ClassRequest, GradeRequest
 from emulators.commands.result import CommandResult
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
-from emulators.grading.grader import Judging
+from emulators.grading.cases.case import Case
+from emulators.grading.grader import Grader
 from emulators.grading.reports import terminal_layout, text_and_json
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS
-from emulators.grading.suites import Case
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.options.declaration import options_of
 from emulators.options.values import path
 
@@ -156,7 +156,7 @@ class _Printer(Printer, GradeListener):
 
     def __init__(self, options: argparse.Namespace) -> None:
         super().__init__(options)
-        self._judging: Judging | None = None
+        self._judging: Grader | None = None
         self._is_one_screen = bool(options.algorithm) and not (options.show_all or options.json)
         self._held_back: list[Verdict] = []
         self._printed_lines = 0
@@ -190,7 +190,7 @@ class _Printer(Printer, GradeListener):
         self._printed_lines += len(text.splitlines())
         print(text, flush=True)
 
-    def begin(self, judging: Judging, cases: Sequence[Case]) -> None:
+    def begin(self, judging: Grader, cases: Sequence[Case]) -> None:
         """Print by which template the file is judged; with --quiet only if that is not ours."""
         self._judging, self._unprinted = judging, [case.name for case in cases]
         template = judging.template
@@ -198,7 +198,7 @@ class _Printer(Printer, GradeListener):
             other = CURRENT_TEMPLATE if template == ORIGINAL else ORIGINAL
             advice = "" if self.options.template else f" (if not: --template {other})"
             self._write(f"{text_and_json.about_template(template)}{advice}")
-        if remark := judging.submission.remark:
+        if remark := judging.submission.stand_in_note:
             self._write(remark)
 
     def judged(self, verdict: Verdict) -> None:
@@ -206,8 +206,8 @@ class _Printer(Printer, GradeListener):
         if self._judging is None or sys.stdout.isatty():
             self._print(verdict)
             return
-        while self._unprinted and self._unprinted[0] in self._judging.known:
-            self._print(self._judging.known[self._unprinted.pop(0)])
+        while self._unprinted and self._unprinted[0] in self._judging.known_verdicts:
+            self._print(self._judging.known_verdicts[self._unprinted.pop(0)])
 
     def _print(self, verdict: Verdict) -> None:
         if self._is_one_screen:

@@ -8,11 +8,11 @@ from typing import Any, NoReturn
 from emulators.base.errors import UsageError
 from emulators.base.files import temporary_folder
 from emulators.bootstrap.progress import Progress, with_progress
-from emulators.grading.grader import Judging
-from emulators.grading.mutants import Mutant, mutants, write_seed
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
+from emulators.grading.mutants import Mutant, load_mutants, write_seed
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission
-from emulators.grading.suites import suite
 
 _MARKS = {
     Outcome.PASSED: ".",
@@ -28,7 +28,7 @@ _SEEDS = range(1, 201)
 
 def table(lecture: int, seeds: int | None) -> int:
     """Print for each mutant which cases catch it; return 1 if a mutant passes them all."""
-    cases = suite(lecture)
+    cases = load_cases(lecture)
     chosen = _of(lecture)
     for number, case in enumerate(cases, start=1):
         print(f"{number:>4}  {case.name}")
@@ -61,11 +61,11 @@ def write_seeds(lecture: int) -> int:
 
 
 def _seed(mutant: Mutant) -> int | None:
-    cases = suite(mutant.lecture)
+    cases = load_cases(mutant.lecture)
     with temporary_folder() as name:
         folder = mutant.write(name)
         tried = [*((seed, _RunsOnly) for seed in (mutant.seed, *_SEEDS)), (1, Submission)]
-        caught = (seed for seed, kind in tried if not mutant.missed(cases, folder, seed, kind))
+        caught = (seed for seed, kind in tried if not mutant.find_misses(cases, folder, seed, kind))
         return next(caught, None)
 
 
@@ -78,7 +78,7 @@ class _RunsOnly(Submission):
 
 
 def _of(lecture: int) -> list[Mutant]:
-    chosen = list(mutants(lecture))
+    chosen = list(load_mutants(lecture))
     if not chosen:
         raise UsageError(f"lecture {lecture} has no mutants")
     return chosen
@@ -88,10 +88,10 @@ def _line(mutant: Mutant, seeds: int | None, progress: Progress) -> bool:
     """Print the result of each case for a mutant; return whether the intended cases catch it."""
     with temporary_folder() as folder:
         submission = Submission(mutant.lecture, mutant.write(folder), seeds=seeds, evidence=False)
-        judging = Judging(suite(mutant.lecture), submission)
+        judging = Grader(load_cases(mutant.lecture), submission)
         outcomes: dict[str, Outcome] = {}
         progress.details = lambda: f"{len(outcomes)} of {len(judging.cases)} cases"
-        for verdict in judging.verdicts():
+        for verdict in judging.grade_all():
             outcomes[verdict.case.name] = verdict.outcome
     meant = {name: ("[", "]") if name in mutant.caught_by else (" ", " ") for name in judging.cases}
     marks = (f"{a}{_mark(outcomes.get(name))}{z}" for name, (a, z) in meant.items())

@@ -39,7 +39,7 @@ from emulators.grading.batch.supervision import Ending, Watch, end_all, supervis
 from emulators.grading.batch.versions import version_that_counts
 from emulators.grading.batch.worker_answer import read_answer, recordings_of
 from emulators.grading.outcome import Outcome
-from emulators.grading.provided_changes import edits_of_solution
+from emulators.grading.verdicts.provided_changes import list_solution_edits
 from emulators.workers.pool import ClusterErrorText, ThreadPool
 
 _START = f"import sys; sys.path += sys.argv[1:-1]; {child_main_code(worker.__name__)}"
@@ -56,7 +56,7 @@ class Job:
     """Order to grade one submission, with all its files, so that another machine can do it.
 
     `names`, `rests_on`, `sound_cases` and `in_turns` are as in a `Submission`, `full` as in a
-    `Judging`. `course` is the folder of the course, if that is not the framework's; the other
+    `Grader`. `course` is the folder of the course, if that is not the framework's; the other
     machine must have it there. `too_large` are the cases that have passed the limit on memory.
     """
 
@@ -193,7 +193,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> Ending:
         "rests_on": job.rests_on,
         "full": job.full,
         "sound_cases": job.sound_cases,
-        "solution_edits": edits_of_solution(course, job.lecture),
+        "solution_edits": list_solution_edits(course, job.lecture),
         "too_large": job.too_large,
         "limits": asdict(job.limits),
     }

@@ -13,12 +13,12 @@ from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.file_locations import command
 from emulators.explanation.answer import Why
 from emulators.grading.batch.received_explanation import received_why
-from emulators.grading.error_verdicts import REPORT
-from emulators.grading.grader import Report
+from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence, FailureKind, Outcome
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.error_verdicts import FRAMEWORK_BUG_HINT
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 
 VERSION = 1
 FILES = "submission"
@@ -90,7 +90,7 @@ class Record:
             outcome,
             str(known["happened"]),
             str(known["expected"]),
-            REPORT if outcome is Outcome.FRAMEWORK_ERROR else str(known["hint"]),
+            FRAMEWORK_BUG_HINT if outcome is Outcome.FRAMEWORK_ERROR else str(known["hint"]),
             evidence,
             tuple(map(str, known["details"])),
             float(known["seconds"]),

@@ -37,14 +37,16 @@ from emulators.course.workloads import load_workload
 from emulators.explanation.answer import Why
 from emulators.grading.batch import diagnosis, suite_time_file, tamper_detection
 from emulators.grading.batch.sandbox import Confinement, Limits, close
-from emulators.grading.error_verdicts import verdict_of_error
-from emulators.grading.grader import Judging, judged
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from emulators.grading.provided_changes import note_on_changes, with_misfits
 from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, suite
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.error_verdicts import build_error_verdict
+from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
+from emulators.grading.verdicts.single_case import grade_case
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.inspection.imported_files import imported_lecture_modules
 from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
@@ -55,7 +57,11 @@ _JUDGING_PACKAGES = (
     *("emulators.inspection", "emulators.simulation.hints", "emulators.stress"),
 )
 _JUDGING_MODULES = (
-    *("emulators.grading.evidence", "emulators.runs.release_rules", "emulators.runs.replay"),
+    *(
+        "emulators.grading.failures.evidence",
+        "emulators.runs.release_rules",
+        "emulators.runs.replay",
+    ),
     *(
         "emulators.events.recorder",
         "emulators.events.recording_reader",
@@ -63,7 +69,7 @@ _JUDGING_MODULES = (
         "emulators.events.value_layout",
         "emulators.simulation.faults.attack_injector",
     ),
-    *("emulators.grading.schedules", "emulators.simulation.state_bytes"),
+    *("emulators.grading.series.schedules", "emulators.simulation.state_bytes"),
     *("emulators.runs.assumptions", "emulators.export.run_data", "emulators.simulation.mix"),
 )
 _STACK = 16 * 2**20
@@ -90,13 +96,13 @@ def main() -> int:
     folder = Path(job["folder"])
     used = FileUseTracker([str(folder.parent), *declaration_folders()], job["folder"])
     try:
-        cases = suite(job["lecture"])
+        cases = load_cases(job["lecture"])
     except UsageError as error:
         tell("unloadable", str(error))
         return 1
     options = {name: job[name] for name in ("seeds", "in_turns", "rests_on", "sound_cases")}
     submission = Submission(job["lecture"], folder, out=Path(job["out"]), traces=False, **options)
-    submission = submission.named(dict(job["names"]))
+    submission = submission.with_class_names(dict(job["names"]))
     _load_all()
     confinement = Confinement(folder, Path(job["scratch"]))
     limits = Limits(**job["limits"])
@@ -118,21 +124,21 @@ def main() -> int:
         tell("uses", _within_the_course(used))
         tell("testing", [len(done), case.name])
         if case.name in job["too_large"]:
-            return verdict_of_error(case, submission, MemoryError(), bool)
+            return build_error_verdict(case, submission, MemoryError(), bool)
         verdict = _judged(case, submission, confinement)
         # A package that patches Python does so once, at its import; student code does it again.
         return _judged(case, submission, confinement) if restore() else verdict
 
     confinement.begin()
     tell("begun", None)
-    note = note_on_changes(submission, cases, job["solution_edits"])
+    note = describe_provided_changes(submission, cases, job["solution_edits"])
     tell("note", note)
     told, hindrances = 0, []
-    judging = Judging(cases, submission, judge, job["full"])
-    tell("remark", judging.submission.remark)
+    judging = Grader(cases, submission, judge, job["full"])
+    tell("remark", judging.submission.stand_in_note)
     tell("template", judging.template)
     tell("classes", diagnosis.ungraded_classes(judging))
-    for verdict in judging.verdicts():
+    for verdict in judging.grade_all():
         touched = guard.changed(before)
         if touched:
             tell("tampered", touched[:10])
@@ -146,13 +152,13 @@ def main() -> int:
         confinement.hindrances.clear()
     else:
         tell("load_error", diagnosis.load_error(judging, judge))
-    tell("note", with_misfits(note, judging.known.values()))
+    tell("note", add_misfit_note(note, judging.known_verdicts.values()))
     if hindrances:
         tell("hindered", hindrances[-1])
     tell("uses", _within_the_course(used))
     tell("done", None)
     patience = _MOST_TRACING * limits.patience
-    for found in _traced(map(judging.known.__getitem__, done), confinement, patience):
+    for found in _traced(map(judging.known_verdicts.__getitem__, done), confinement, patience):
         tell("why", found)
     answer.flush()
     os._exit(0)  # what the submission has registered for the end is not asked
@@ -241,7 +247,7 @@ def _plain(verdict: Verdict) -> dict[str, Any]:
 
 
 def _judged(case: Case, submission: Submission, confinement: Confinement) -> Verdict:
-    verdict = _in_a_thread(partial(judged, case, submission), confinement)
+    verdict = _in_a_thread(partial(grade_case, case, submission), confinement)
     return verdict or Verdict(case, Outcome.FAILED, "the submission aborted this case")
 
 

@@ -14,8 +14,8 @@ from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_text
 from emulators.grading.classes.code_comparison import are_alike
-from emulators.grading.runs import Runs
-from emulators.grading.stress_case import Stress
+from emulators.grading.series.runs import Runs
+from emulators.grading.series.stress_runs import Stress
 from emulators.grading.submission import Submission
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
@@ -26,7 +26,7 @@ from emulators.stand_ins.loader import Loader
 from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:
-    from emulators.grading.schedules import Schedules
+    from emulators.grading.series.schedules import Schedules
 
 _Search = TypeVar("_Search", "Schedules", Stress)
 _RUNS, _STATES = 1, 20

@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 from types import FrameType
 
-from emulators.grading.run_execution import Repair, graded_run
+from emulators.grading.execution.run_execution import Repair, graded_run
 from emulators.runs.config import RunConfig, exercise_file
 
 

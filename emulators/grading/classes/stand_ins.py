@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
-from emulators.grading.current_case import CurrentCase
+from emulators.grading.cases.current_case import CurrentCase
 from emulators.inspection.class_source import is_runnable_class, used_classes
 
 if TYPE_CHECKING:
@@ -28,16 +28,16 @@ class Classes(Protocol):
     def file(self) -> Path:
         """The exercise file."""
 
-    def algorithms(self) -> list[str]:
+    def list_classes(self) -> list[str]:
         """Return its device classes."""
 
-    def own_classes(self) -> list[str]:
+    def list_student_classes(self) -> list[str]:
         """Return those that the student has written and named."""
 
-    def missing(self, published: Iterable[str]) -> list[str]:
+    def list_missing_algorithms(self, published: Iterable[str]) -> list[str]:
         """Return the published algorithms for which it has no finished class."""
 
-    def with_found(self, found: Mapping[str, str], others: Sequence[str]) -> Self:
+    def with_stand_ins(self, found: Mapping[str, str], others: Sequence[str]) -> Self:
         """Return a copy with classes that stand for published ones, and those left over."""
 
 
@@ -52,20 +52,20 @@ def with_stand_ins(submission: _Classes, cases: Sequence[CurrentCase], trial: Tr
     """
     asked = [case for case in cases if not case.given]
     published = list(dict.fromkeys(case.algorithm for case in asked))
-    missing = submission.missing(published)
+    missing = submission.list_missing_algorithms(published)
     if not missing:
         return submission
     file = submission.file
-    own = [name for name in submission.own_classes() if name not in published]
+    own = [name for name in submission.list_student_classes() if name not in published]
     runnable = [name for name in own if is_runnable_class(file, name)][:_MOST_CLASSES]
     shares = {name: {kind: trial(name, kind) for kind in runnable} for name in missing}
     found = _best_places(missing, shares, frozenset())[1]
-    used = {part for name in submission.algorithms() for part in used_classes(file, name)}
+    used = {part for name in submission.list_classes() for part in used_classes(file, name)}
     left = [name for name in own if name not in used and name not in found.values()]
     first = next((case.algorithm for case in asked if not case.bonus), "")
     if first in missing and first not in found and len(left) == 1:
         found[first] = left.pop()
-    return submission.with_found(found, left if set(missing) - set(found) else ())
+    return submission.with_stand_ins(found, left if set(missing) - set(found) else ())
 
 
 def _best_places(

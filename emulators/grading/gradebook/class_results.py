@@ -26,12 +26,14 @@ from emulators.course.used_files import changed_paths, path_fingerprint
 from emulators.grading.batch.isolated_process import Job, judged
 from emulators.grading.batch.record import FILES, Record, loaded
 from emulators.grading.batch.sandbox import Limits
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suite_files import check_suite_imports, list_helper_files
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.downloads.download import read_download
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.downloads.work_detection import work_of
-from emulators.grading.grader import Report
 from emulators.grading.reports import html_page
-from emulators.grading.suites import Case, check_imports, files_beside_suites, suite
+from emulators.grading.verdicts.report import Report
 
 
 @dataclass(frozen=True)
@@ -52,7 +54,7 @@ class Class:
 
     def __post_init__(self) -> None:
         if self.lecture in current_course() and current_course().suite_path(self.lecture).is_file():
-            check_imports(self.lecture)
+            check_suite_imports(self.lecture)
 
     def job(self, hand_in: HandIn) -> Job:
         """Find the work of a student, and return the order to grade it."""
@@ -95,7 +97,7 @@ class Class:
             *Path(PACKAGE_DIR).rglob("*.py"),
             *(file for home in homes for file in (home / LECTURES_FOLDER).rglob("*.*")),
             *(file for home in homes for file in (home / "exercises").glob("*.py")),
-            *files_beside_suites(),
+            *list_helper_files(),
             *(course.suite_path(self.lecture), course.template_path(self.lecture)),
             *course.data_files(self.lecture).values(),
         }
@@ -195,7 +197,7 @@ class Class:
 
     def write_pages(self, records: Iterable[Record]) -> None:
         """Write an HTML page with the report for each student."""
-        cases = suite(self.lecture)
+        cases = load_cases(self.lecture)
         for record in records:
             if not record.trouble:
                 text = html_page.text(self.report(record, cases))

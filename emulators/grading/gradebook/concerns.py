@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from emulators.base.phrases import listed
 from emulators.grading.batch.record import Record
-from emulators.grading.grader import Report
 from emulators.grading.grades import Concern
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.own_project import OwnProject
+from emulators.grading.verdicts.report import Report
 
 
 def concerns_about(record: Record, report: Report) -> dict[Concern, str]:
     """Return the concerns about a graded submission, each with its reason in one line."""
     project = OwnProject(record.lecture, record.file)
     concerns = {}
-    if report.points == 0 and report.most + report.most_bonus > 0:
+    if report.points == 0 and report.max_points + report.max_bonus > 0:
         reason = record.load_error or record.problem or _first_cause(report)
         concerns[Concern.ZERO] = project.text(reason).partition("\n")[0]
     if record.load_error:

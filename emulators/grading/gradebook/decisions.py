@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 
 from emulators.base.input_limits import read_toml
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.grading.cases.case import Case
 from emulators.grading.grades import Student
-from emulators.grading.suites import Case
 
 
 class Decision(NamedTuple):

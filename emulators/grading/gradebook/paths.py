@@ -12,9 +12,9 @@ from pathlib import Path
 
 from emulators.base.errors import UsageError
 from emulators.bootstrap.file_locations import format_command_line
+from emulators.grading.cases.case import Case
 from emulators.grading.gradebook.table import BEFORE_CASES, read_gradebook
 from emulators.grading.gradebook.written_files import renamed
-from emulators.grading.suites import Case
 
 
 @dataclass(frozen=True)

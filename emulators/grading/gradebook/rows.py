@@ -9,12 +9,12 @@ from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading.batch.record import Record
 from emulators.grading.gradebook.concerns import concerns_about
 from emulators.grading.gradebook.decisions import Decision
-from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.own_project import OwnProject
 from emulators.grading.reports.text_and_json import total
+from emulators.grading.verdicts.report import Report
 
 _LONGEST_COMMENT = 900
 """Characters; Blackboard takes 1,000."""
@@ -24,7 +24,7 @@ def grade_of(
     student: Student, record: Record, report: Report, decision: Decision | None = None
 ) -> Grade:
     """Return the row of a student in the gradebook."""
-    grade = Grade(student, _status(record), report.most, note=note(record))
+    grade = Grade(student, _status(record), report.max_points, note=note(record))
     if grade.status in (Status.GRADED, Status.NO_PROGRAM):
         bonus = sum(verdict.points for verdict in report.verdicts if verdict.case.bonus)
         grade = replace(
@@ -99,7 +99,9 @@ def _comment(record: Record, report: Report) -> str:
     """Return a few sentences for the student: the points, and why some are missing."""
     own = OwnProject(record.lecture, record.file)
     found = (cause.verdict for cause in causes(report.verdicts))
-    reasons = (f"{verdict.outcome.label}: {own.text(verdict.named_happened)}" for verdict in found)
+    reasons = (
+        f"{verdict.outcome.label}: {own.text(verdict.happened_with_names)}" for verdict in found
+    )
     lines = [record.problem] if not record.verdicts else [line.split("\n")[0] for line in reasons]
     sentences = (f"{line.rstrip('.')}." for line in [total(report), *map(_as_sentence, lines)])
     return textwrap.shorten(" ".join(sentences), _LONGEST_COMMENT, placeholder=" …")

@@ -14,14 +14,14 @@ from emulators.base.errors import UsageError
 from emulators.base.spreadsheet_cells import escape_formula
 from emulators.base.usage_error import write_text
 from emulators.grading.batch.record import Record
+from emulators.grading.cases.case import Case
+from emulators.grading.downloads.named_rows import parse_named_rows, read_named_rows
 from emulators.grading.gradebook.rows import grade_of
-from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Student
-from emulators.grading.named_rows import named_rows, named_rows_of_csv
 from emulators.grading.outcome import Outcome
 from emulators.grading.sheets import read_workbook, write_workbook
 from emulators.grading.sheets.suffixes import check_ending
-from emulators.grading.suites import Case
+from emulators.grading.verdicts.report import Report
 
 Cell = str | float | None
 
@@ -100,10 +100,10 @@ def read_gradebook(path: Path) -> list[dict[str, str]]:
     """Return the rows of a gradebook, also as a spreadsheet has saved it; none for another file."""
     try:
         if path.is_file() and is_workbook(path):
-            return named_rows(read_workbook(path), "submission")
+            return read_named_rows(read_workbook(path), "submission")
         content = path.read_bytes() if path.is_file() else b""
     except (OSError, UsageError):
         return []
     is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))
     text = content.decode("utf-16" if is_wide else "utf-8-sig", "replace")
-    return named_rows_of_csv(text, "submission")
+    return parse_named_rows(text, "submission")

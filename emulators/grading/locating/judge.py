@@ -18,11 +18,11 @@ from enum import Enum, auto
 from functools import cache
 from typing import TypeVar
 
-from emulators.grading.grader import Judging
+from emulators.grading.cases.case import Case
+from emulators.grading.grader import Grader
 from emulators.grading.locating.candidates import Candidate
 from emulators.grading.locating.trials import CaseTrial, FailingRun, RunResult, Trials
 from emulators.grading.outcome import Outcome
-from emulators.grading.suites import Case
 
 _Item = TypeVar("_Item")
 
@@ -52,7 +52,7 @@ class EditJudge:
 
     def __init__(
         self,
-        judging: Judging,
+        judging: Grader,
         trials: Trials,
         failure: Case,
         run: FailingRun | None,
@@ -71,7 +71,7 @@ class EditJudge:
 
     def _expected_value(self, case: Case) -> tuple[bool, bool, float]:
         """Return a key that is large for a quick case which is likely to refute an edit."""
-        known = self._judging.known.get(case.name)
+        known = self._judging.known_verdicts.get(case.name)
         has_failed = known is not None and known.outcome is Outcome.FAILED
         seconds = 0.0 if known is None else known.seconds
         return case.algorithm == self._failure.algorithm, has_failed, -seconds
@@ -159,17 +159,17 @@ class EditJudge:
         return candidate.statement_line in original.last_lines | original.earlier_lines
 
     def _is_known_to_pass(self, case: Case) -> bool:
-        known = self._judging.known.get(case.name)
-        return known is not None and known.earns
+        known = self._judging.known_verdicts.get(case.name)
+        return known is not None and known.has_full_points
 
     def _passes_without_edit(self, case: Case) -> bool:
-        if case.name in self._judging.known:
+        if case.name in self._judging.known_verdicts:
             return self._is_known_to_pass(case)
         return _passes(self._without_edit(case.name))
 
 
 def _passes(trial: CaseTrial) -> bool:
-    return trial.verdict is not None and trial.verdict.earns
+    return trial.verdict is not None and trial.verdict.has_full_points
 
 
 def _move_to_front(items: list[_Item], item: _Item) -> None:

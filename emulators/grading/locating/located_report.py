@@ -6,17 +6,18 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from emulators.explanation.reporting import list_shown_lines
-from emulators.grading.grader import Judging, Report
+from emulators.grading.grader import Grader
 from emulators.grading.locating.findings import LocatedLine, with_marked_line
 from emulators.grading.locating.search import locate
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 
 _FAULTS_OF_PROGRAM = (Outcome.FAILED, Outcome.COULD_NOT_RUN)
 
 
-def with_located_lines(report: Report, judging: Judging) -> Report:
+def with_located_lines(report: Report, judging: Grader) -> Report:
     """Search for the lines behind the failures of a report, and return it with the findings."""
     first_verdicts = (cause.verdict for cause in causes(report.verdicts))
     failures = {

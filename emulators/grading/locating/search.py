@@ -15,14 +15,14 @@ from math import inf
 from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import display_path
 from emulators.bootstrap.progress import Progress
-from emulators.grading.grader import Judging
+from emulators.grading.cases.case import Case
+from emulators.grading.grader import Grader
 from emulators.grading.locating.candidates import Candidate, own_lines, ranked_candidates
 from emulators.grading.locating.edited_program import EditableProgram, Meter
 from emulators.grading.locating.findings import Ending, Findings, LocatedLine
 from emulators.grading.locating.judge import EditJudge, Rejection, Success
 from emulators.grading.locating.trials import CaseTrial, SearchOver, Trials
 from emulators.grading.outcome import NotPassed
-from emulators.grading.suites import Case
 from emulators.inspection.source import decode_source_leniently
 from emulators.runs.signal_handlers import handle_signals
 
@@ -38,7 +38,7 @@ that later attempts cost less in all than first ones."""
 
 
 def locate(
-    judging: Judging, failures: Mapping[str, Collection[int]], budget: float | None = None
+    judging: Grader, failures: Mapping[str, Collection[int]], budget: float | None = None
 ) -> Findings:
     """Look for the lines that make some cases fail, at most one line for each algorithm.
 
@@ -57,7 +57,7 @@ def locate(
 class _Search:
     """Works through the failures of one program, and counts what it has tried."""
 
-    def __init__(self, judging: Judging, budget: float) -> None:
+    def __init__(self, judging: Grader, budget: float) -> None:
         submission = judging.submission
         self._judging = judging
         self._budget = budget
@@ -110,7 +110,7 @@ class _Search:
 
     def _search(self, case: Case, shown_lines: Collection[int]) -> None:
         original = self._trials.test_case(case, None)
-        if original.verdict is not None and original.verdict.earns:
+        if original.verdict is not None and original.verdict.has_full_points:
             return  # the failure does not repeat, so any edit would seem to repair it
         candidates = self._candidates(original, shown_lines)
         self._edit_count += len(candidates)

@@ -10,17 +10,18 @@ from typing import Any, TypeVar
 
 from emulators.base.errors import Unresponsive
 from emulators.bootstrap.file_locations import IN_BROWSER
+from emulators.grading.cases.case import Case
 from emulators.grading.classes.given_classes import BriefTest
-from emulators.grading.graded_run import GradedRun, Judgement
-from emulators.grading.grader import Judging, judged
+from emulators.grading.execution.graded_run import GradedRun, Judgement
+from emulators.grading.execution.run_execution import BoundedText
+from emulators.grading.grader import Grader
 from emulators.grading.locating.edited_program import EditableProgram, Meter
 from emulators.grading.locating.edits import Edit
-from emulators.grading.outcome import Failed, shown_text
-from emulators.grading.run_execution import BoundedText
-from emulators.grading.runs import Runs
+from emulators.grading.outcome import Failed, sanitize_text
+from emulators.grading.series.runs import Runs
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.single_case import grade_case
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.config import RunConfig
 from emulators.runs.many_runs import optimized_for_many_runs
 from emulators.stand_ins.debuggers import skipping_debuggers
@@ -100,7 +101,7 @@ class _RunLog:
 
     def note_blame(self, run: GradedRun, failure: Failed) -> None:
         if self.latest is not None and run is self._latest_result:
-            self.blamed[shown_text(failure.happened)] = self.latest
+            self.blamed[sanitize_text(failure.happened)] = self.latest
 
 
 def _is_runaway(run: GradedRun) -> bool:
@@ -115,11 +116,13 @@ class _LoggedRuns(Runs):
 
     log: _RunLog = field(kw_only=True)
 
-    def one(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
-        return self.log.perform(partial(super().one, config, judgements))
+    def run_without_adversary(
+        self, config: RunConfig, judgements: Sequence[Judgement]
+    ) -> GradedRun:
+        return self.log.perform(partial(super().run_without_adversary, config, judgements))
 
-    def _attacked(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
-        return self.log.perform(partial(super()._attacked, config, judgements))
+    def run_with_adversary(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
+        return self.log.perform(partial(super().run_with_adversary, config, judgements))
 
     def blame(self, run: GradedRun, *arguments: Any, **options: Any) -> Failed:
         # Without a violation of its own, a run is blamed for how it compares with other runs.
@@ -143,15 +146,15 @@ def _fields_of(instance: Runs | Submission) -> dict[str, Any]:
 
 
 class Trials:
-    """Tests edits of the program of a `Judging`, which stays as it is. Raises `SearchOver`.
+    """Tests edits of the program of a `Grader`, which stays as it is. Raises `SearchOver`.
 
     Nothing is recorded, explained or printed. `patience` is a factor for the time of each run.
     """
 
-    def __init__(self, judging: Judging, program: EditableProgram, meter: Meter) -> None:
+    def __init__(self, judging: Grader, program: EditableProgram, meter: Meter) -> None:
         self._program = program
         self._meter = meter
-        self._unchanged = judging.unchanged
+        self._unchanged = judging.unchanged_classes
         # With `until_failure`, no case asks the reference solution whether it is sound.
         self._submission = replace(
             judging.submission, evidence=False, until_failure=True, out=None, on_run=None
@@ -190,10 +193,10 @@ class Trials:
 
     def _verdict(self, case: Case, submission: Submission) -> Verdict:
         if case.given and case.algorithm in self._unchanged:
-            brief = judged(case, BriefTest.of(self._submission, self._unchanged))
-            if brief.earns:
+            brief = grade_case(case, BriefTest.of(self._submission, self._unchanged))
+            if brief.has_full_points:
                 return brief
-        return judged(case, submission)
+        return grade_case(case, submission)
 
     def _attempt(
         self, work: Callable[[], _Result], edit: Edit | None, run_limit: float

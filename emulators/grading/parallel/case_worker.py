@@ -21,9 +21,10 @@ from typing import Any, NoReturn
 
 from emulators.base.source_locations import is_engine_file, is_library_file
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, is_installed
-from emulators.grading.grader import Judging
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from emulators.grading.suites import Case, suite
 from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.worker import current_worker
 
@@ -36,7 +37,7 @@ _OUTWARD = frozenset(
 """Audit events (PEP 578) by which code may act on something outside its process."""
 
 
-_judging: Judging | None = None
+_judging: Grader | None = None
 """That of this worker."""
 
 
@@ -47,7 +48,7 @@ class _GivenBack(Exception):
 class Initializer:
     """Gives a worker its `judging`. In a new interpreter it loads the suite first."""
 
-    def __init__(self, judging: Judging) -> None:
+    def __init__(self, judging: Grader) -> None:
         self._judging = judging
 
     def __call__(self) -> None:
@@ -58,14 +59,14 @@ class Initializer:
 
     def __reduce__(self) -> tuple[Any, ...]:
         judging = copy.copy(self._judging)
-        judging.known = {}  # another thread is adding to it
+        judging.known_verdicts = {}  # another thread is adding to it
         return _loaded, (sys.path, judging.submission.lecture, pickled(judging))
 
 
 def _loaded(path: list[str], lecture: int, judging: bytes) -> Initializer:
     sys.path[:] = path
     with capture_output():  # the command has shown it
-        cases = suite(lecture)
+        cases = load_cases(lecture)
     return Initializer(unpickled(judging, cases))
 
 
@@ -73,9 +74,9 @@ def verdict_in_worker(name: str, needed: bytes) -> bytes:
     """Return the `pickled` verdict on a case, given those that it needs."""
     assert _judging is not None
     case = _judging.cases[name]
-    _judging.known.update(unpickled(needed, _judging.cases.values()))
+    _judging.known_verdicts.update(unpickled(needed, _judging.cases.values()))
     is_as_before = _variables_of_suite(case)
-    verdict = _judging.verdict(case)
+    verdict = _judging.grade(case)
     if verdict.outcome is Outcome.SUITE_ERROR or not is_as_before():
         _give_back()  # one case may leave something for another
     return pickled(verdict)
@@ -110,7 +111,7 @@ def unpickled(data: bytes, cases: Iterable[Case]) -> Any:
 
 def _variables_of_suite(case: Case) -> Callable[[], bool]:
     """Return a function that says whether the global variables of a case's file are as now."""
-    variables = getattr(inspect.unwrap(case.judge), "__globals__", {})
+    variables = getattr(inspect.unwrap(case.function), "__globals__", {})
 
     def held() -> list[tuple[str, Any]]:
         return [(name, value) for name, value in variables.items() if not name.startswith("__")]

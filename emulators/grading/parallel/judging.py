@@ -7,7 +7,8 @@ from collections.abc import Collection, Generator, Iterator, Sequence
 from concurrent.futures import Future
 
 from emulators.course.catalog import current_course
-from emulators.grading.grader import Judging
+from emulators.grading.cases.case import Case
+from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
 from emulators.grading.parallel.case_worker import (
     Initializer,
@@ -15,8 +16,7 @@ from emulators.grading.parallel.case_worker import (
     unpickled,
     verdict_in_worker,
 )
-from emulators.grading.suites import Case
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.processes.child_process import available_cores
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.workers.local import ElasticPool
@@ -32,7 +32,7 @@ class ParallelJudging:
     With one, that is this process. It also does all that is left once a worker gives a case back.
     """
 
-    def __init__(self, judging: Judging, asked: Sequence[Case], jobs: int | None = None) -> None:
+    def __init__(self, judging: Grader, asked: Sequence[Case], jobs: int | None = None) -> None:
         self._judging, self._asked = judging, asked
         self._jobs = _jobs(judging.submission.lecture, jobs)
         self._pending: dict[Future[bytes], Case] = {}
@@ -47,7 +47,7 @@ class ParallelJudging:
         """Return the verdict on each case that was asked for, as soon as it is known."""
         names = {case.name for case in self._asked}
         with ElasticPool(self._jobs, ALONE, Initializer(self._judging)) as pool:
-            while not names <= self._judging.known.keys():
+            while not names <= self._judging.known_verdicts.keys():
                 while len(self._pending) < pool.capacity() and (case := self._next()):
                     self._submit(pool, case)
                 verdicts = self._of_workers(pool) if self._pending else self._of_this_process()
@@ -58,13 +58,13 @@ class ParallelJudging:
 
     def _submit(self, pool: Pool, case: Case) -> None:
         _ = self._judging.submission.template  # if that is a temporary copy, a fork would leave it
-        earlier = self._judging.verdicts_before(case)
+        earlier = self._judging.list_earlier_verdicts(case)
         needed = pickled({verdict.case.name: verdict for verdict in earlier})
         self._pending[pool.submit(verdict_in_worker, case.name, needed)] = case
 
     def _of_this_process(self) -> list[Verdict]:
         self._own = self._next()
-        verdicts = [self._judging.verdict(self._own)] if self._own else []
+        verdicts = [self._judging.grade(self._own)] if self._own else []
         self._own = None
         return verdicts
 
@@ -79,7 +79,7 @@ class ParallelJudging:
             except Exception as error:  # this process knows how to tell it, if it happens here too
                 pool.fall_back(error)
                 continue
-            yield self._judging.known.setdefault(case.name, verdict)
+            yield self._judging.known_verdicts.setdefault(case.name, verdict)
 
 
 def _jobs(number: int, wanted: int | None) -> int:
@@ -98,13 +98,15 @@ def _verdict_of_loss(case: Case, loss: WorkerLost) -> Verdict:
     return Verdict(case, Outcome.COULD_NOT_RUN, str(loss))
 
 
-def next_case(judging: Judging, asked: Sequence[Case], at_work: Collection[str]) -> Case | None:
+def next_case(judging: Grader, asked: Sequence[Case], at_work: Collection[str]) -> Case | None:
     """Return the case to begin now, or None if all that are left wait for those `at_work`.
 
     The first one of the suite goes first, so that its line is not held up. Beside it goes the head
     of the longest chain of cases; among equals the last one, as suites go from simple to hard.
     """
-    ready = [judging.first_step(case) for case in asked if case.name not in judging.known]
+    ready = [
+        judging.find_next_case(case) for case in asked if case.name not in judging.known_verdicts
+    ]
     free = [case for case in ready if case.name not in at_work]
     if not free or free[0] is ready[0]:
         return next(iter(free), None)

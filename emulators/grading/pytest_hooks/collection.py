@@ -13,8 +13,14 @@ from emulators.base.errors import UsageError
 from emulators.bootstrap.course_folders import defines_lectures
 from emulators.course.catalog import current_course, using_course
 from emulators.course.importing import prepare_suite_imports
+from emulators.grading.cases.case import Case, get_cases
+from emulators.grading.cases.suite_files import (
+    describe_known_suites,
+    list_lectures_with_suites,
+    parse_lecture_number,
+)
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.pytest_hooks.options import option
-from emulators.grading.suites import Case, cases_of, known_suites, lecture_of, lectures, suite
 
 _named_elsewhere = pytest.StashKey[set[Path]]()
 
@@ -48,7 +54,7 @@ def _is_whole_course(config: pytest.Config) -> bool:
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Ignore the suites that are not asked for, and other courses inside this one."""
-    wanted, lecture = option(config, "--lecture"), lecture_of(collection_path)
+    wanted, lecture = option(config, "--lecture"), parse_lecture_number(collection_path)
     if lecture is not None:
         is_left_out = _is_whole_course(config) and lecture not in current_course()
         return is_left_out or wanted not in (None, lecture) or None
@@ -90,7 +96,7 @@ def pytest_collection(session: pytest.Session) -> None:
     for position, argument in enumerate(config.args):
         name, separator, case = argument.partition("::")
         path = Path(config.invocation_params.dir, name)
-        lecture = lecture_of(path)
+        lecture = parse_lecture_number(path)
         if lecture is None or path.exists() or not path.match("tests/lectures/*"):
             continue
         file = current_course().suite_path(lecture)
@@ -114,7 +120,7 @@ def pytest_make_collect_report(
     collector: pytest.Collector,
 ) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
     """Add the suites that lie elsewhere; import a suite within its course."""
-    lecture = lecture_of(collector.path)
+    lecture = parse_lecture_number(collector.path)
     if lecture is None:
         report = yield
         if isinstance(collector, pytest.Session) and _is_whole_course(collector.config):
@@ -125,7 +131,7 @@ def pytest_make_collect_report(
         report = yield
         try:
             if report.failed:
-                suite(lecture)
+                load_cases(lecture)
         except UsageError as error:  # a mistake in the suite, in one line
             report.longrepr = str(error)
     return report
@@ -134,16 +140,16 @@ def pytest_make_collect_report(
 def pytest_sessionstart() -> None:
     """End with one line if the settings of the course have a mistake."""
     try:
-        lectures()
+        list_lectures_with_suites()
     except UsageError as error:
         raise pytest.UsageError(str(error)) from None
 
 
 def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> None:
     """Say so if the course has no suite for ``--lecture``."""
-    wanted, known = option(config, "--lecture"), lectures()
+    wanted, known = option(config, "--lecture"), list_lectures_with_suites()
     if _is_whole_course(config) and wanted not in (None, *known):
-        others = f"; there are suites for {known_suites()}" if known else ""
+        others = f"; there are suites for {describe_known_suites()}" if known else ""
         terminalreporter.line(f"there is no suite for lecture {wanted}{others}", red=True)
 
 
@@ -156,11 +162,13 @@ def submission(request: pytest.FixtureRequest) -> Any:
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Create one test for each algorithm of a case. As for `grade`, a warning is no failure."""
     mark = pytest.mark.filterwarnings("default")
-    if cases := cases_of(metafunc.function):
+    if cases := get_cases(metafunc.function):
         tests = [pytest.param(case, id=case.algorithm, marks=mark) for case in cases]
         metafunc.parametrize("submission", tests, indirect=True)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Put the lectures in the order of their numbers, after all other tests."""
-    items.sort(key=lambda item: -1 if (number := lecture_of(item.path)) is None else number)
+    items.sort(
+        key=lambda item: -1 if (number := parse_lecture_number(item.path)) is None else number
+    )

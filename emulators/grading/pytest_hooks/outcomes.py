@@ -13,15 +13,17 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.course.catalog import current_course
-from emulators.grading.grader import Judging, prepare_data
+from emulators.grading.cases.algorithm_option import parse_algorithm_option
+from emulators.grading.cases.suite_files import parse_lecture_number
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.pytest_hooks.collection import case_of, in_course_of
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.reports.causes import identity
 from emulators.grading.reports.text_and_json import text_of
 from emulators.grading.submission import Submission
-from emulators.grading.suites import lecture_of, names_for, suite
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code, print_stuck_code
 
 
@@ -44,7 +46,7 @@ class Grade(TypedDict):
 
 GRADE = "grade"
 """The attribute of a report that has its `Grade`."""
-_judgings = pytest.StashKey[dict[Path, Judging]]()
+_judgings = pytest.StashKey[dict[Path, Grader]]()
 _grade = pytest.StashKey[Grade]()
 _summary = pytest.StashKey[str]()
 
@@ -76,34 +78,34 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         if not judging.is_asked_for(case):
             is_named = bool(judging.submission.names)
             pytest.skip("--algorithm asks for another one" if is_named else "given, and unchanged")
-        verdict = judging.verdict(case)
-        grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.named_happened
+        verdict = judging.grade(case)
+        grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.happened_with_names
         grade["only_rule"] = verdict.only_rule
         grade["notes"] = list(verdict.notes)
         if verdict.outcome is Outcome.PASSED:
             return True
-        if not verdict.fails(option(config, "--require-all")):
-            pytest.skip(f"{verdict.outcome.label}: {verdict.named_happened}")
-        cause = judging.known[verdict.blocker] if verdict.blocker else verdict
+        if not verdict.is_failure(option(config, "--require-all")):
+            pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
+        cause = judging.known_verdicts[verdict.blocker] if verdict.blocker else verdict
         grade["cause"] = repr(identity(cause))
         grade["follows"] = cause is not verdict and _is_reported(cause, judging, pyfuncitem)
     if grade["follows"]:
-        pytest.skip(f"{verdict.outcome.label}: {verdict.named_happened}")
+        pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
     pyfuncitem.stash[_summary] = _reason(cause)
     pytest.fail(text_of(cause), pytrace=False)
 
 
-def _is_reported(cause: Verdict, judging: Judging, item: pytest.Item) -> bool:
+def _is_reported(cause: Verdict, judging: Grader, item: pytest.Item) -> bool:
     """Return whether a verdict makes its own test fail in this session."""
     chosen = (case_of(other) for other in item.session.items if other.path == item.path)
     is_chosen = any(case and case.name == cause.case.name for case in chosen)
-    fails = cause.fails(option(item.config, "--require-all"))
+    fails = cause.is_failure(option(item.config, "--require-all"))
     return is_chosen and fails and judging.is_asked_for(cause.case)
 
 
 def _reason(verdict: Verdict) -> str:
     """Return in one line why a case did not pass."""
-    happened = verdict.named_happened.partition("\n")[0]
+    happened = verdict.happened_with_names.partition("\n")[0]
     return happened if verdict.outcome is Outcome.FAILED else f"{verdict.outcome.label}: {happened}"
 
 
@@ -130,14 +132,14 @@ def pytest_runtest_makereport(
     return report
 
 
-def _judging(config: pytest.Config, file: Path) -> Judging:
+def _judging(config: pytest.Config, file: Path) -> Grader:
     made = config.stash.setdefault(_judgings, {})
     if file not in made:
-        made[file] = _new_judging(config, lecture_of(file) or 0)
+        made[file] = _new_judging(config, parse_lecture_number(file) or 0)
     return made[file]
 
 
-def _new_judging(config: pytest.Config, lecture: int) -> Judging:
+def _new_judging(config: pytest.Config, lecture: int) -> Grader:
     submission = Submission(
         lecture,
         Path(option(config, "--exercises") or current_course().exercises_folder),
@@ -146,9 +148,11 @@ def _new_judging(config: pytest.Config, lecture: int) -> Judging:
         rests_on=option(config, "--template") or "",
         pages=False,
     )
-    cases = suite(lecture)
+    cases = load_cases(lecture)
     names: dict[str, str] = {}
     for asked in option(config, "--algorithm") or ():
-        names |= names_for(asked, cases, submission.algorithms())
+        names |= parse_algorithm_option(asked, cases, submission.list_classes())
     prepare_data(lecture)
-    return Judging(cases, submission.named(names), full=submission.is_own_solution())
+    return Grader(
+        cases, submission.with_class_names(names), full=submission.is_user_defined_solution()
+    )

@@ -10,16 +10,17 @@ import pytest
 
 from emulators.base.outcomes import NOT_IMPLEMENTED, outcome_name
 from emulators.course.catalog import current_course
-from emulators.grading.grader import Report
+from emulators.grading.cases.suite_files import parse_lecture_number
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.outcome import Outcome
-from emulators.grading.provided_changes import note_on_changes
 from emulators.grading.pytest_hooks.collection import in_course_of
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.pytest_hooks.outcomes import GRADE, Grade
 from emulators.grading.reports import text_and_json
 from emulators.grading.submission import Submission
-from emulators.grading.suites import lecture_of, suite
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.provided_changes import describe_provided_changes
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 
 SAME_CAUSE = "with the same cause"
 """How pytest counts the cases that a failure has already explained."""
@@ -65,7 +66,9 @@ class Score:
     def pytest_sessionfinish(self) -> None:
         """Add up the points, for the terminal and for the file of ``--junitxml``."""
         verdicts: list[Verdict] = []
-        for file in sorted(map(Path, self._grades), key=lambda file: lecture_of(file) or 0):
+        for file in sorted(
+            map(Path, self._grades), key=lambda file: parse_lecture_number(file) or 0
+        ):
             with in_course_of(file):
                 report, lacking = self._report(file)
                 self._lines += self._summary(report, lacking) if report.verdicts else ()
@@ -75,8 +78,8 @@ class Score:
 
     def _report(self, file: Path) -> tuple[Report, int]:
         """Return the report on the cases of a suite that have run, and how many have not."""
-        lecture, grades = lecture_of(file) or 0, self._grades[str(file)]
-        cases = suite(lecture)
+        lecture, grades = parse_lecture_number(file) or 0, self._grades[str(file)]
+        cases = load_cases(lecture)
         verdicts = tuple(
             Verdict(
                 case,
@@ -102,7 +105,7 @@ class Score:
         yield from text_and_json.note_lines(report)
         if words := text_and_json.not_judged(report):
             yield f"  {words}"
-        if note := note_on_changes(report.submission, suite(lecture)):
+        if note := describe_provided_changes(report.submission, load_cases(lecture)):
             yield f"  {note}"
 
     def _show_total(self, total: Report) -> None:

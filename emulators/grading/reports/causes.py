@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.outcome import Outcome
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.verdict import Verdict
 
 FINE = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
 """The outcomes that need no cause."""

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from urllib.parse import quote
 
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading.grader import Report
+from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade, Status
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.equal_files import EqualFiles
@@ -25,7 +25,7 @@ from emulators.grading.reports.html_parts import (
     style_of,
     terms,
 )
-from emulators.grading.suites import Case
+from emulators.grading.verdicts.report import Report
 
 _MOST_BARS = 21
 _FEW = 12
@@ -231,7 +231,7 @@ class Overview:
         parts = {"who": self._members(group), "comment": comment}
         example, evidence = group.example, group.example.evidence if group.example else None
         if example and evidence and group.shown:
-            parts["example"] = f"{self._link(group.shown)}: {escaped(example.named_happened)}"
+            parts["example"] = f"{self._link(group.shown)}: {escaped(example.happened_with_names)}"
             parts["in"] = escaped(evidence.run)
         yield terms(parts)
         if evidence:

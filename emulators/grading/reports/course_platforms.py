@@ -34,7 +34,7 @@ from typing import Any
 from xml.etree import ElementTree as ET
 
 from emulators.base.usage_error import write_text
-from emulators.grading.grader import Report
+from emulators.grading.cases.hidden_summary import HiddenCases
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports import html_page
 from emulators.grading.reports.text_and_json import (
@@ -46,8 +46,8 @@ from emulators.grading.reports.text_and_json import (
     text_of,
     total,
 )
-from emulators.grading.suites import HiddenCases
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 
 
 def gradescope_text(report: Report) -> str:
@@ -72,7 +72,7 @@ def gradescope_values(report: Report) -> dict[str, Any]:
 
 def _gradescope_output(report: Report) -> str:
     """Return the summary that students read at once: it tells nothing of hidden cases' results."""
-    hidden = HiddenCases.among(verdict.case for verdict in report.verdicts)
+    hidden = HiddenCases.from_cases(verdict.case for verdict in report.verdicts)
     visible = tuple(verdict for verdict in report.verdicts if not verdict.case.hidden)
     lines = (
         summary(replace(report, verdicts=visible)) if visible or not hidden.cases else "",
@@ -94,7 +94,7 @@ def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
     test = {
         "score": verdict.points,
         "max_score": 0 if case.bonus else case.points,
-        "status": "passed" if verdict.earns else "failed",
+        "status": "passed" if verdict.has_full_points else "failed",
         "name": _title(verdict),
         "output": f"{verdict.outcome.label} ({points_of(verdict)})\n{text_of(verdict)}".rstrip(),
         "tags": [case.algorithm],
@@ -143,7 +143,7 @@ def _count(report: Report, tag: str) -> int:
 
 def _junit_tag(verdict: Verdict, report: Report) -> str | None:
     tag = _JUNIT_TAGS.get(verdict.outcome)
-    return "failure" if tag == "skipped" and verdict.fails(report.require_all) else tag
+    return "failure" if tag == "skipped" and verdict.is_failure(report.require_all) else tag
 
 
 def _add(suite: ET.Element, verdict: Verdict, report: Report) -> None:
@@ -158,7 +158,9 @@ def _add(suite: ET.Element, verdict: Verdict, report: Report) -> None:
     tag = _junit_tag(verdict, report)
     if tag is None:
         return
-    told = ET.SubElement(element, tag, message=f"{verdict.outcome.label}: {verdict.named_happened}")
+    told = ET.SubElement(
+        element, tag, message=f"{verdict.outcome.label}: {verdict.happened_with_names}"
+    )
     if tag != "skipped":
         told.set("type", str(verdict.outcome).replace(" ", "_"))
         told.text = text_of(verdict)
@@ -194,7 +196,7 @@ def classroom_values(report: Report) -> dict[str, Any]:
     return {
         "version": 1,
         "status": next((state for state in ("error", "fail") if state in states), "pass"),
-        "max_score": report.most,
+        "max_score": report.max_points,
         "tests": tests,
     }
 
@@ -202,7 +204,9 @@ def classroom_values(report: Report) -> dict[str, Any]:
 def _classroom_test(verdict: Verdict) -> dict[str, Any]:
     return {
         "name": _title(verdict),
-        "status": "pass" if verdict.earns else _CLASSROOM_STATUS.get(verdict.outcome, "fail"),
+        "status": "pass"
+        if verdict.has_full_points
+        else _CLASSROOM_STATUS.get(verdict.outcome, "fail"),
         "score": verdict.points,
         "message": text_of(verdict),
         "test_code": verdict.case.name,
@@ -249,7 +253,7 @@ def _exact(points: float) -> Fraction:
 def _classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
     return {
         "test-name": _title(verdict),
-        "passed": verdict.earns,
+        "passed": verdict.has_full_points,
         "score": int(_exact(verdict.points) * factor),
         "max-score": int(_exact(verdict.case.points) * factor),
         "message": text_of(verdict),

@@ -8,11 +8,11 @@ from typing import NamedTuple
 
 from emulators.base.phrases import listed
 from emulators.explanation.reporting import list_shown_lines
-from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes, is_exception, kind_of, without_place
 from emulators.grading.reports.own_project import OwnProject
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 
 MOST_RUNS = 40
 """So many groups keep a run: the largest."""

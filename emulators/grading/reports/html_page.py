@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from emulators.grading.grader import Report
 from emulators.grading.grades import Grade, Status
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import FINE, Cause, causes
@@ -21,7 +20,8 @@ from emulators.grading.reports.html_parts import (
 )
 from emulators.grading.reports.own_project import OwnProject
 from emulators.grading.reports.text_and_json import about_template, not_judged, points_of, total
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 
 _OF_FILE = frozenset({Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN})
 """Outcomes whose reason is about the file, and not about the case that came upon it first."""
@@ -65,7 +65,7 @@ def _no_grade(report: Report, status: Status) -> Iterator[str]:
         return
     yield "<p><strong>No points yet: a person will look at what you handed in.</strong></p>"
     for cause in causes(report.verdicts):
-        yield f"<p>Why: {escaped(cause.verdict.named_happened)}</p>"
+        yield f"<p>Why: {escaped(cause.verdict.happened_with_names)}</p>"
 
 
 def _points(report: Report, points: float, decision: str) -> Iterator[str]:
@@ -110,7 +110,7 @@ def _cases(report: Report, preparation: str = "") -> Iterator[str]:
     if found and fine:
         yield "<h2>The other cases</h2>"
     for verdict in fine:
-        yield _line(verdict, verdict.named_happened or verdict.looked_at)
+        yield _line(verdict, verdict.happened_with_names or verdict.looked_at)
 
 
 def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
@@ -118,7 +118,7 @@ def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
     lost = sum(verdict.lost_points for verdict in cause.verdicts if not verdict.case.bonus)
     bonus = sum(verdict.lost_points for verdict in cause.verdicts if verdict.case.bonus)
     costs = [counted(lost, "point")] * bool(lost) + [f"{bonus:g} bonus"] * bool(bonus)
-    reason, _, table = verdict.named_happened.partition("\n")
+    reason, _, table = verdict.happened_with_names.partition("\n")
     head = row(verdict.outcome, reason, "", f"costs {', '.join(costs)}" if costs else "")
     yield f'<details class="case cause {style_of(verdict.outcome)}" open><summary>{head}</summary>'
     yield '<div class="about">'
@@ -169,7 +169,7 @@ def _folded(verdicts: list[Verdict], words: str, preparation: str) -> Iterator[s
             continue
         head = row(verdict.outcome, _sentence(verdict), verdict.evidence.run, points_of(verdict))
         yield f'<details class="case {style_of(verdict.outcome)}"><summary>{head}</summary>'
-        yield f'<div class="about"><p>{escaped(verdict.named_happened)}</p>'
+        yield f'<div class="about"><p>{escaped(verdict.happened_with_names)}</p>'
         yield from (*chain(verdict.evidence), *_evidence(verdict, True, preparation), "</div>")
         yield "</details>"
     yield "</details>"

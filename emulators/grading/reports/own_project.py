@@ -13,9 +13,9 @@ from pathlib import PurePosixPath
 
 from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR, RUNNER_SCRIPT
 from emulators.course.catalog import current_course
-from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.visualization.packing import replace_texts
 
 _PROGRAM = f"python3 {RUNNER_SCRIPT}"

@@ -13,12 +13,12 @@ from typing import TextIO
 
 from emulators.base.outcomes import NOT_IMPLEMENTED, TERMINAL_COLORS
 from emulators.events.text_output import colorize
-from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports import text_and_json
 from emulators.grading.reports.causes import Cause, causes, task_of
 from emulators.grading.reports.text_and_json import WIDTH, details, points_of, wrapped
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 
 SCREEN_HEIGHT = 30
 """The lines that the whole output for one failing algorithm may take."""
@@ -172,7 +172,8 @@ class _Layout:
         report = self._report
         lines = [colorize(text_and_json.summary(report), "bold", self._stream)]
         undone = sum(
-            verdict.fails(report.require_all) and not verdict.fails() for verdict in report.verdicts
+            verdict.is_failure(report.require_all) and not verdict.is_failure()
+            for verdict in report.verdicts
         )
         if undone:
             cases = "1 required case is" if undone == 1 else f"{undone} required cases are"
@@ -189,7 +190,7 @@ def _failed(verdicts: Sequence[Verdict]) -> list[Verdict]:
 
 
 def _first_line(verdict: Verdict) -> str:
-    return verdict.named_happened.partition("\n")[0]
+    return verdict.happened_with_names.partition("\n")[0]
 
 
 def _in_one_line(text: str, indent: str = "") -> str:

@@ -14,10 +14,10 @@ from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.events.text_output import colorize
 from emulators.explanation.reporting import has_chain, indent_chain
-from emulators.grading.grader import Report
+from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.outcome import Evidence, Outcome
-from emulators.grading.suites import left_out_of
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.replay_hint import format_stepping_hint
 
 WIDTH = 96
@@ -44,7 +44,7 @@ def details(
 
 def _explanation(verdict: Verdict, is_brief: bool = False) -> Iterator[str]:
     """Return what has happened in one sentence, the chain that leads to it, and its run."""
-    happened, *table = verdict.named_happened.splitlines() or [""]
+    happened, *table = verdict.happened_with_names.splitlines() or [""]
     yield from wrapped(happened, "  ", "  ", _MAX_BRIEF_LINES if is_brief else None)
     # A single row goes on with the sentence, for example with the rule that is broken.
     if not is_brief or len(table) == 1:
@@ -124,16 +124,16 @@ def about_template(template: str) -> str:
 
 def not_judged(report: Report) -> str:
     """Return a sentence about the hidden cases that a handout lacks, or an empty text."""
-    hidden = left_out_of(report.submission.lecture)
+    hidden = read_hidden_cases(report.submission.lecture)
     return f"Not graded here: {hidden}" if hidden.cases else ""
 
 
 def total(report: Report) -> str:
     """Return the sum of points in words."""
     bonus = sum(one.points for one in report.verdicts if one.case.bonus)
-    parts = [f"{bonus:g} of {report.most_bonus:g} bonus points"] if report.most_bonus else []
-    if report.most or not parts:
-        parts.insert(0, f"{report.points - bonus:g} of {report.most:g} points")
+    parts = [f"{bonus:g} of {report.max_bonus:g} bonus points"] if report.max_bonus else []
+    if report.max_points or not parts:
+        parts.insert(0, f"{report.points - bonus:g} of {report.max_points:g} points")
     return ", ".join(parts)
 
 
@@ -191,7 +191,7 @@ def as_json(report: Report) -> str:
 def as_dict(report: Report) -> dict[str, Any]:
     """Convert a report to a dictionary for JSON."""
     lecture = report.submission.lecture
-    hidden = left_out_of(lecture)
+    hidden = read_hidden_cases(lecture)
     return {
         "version": VERSION,
         "lecture": lecture,
@@ -199,8 +199,8 @@ def as_dict(report: Report) -> dict[str, Any]:
         **({"template": report.template} if report.template else {}),
         **({"note": report.note} if report.note else {}),
         "points": report.points,
-        "most": report.most,
-        "most_bonus": report.most_bonus,
+        "most": report.max_points,
+        "most_bonus": report.max_bonus,
         "counts": _counts(report),
         "cases": [as_case(verdict) for verdict in report.verdicts],
         **({"hidden": hidden._asdict()} if hidden.cases else {}),

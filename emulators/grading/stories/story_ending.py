@@ -7,9 +7,9 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from emulators.explore.situation import Situation
-from emulators.grading.graded_run import GradedRun
+from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.outcome import NothingToCheck
-from emulators.grading.runs import Runs
+from emulators.grading.series.runs import Runs
 from emulators.grading.stories.story_runner import StoryRunner
 from emulators.runs.config import RunConfig
 from emulators.simulation.faults.adversary import Adversary

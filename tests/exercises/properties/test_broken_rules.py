@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.grading.mutants import mutants
+from emulators.grading.mutants import load_mutants
 from tests.running import run
 
 pytestmark = pytest.mark.content
@@ -11,7 +11,7 @@ BOOKS = {"BOOKS_FOLDER": "tests/lectures/books"}
 
 def broken(folder, lecture, name, algorithm, devices, check, **options):
     """The first violation of a property by a mutant, on a few seeds."""
-    mutant = next(found for found in mutants(lecture) if found.name == name)
+    mutant = next(found for found in load_mutants(lecture) if found.name == name)
     options |= {"exercises": mutant.write(folder), "checks": (check,), "max_messages": 1_000}
     runs = (
         run(lecture, algorithm, "async", devices, seed, max_time=8, **options)

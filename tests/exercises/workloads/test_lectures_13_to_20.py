@@ -4,7 +4,7 @@ import pytest
 
 from emulators.base.outcomes import BAD
 from emulators.base.usage_error import UsageError
-from emulators.grading.mutants import mutants
+from emulators.grading.mutants import load_mutants
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig
 from emulators.stand_ins.loader import PROJECT_ROOT
@@ -164,7 +164,7 @@ def test_a_live_bank_drops_its_script():
     ],
 )
 def test_requests_catch_a_wrong_program(algorithm, mistake, script, reason, tmp_path):
-    (mutant,) = (mutant for mutant in mutants(algorithm[0]) if mutant.name == mistake)
+    (mutant,) = (mutant for mutant in load_mutants(algorithm[0]) if mutant.name == mistake)
     verdict = verdict_after(algorithm, script, mutant.write(tmp_path))
     assert verdict.tone == BAD
     assert reason in str(verdict)

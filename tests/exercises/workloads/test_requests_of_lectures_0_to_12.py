@@ -4,7 +4,7 @@ import pytest
 
 from emulators.base.outcomes import BAD, GOOD
 from emulators.base.usage_error import UsageError
-from emulators.grading.mutants import mutants
+from emulators.grading.mutants import load_mutants
 from emulators.runs.run import EXERCISES
 from emulators.visualization.narration.controls import ControlTracker
 from tests.exercises.workloads.cases import Case, played
@@ -70,7 +70,7 @@ def test_a_file_on_the_original_template_takes_them(lecture, algorithm, script, 
     ],
 )
 def test_they_show_a_mistake(lecture, mistake, tmp_path):
-    (mutant,) = (mutant for mutant in mutants(lecture) if mutant.name == mistake)
+    (mutant,) = (mutant for mutant in load_mutants(lecture) if mutant.name == mistake)
     script = {3: "live; request 0 send 2; request 1 send 2; wait"}.get(lecture)
     assert ended(FIRST[lecture], tmp_path, script, exercises=mutant.write(tmp_path)).tone == BAD
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.grading.mutants import mutants
+from emulators.grading.mutants import load_mutants
 from tests.framework.handout.courses import files_in, hand_out, own_course
 from tests.framework.type_checkers import CHECKERS, errors
 from tests.running import SOLUTIONS
@@ -99,7 +99,7 @@ def test_a_class_is_graded_without_exercises_and_a_failed_case_names_a_command_t
     student.run("exercise-runner", *typed.split(), at=course)
     table = csv.DictReader((course / "grades.csv").read_text("utf-8-sig").splitlines())
     assert [(row["points"], row["failed"]) for row in table] == [("13", "0")]
-    next(mutants(1)).write(student.folder / "wrong")
+    next(load_mutants(1)).write(student.folder / "wrong")
     typed = "grade --lecture 1 --exercises wrong --seeds 1"
     report = student.run("exercise-runner", *typed.split(), status=1)
     _, *typed = re.search(r"exercise-runner --replay .*(?= --gui)", report)[0].split()

@@ -8,8 +8,8 @@ import pytest
 
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.course.catalog import current_course
-from emulators.grading.recording_names import recording_name
-from emulators.grading.suites import suite
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.failures.recording_names import build_recording_name
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.run_in_steps import open_recording
 from tests.framework.command_line import command, process, words_of
@@ -74,8 +74,8 @@ def test_a_run_in_which_all_wait_after_a_failure_can_be_stepped_through(tmp_path
 @pytest.mark.slow
 def test_each_case_has_a_recording_of_its_own_whose_command_fits_one_line():
     for lecture in current_course().valid_lectures():
-        cases = suite(lecture.number) if 1 <= lecture.number <= 20 else ()
-        names = {recording_name(lecture.number, case.name) for case in cases}
+        cases = load_cases(lecture.number) if 1 <= lecture.number <= 20 else ()
+        names = {build_recording_name(lecture.number, case.name) for case in cases}
         assert len(names) == len(cases)
         for name in names:
             line = f"  Step through it: python3 exercise_runner.py --replay grading/{name} --gui"

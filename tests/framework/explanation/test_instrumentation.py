@@ -7,8 +7,8 @@ import pytest
 from emulators.course.catalog import current_course
 from emulators.events.recording import encode_lines, event_to_line
 from emulators.explanation.tracing.tracer import Tracer
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import prepare_data
-from emulators.grading.suites import suite
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.runs.program import default_device_count, default_network_type
@@ -254,7 +254,7 @@ def test_a_tracer_that_wakes_inside_a_loop_traces_only_the_later_turns(tmp_path)
 def test_hooks_change_no_run_of_a_reference_solution(lecture):
     course = current_course()
     prepare_data(lecture)
-    algorithm = next(case.algorithm for case in suite(lecture) if not case.given)
+    algorithm = next(case.algorithm for case in load_cases(lecture) if not case.given)
     config = RunConfig(
         lecture, algorithm, "sync", 3, 1, exercises=course.solution_path(lecture).parent
     )

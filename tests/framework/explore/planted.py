@@ -15,7 +15,7 @@ from typing import Any, Literal
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.explore.answer import ExploreAnswer
 from emulators.explore.run_search import explore
-from emulators.grading.mutants import SOLUTIONS, mutants
+from emulators.grading.mutants import SOLUTIONS, load_mutants
 from emulators.runs.run import EXERCISES, RunConfig
 from tests.framework.explore.programs import DATA, edited
 
@@ -56,7 +56,7 @@ class Planted:
         if not self.lecture:
             file.write_text("", encoding="utf-8")
         elif self.mutant:
-            next(one for one in mutants(self.lecture) if one.name == self.name).write(folder)
+            next(one for one in load_mutants(self.lecture) if one.name == self.name).write(folder)
         else:
             source = EXERCISES if self.template else SOLUTIONS
             text = (source / file.name).read_text(encoding="utf-8")

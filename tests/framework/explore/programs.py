@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from emulators.grading.mutants import SOLUTIONS, mutants
+from emulators.grading.mutants import SOLUTIONS, load_mutants
 from emulators.runs.run import EXERCISES
 
 DATA = Path(__file__).resolve().parent / "data"
@@ -35,7 +35,7 @@ def paxos(folder: Path, *edits: tuple[str, str]) -> Path:
 
 def mutant(folder: Path, lecture: int, name: str) -> Path:
     """Write a mutant of the suites; return the folder."""
-    return next(one for one in mutants(lecture) if one.name == name).write(folder)
+    return next(one for one in load_mutants(lecture) if one.name == name).write(folder)
 
 
 def talkers(folder: Path, *edits: tuple[str, str]) -> Path:

@@ -16,7 +16,7 @@ from string import ascii_lowercase
 
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.Device import WorkerDevice
-from emulators.grading.suites import suite
+from emulators.grading.cases.suites import load_cases
 from emulators.Medium import Medium, Timer
 from emulators.MessageStub import MessageStub
 from emulators.System import System
@@ -86,7 +86,11 @@ def _defined(tree):
 def _published(tree, lecture):
     """What the lecture declares, with the fields and methods of the messages that it reads."""
     declared = BUILTIN_COURSE[lecture]
-    names = {*declared.reads, *declared.algorithms, *(case.algorithm for case in suite(lecture))}
+    names = {
+        *declared.reads,
+        *declared.algorithms,
+        *(case.algorithm for case in load_cases(lecture)),
+    }
     names |= {role for algorithm in declared.algorithms.values() for role in algorithm.roles}
     messages = {"MessageStub"}
     for made in tree.body:

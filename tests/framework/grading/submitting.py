@@ -1,8 +1,9 @@
 """Small submissions for lecture 0, and cases about them."""
 
 from emulators.grading import Submission, case
-from emulators.grading.grader import Judging, Report
-from emulators.grading.suites import cases_of
+from emulators.grading.cases.case import get_cases
+from emulators.grading.grader import Grader
+from emulators.grading.verdicts.report import Report
 
 HEAD = """
 from emulators.Device import Device
@@ -49,11 +50,11 @@ def test_all_say_seven(submission):
     )
 
 
-CASES = [*cases_of(test_all_say_the_same), *cases_of(test_all_say_seven)]
+CASES = [*get_cases(test_all_say_the_same), *get_cases(test_all_say_seven)]
 
 
 def verdicts(submission, cases=CASES):
-    return list(Judging(cases, submission).verdicts())
+    return list(Grader(cases, submission).grade_all())
 
 
 def report(submission, cases=CASES):

@@ -1,15 +1,15 @@
 """What the tests of the suites share: the verdicts on a submission."""
 
 from emulators.grading import Submission
-from emulators.grading.grader import Judging
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from emulators.grading.suites import suite
 
 __all__ = ["Outcome", "judging", "told"]
 
 
 def judging(lecture, folder, **options):
-    return Judging(suite(lecture), Submission(lecture, folder, **options))
+    return Grader(load_cases(lecture), Submission(lecture, folder, **options))
 
 
 def told(verdicts):

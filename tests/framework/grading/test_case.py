@@ -3,9 +3,9 @@
 import pytest
 
 from emulators.grading import Submission, case
-from emulators.grading.mutants import SOLUTIONS, mutants
+from emulators.grading.cases.case import get_cases
+from emulators.grading.mutants import SOLUTIONS, load_mutants
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
-from emulators.grading.suites import cases_of
 from emulators.runs.run import open_recording
 
 
@@ -14,7 +14,7 @@ def works(submission):
 
 
 def test_what_was_given_is_worth_nothing():
-    assert cases_of(case("One", given=True, points=5)(works))[0].points == 0
+    assert get_cases(case("One", given=True, points=5)(works))[0].points == 0
 
 
 @pytest.mark.parametrize(
@@ -35,13 +35,13 @@ def judge(folder, out=None):
         """RicartAgrawala: no schedule lets two devices in."""
         submission.schedules(states=2_000).satisfy("mutual_exclusion")
 
-    (made,) = cases_of(nobody_meets)
-    made.judge(Submission(4, folder, out=out).judged_by(made))
+    (made,) = get_cases(nobody_meets)
+    made.function(Submission(4, folder, out=out).for_case(made))
 
 
 @pytest.mark.slow
 def test_a_schedule_that_violates_a_property_fails_with_a_recording_of_it(tmp_path):
-    mutant = next(one for one in mutants(4) if one.name == "tie_break_by_stamp_only")
+    mutant = next(one for one in load_mutants(4) if one.name == "tie_break_by_stamp_only")
     wrong = mutant.write(tmp_path)
     said = []
     for out in (None, tmp_path / "out"):

@@ -10,12 +10,12 @@ from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.grading import Submission
 from emulators.grading.batch.record import Record
-from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence, FailureKind, Outcome
 from emulators.grading.reports import terminal_layout
 from emulators.grading.reports import text_and_json as words
 from emulators.grading.reports.course_platforms import FORMS
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 from tests.framework.grading.submitting import CASES, handed_in, report
 
 FIRST, WAITING = CASES

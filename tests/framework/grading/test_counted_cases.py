@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.base.errors import UsageError
-from emulators.grading.suites import cases_in, load_suite
+from emulators.grading.cases.suites import collect_cases, load_suite
 from tests.framework.command_line import command, refusal
 from tests.framework.handout.courses import SUITE, append, own_course
 
@@ -20,7 +20,7 @@ def case(name, options="", body="pass", indent=""):
 def loaded(tmp_path):
     def load(text):
         (tmp_path / "test_lecture42.py").write_text(HEAD + text)
-        return cases_in(load_suite(tmp_path / "test_lecture42.py"))
+        return collect_cases(load_suite(tmp_path / "test_lecture42.py"))
 
     return load
 

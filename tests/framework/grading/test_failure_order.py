@@ -8,11 +8,12 @@ from emulators.api import scripts
 from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
 from emulators.grading import Submission, case
-from emulators.grading.closeness import TriedRun, describe_closeness
-from emulators.grading.grader import judged
+from emulators.grading.cases.case import get_cases
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.failures.closeness import TriedRun, describe_closeness
 from emulators.grading.outcome import FailureKind
 from emulators.grading.reports.causes import causes
-from emulators.grading.suites import cases_of, suite
+from emulators.grading.verdicts.single_case import grade_case
 from tests.framework.grading.submitting import handed_in, verdicts
 
 PROGRAM = """
@@ -46,7 +47,7 @@ def checking(*checks, name="first", after=(), **options):
 
 
 def graded(folder, source, *functions):
-    cases = [each for function in functions for each in cases_of(function)]
+    cases = [each for function in functions for each in get_cases(function)]
     return verdicts(handed_in(folder, source=source), cases)
 
 
@@ -111,8 +112,8 @@ def test_gossip_is_said_to_stop_sending_too_soon_only_if_it_does(tmp_path, turns
     template = current_course().template_path(1).read_text(encoding="utf-8")
     source = template + OWN_SECRET_ONLY.replace("TURNS", str(turns))
     (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
-    _, learning = (each for each in suite(1) if each.algorithm == "RingGossip")
-    verdict = judged(learning, Submission(1, tmp_path, evidence=False))
+    _, learning = (each for each in load_cases(1) if each.algorithm == "RingGossip")
+    verdict = grade_case(learning, Submission(1, tmp_path, evidence=False))
     assert "never received the secret" in verdict.happened
     assert ("after its last send" in verdict.hint) == is_hinted
 
@@ -143,7 +144,7 @@ def test_points_do_not_depend_on_whether_a_run_is_shown(tmp_path, evidence):
 
     source = program(receive="wait_for_message()", then="assert self.medium.now() < 2")
     submission = handed_in(tmp_path, source=source, evidence=evidence)
-    (verdict,) = verdicts(submission, cases_of(test_rule))
+    (verdict,) = verdicts(submission, get_cases(test_rule))
     assert (verdict.points, verdict.failure_kind) == (0, FailureKind.ERROR)
 
 

@@ -5,9 +5,9 @@ import pytest
 from emulators.course.catalog import using_course
 from emulators.Device import Device
 from emulators.grading import Submission, case
-from emulators.grading.grader import Judging
+from emulators.grading.cases.case import get_cases
+from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from emulators.grading.suites import cases_of
 
 HELPER = "def step(): return 1\n"
 TEMPLATE = """
@@ -53,7 +53,7 @@ def handed_in(tmp_path):
 
 
 def is_unchanged(submission):
-    return Judging(cases_of(runs_well), submission, full=False).unchanged == ["Given"]
+    return Grader(get_cases(runs_well), submission, full=False).unchanged_classes == ["Given"]
 
 
 @pytest.mark.slow
@@ -133,7 +133,7 @@ def fails(submission):
 
 
 def verdict(judge, submission, **options):
-    (only,) = Judging(cases_of(judge), submission, **options).verdicts()
+    (only,) = Grader(get_cases(judge), submission, **options).grade_all()
     return only
 
 

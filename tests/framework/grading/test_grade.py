@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from emulators.grading.mutants import mutants
+from emulators.grading.mutants import load_mutants
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS
 from tests.framework.command_line import command, process
 
@@ -15,7 +15,7 @@ BULLY = (*GRADE, "--algorithm", "Bully")
 @pytest.fixture
 def wrong(tmp_path):
     """The mutant whose devices are inside together."""
-    mutant = next(one for one in mutants(4) if one.name == "tie_break_by_stamp_only")
+    mutant = next(one for one in load_mutants(4) if one.name == "tie_break_by_stamp_only")
     return mutant.write(tmp_path / "wrong")
 
 

@@ -7,8 +7,8 @@ import pytest
 
 from emulators.base.errors import Unresponsive
 from emulators.grading import case
+from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
-from emulators.grading.suites import cases_of
 from emulators.properties.property import Property
 from emulators.runs.run import EXERCISES
 from tests.framework.grading.submitting import handed_in, verdicts
@@ -67,7 +67,7 @@ def test_an_exception_comes_before_the_silence_that_it_causes(parts, tmp_path):
         submission.runs(seeds=1).satisfy(*([] if parts else [answered]))
 
     fails = f"{PINGPONG}def run(self): open('no/such/folder')\n{PRINTS}"
-    (verdict,) = verdicts(handed_in(tmp_path, source=fails), cases_of(test_it))
+    (verdict,) = verdicts(handed_in(tmp_path, source=fails), get_cases(test_it))
     assert "FileNotFoundError" in verdict.happened
 
 
@@ -126,8 +126,8 @@ def test_a_part_that_is_done_counts_while_others_are_open(tmp_path):
     )
     (tmp_path / "exercise2.py").write_text(text[:begin] + ring + text[end:], encoding="utf-8")
     made = judging(2, tmp_path, seeds=1)
-    assert made.verdict(made.cases["the_devices_form_a_ring"]).outcome is Outcome.PASSED
-    tables = made.verdict(made.cases["the_tables_are_right"])
+    assert made.grade(made.cases["the_devices_form_a_ring"]).outcome is Outcome.PASSED
+    tables = made.grade(made.cases["the_tables_are_right"])
     assert tables.outcome is Outcome.NOT_YET_IMPLEMENTED
     assert "merge_tables" in tables.happened
     assert "routing_table_complete" not in tables.happened
@@ -172,7 +172,7 @@ def test_messages_that_double_are_stopped(tmp_path):
 )
 def test_many_small_messages_pass_unless_they_take_too_long(limits, words, tmp_path, monkeypatch):
     for name in limits:
-        monkeypatch.setattr(f"emulators.grading.resource_limits.{name}", 0.0)
+        monkeypatch.setattr(f"emulators.grading.execution.resource_limits.{name}", 0.0)
     first, _ = verdicts(handed_in(tmp_path, source=GROWS.format(grow="pass")))
     assert first.outcome is (Outcome.FAILED if limits else Outcome.PASSED)
     assert first.happened.startswith(words)
@@ -195,7 +195,7 @@ def test_a_mistake_of_a_suite_is_never_the_submissions(judgement, tmp_path):
         """Nothing is ever known."""
         submission.runs(seeds=1).satisfy(judgement)
 
-    (verdict,) = verdicts(handed_in(tmp_path), cases_of(test_it))
+    (verdict,) = verdicts(handed_in(tmp_path), get_cases(test_it))
     assert verdict.outcome is Outcome.SUITE_ERROR
     assert re.search(r"test_judging\.py.*nothing", verdict.happened)
 
@@ -209,7 +209,7 @@ def test_a_fault_of_ours_is_neither_the_submissions_nor_the_suites(tmp_path, mon
     monkeypatch.setattr(
         "emulators.runs.config.RunConfig.emulator_options", partial({}.pop, "nothing")
     )
-    (verdict,) = verdicts(handed_in(tmp_path), cases_of(test_it))
+    (verdict,) = verdicts(handed_in(tmp_path), get_cases(test_it))
     assert verdict.outcome is Outcome.FRAMEWORK_ERROR
     assert "please report it" in verdict.hint
     assert "nothing" in "".join(verdict.details)
@@ -221,7 +221,7 @@ def test_a_loop_that_is_interrupted_outside_a_run_fails_its_case(tmp_path):
         """It comes back."""
         raise Unresponsive
 
-    (verdict,) = verdicts(handed_in(tmp_path), cases_of(test_it_comes_back))
+    (verdict,) = verdicts(handed_in(tmp_path), get_cases(test_it_comes_back))
     assert verdict.outcome is Outcome.FAILED
     assert verdict.happened.startswith("endless loop: it never sends, receives or waits")
     assert verdict.hint == ""

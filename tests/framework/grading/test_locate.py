@@ -12,12 +12,12 @@ from emulators.api.scripts import grade
 from emulators.base.usage_error import UsageError
 from emulators.cli.main import main
 from emulators.course.catalog import using_course
-from emulators.grading.grader import Judging
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
 from emulators.grading.locating import edits, search
 from emulators.grading.locating.edited_program import EditableProgram, Meter
 from emulators.grading.locating.judge import EditJudge
 from emulators.grading.submission import Submission
-from emulators.grading.suites import suite
 from emulators.handout.front_pages import front_pages
 from emulators.simulation import watchdog
 
@@ -151,7 +151,7 @@ def test_an_endless_loop_is_located_without_waiting_for_the_watchdog(program, mo
     interrupt = Mock(wraps=watchdog.raise_in_thread)
     monkeypatch.setattr(watchdog, "raise_in_thread", interrupt)
     endless = RIGHT.replace("self.heard = 0", "self.heard = 0\n        while True: pass")
-    judging = Judging(suite(42), Submission(42, written(program, endless).parent))
+    judging = Grader(load_cases(42), Submission(42, written(program, endless).parent))
     assert [found.line for found in search.locate(judging, {"two": []}).located] == [12]
     interrupt.assert_not_called()
 

@@ -5,7 +5,8 @@ from contextlib import nullcontext
 import pytest
 
 from emulators.course import Limits
-from emulators.grading import Submission, resource_limits
+from emulators.grading import Submission
+from emulators.grading.execution import resource_limits
 from emulators.grading.outcome import Failed
 from emulators.properties.property import Property
 from emulators.SyncEmulator import SyncEmulator
@@ -16,12 +17,12 @@ FLOOD = f"while True: {SENDS}"
 STAYS = "for _ in range(10**9): self.medium.wait_for_next_round()"
 TEN = {"types": ("sync",), "devices": (2,), "seeds": 10}
 BUDGETS = {
-    "long_runs.FREE": 500,
-    "long_runs.SHARED": 1_200,
-    "long_runs.LEAST": 20,
-    "runs._OF_FAILED": 500,
-    "short_runs.LONGEST": 300,
-    "resource_limits.LONG_RUN": 200,
+    "series.long_runs.FREE": 500,
+    "series.long_runs.SHARED": 1_200,
+    "series.long_runs.LEAST": 20,
+    "series.runs._OF_FAILED": 500,
+    "failures.short_runs.LONGEST": 300,
+    "execution.resource_limits.LONG_RUN": 200,
 }
 CUT_SHORT = "some runs with lower limits, after others were very long"
 
@@ -37,7 +38,7 @@ def done(monkeypatch):
 
 
 def submitted(folder, then, **options):
-    return handed_in(folder, then, **options).judged_by(CASES[0])
+    return handed_in(folder, then, **options).for_case(CASES[0])
 
 
 def failed(asked, *judgements):
@@ -123,7 +124,7 @@ def test_a_long_run_is_repeated_only_to_be_recorded(tmp_path, done):
 
 
 def test_a_very_long_run_is_not_repeated_but_has_its_command(tmp_path, done, monkeypatch):
-    monkeypatch.setattr("emulators.grading.evidence.MOST_REPEATED", 500)
+    monkeypatch.setattr("emulators.grading.failures.evidence.MAX_REPEATED_MESSAGES", 500)
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
     assert "--seed 1 --max-messages 600" in failed(asked, "termination").evidence.replay
     assert sent(done) == [600]
@@ -165,7 +166,7 @@ def test_a_state_that_grows_without_any_event_is_stopped(tmp_path, monkeypatch):
 
 
 def test_the_command_of_a_run_leaves_out_limits_that_it_has_not_reached(tmp_path, monkeypatch):
-    monkeypatch.setattr("emulators.grading.evidence.MOST_REPEATED", -1)
+    monkeypatch.setattr("emulators.grading.failures.evidence.MAX_REPEATED_MESSAGES", -1)
     source = FLOOD.replace("self.medium.send(", "{}[0]; self.medium.send(")
     asked = submitted(tmp_path, source).runs(**TEN, max_messages=600)
     replay = failed(asked, "termination").evidence.replay

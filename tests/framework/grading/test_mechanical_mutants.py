@@ -2,7 +2,7 @@
 
 from benchmarks.mechanical_mutants import worth_points
 from benchmarks.mutation import changes, dependents, sample
-from emulators.grading.suites import Case
+from emulators.grading.cases.case import Case
 
 SOURCE = '''
 LIMIT = 3

@@ -6,8 +6,8 @@ import shutil
 import pytest
 
 from emulators.base.time_units import ROUND, seconds
+from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.outcome import Outcome
-from emulators.grading.run_execution import graded_run
 from emulators.grading.submission import Submission
 from emulators.scenarios.attack import Attack
 from emulators.scenarios.network import Network

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.grading.mutants import SOLUTIONS, mutants
+from emulators.grading.mutants import SOLUTIONS, load_mutants
 from tests.framework.grading.suites import Outcome, judging, told
 
 pytestmark = pytest.mark.content
@@ -19,12 +19,12 @@ def edited(lecture, folder, edits):
 
 
 def mutant(lecture, name, folder):
-    return next(known for known in mutants(lecture) if known.name == name).write(folder)
+    return next(known for known in load_mutants(lecture) if known.name == name).write(folder)
 
 
 def verdicts_of(lecture, folder, *tasks):
     grading = judging(lecture, folder, seeds=2, in_turns=True, evidence=False)
-    return [grading.verdict(case) for case in grading.cases.values() if case.task in tasks]
+    return [grading.grade(case) for case in grading.cases.values() if case.task in tasks]
 
 
 def points(verdicts):
@@ -92,7 +92,7 @@ def test_a_wrong_end_of_an_interval_is_one_failure_and_stops_no_case(tmp_path):
 
 def verdict_on(name, lecture, folder):
     grading = judging(lecture, folder, seeds=2, in_turns=True, evidence=False)
-    return grading.verdict(grading.cases[name])
+    return grading.grade(grading.cases[name])
 
 
 GFS_CLIENT = '    """Ignores late replies for earlier records."""\n'

@@ -7,9 +7,10 @@ import sys
 import pytest
 
 from emulators.grading import Submission
-from emulators.grading.grader import judged
-from emulators.grading.mutants import mutants
-from emulators.grading.suites import lectures, suite
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.mutants import load_mutants
+from emulators.grading.verdicts.single_case import grade_case
 from tests.framework.command_line import command, words_of
 from tests.running import SOLUTIONS
 
@@ -23,21 +24,21 @@ def _exit_is_typed(monkeypatch):
 
 def failed_with_a_command(lecture, folder):
     """Return the verdict on the first mutant of a lecture that has a run to show."""
-    cases = {case.name: case for case in suite(lecture)}
-    for mutant in mutants(lecture):
+    cases = {case.name: case for case in load_cases(lecture)}
+    for mutant in load_mutants(lecture):
         runs = {"seeds": 1, "first": mutant.seed, "in_turns": True, "pages": False}
         submission = Submission(lecture, mutant.write(folder), out=folder / "out", **runs)
-        verdict = judged(cases[mutant.caught_by[0]], submission)
+        verdict = grade_case(cases[mutant.caught_by[0]], submission)
         if verdict.evidence and verdict.evidence.replay:
             return verdict
     raise AssertionError("no report has a command")
 
 
 @pytest.mark.content
-@pytest.mark.parametrize("lecture", lectures())
+@pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_the_command_of_a_failed_case_shows_its_failure(lecture, tmp_path):
     verdict = failed_with_a_command(lecture, tmp_path)
-    reason = verdict.named_happened.splitlines()[0]
+    reason = verdict.happened_with_names.splitlines()[0]
     reason = reason.removeprefix("only a rule of the text is broken: ")
     for more in ((), STEPS):
         status, out, err = command(*words_of(verdict.evidence.replay)[2:], "--quiet", *more)
@@ -71,7 +72,7 @@ def test_the_run_of_a_solution_is_replayed_with_that_solution(tmp_path, more):
 
 
 def test_no_other_run_is_shown_for_a_program_that_is_not_in_the_course(tmp_path):
-    folder = next(mutants(1)).write(tmp_path / "mine")
+    folder = next(load_mutants(1)).write(tmp_path / "mine")
     command(
         "--lecture", 1, "--algorithm", "Gossip", "--exercises", folder, "--record", folder / "run"
     )

@@ -13,12 +13,15 @@ from emulators.course.harness import (
 )
 from emulators.course.provided_templates import template_editions
 from emulators.grading import Submission, case
-from emulators.grading.grader import Judging, Report, judged
+from emulators.grading.cases.case import get_cases
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from emulators.grading.provided_changes import note_on_changes
 from emulators.grading.reports import html_page
 from emulators.grading.reports.text_and_json import as_json
-from emulators.grading.suites import cases_of, suite
+from emulators.grading.verdicts.provided_changes import describe_provided_changes
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.inspection.file_parts import split_into_parts
 from tests.contract.make_released_templates import write_editions
 from tests.framework.command_line import command
@@ -123,7 +126,7 @@ def edited(old, new, text=RIGHT):
 
 
 def changes(submission):
-    note = note_on_changes(submission, suite(submission.lecture))
+    note = describe_provided_changes(submission, load_cases(submission.lecture))
     return note.removeprefix("Provided code was changed: ")
 
 
@@ -223,8 +226,8 @@ def test_a_file_that_does_not_parse_gets_no_note(hand_in):
 
 
 def graded(submission):
-    judging = Judging(suite(42), submission)
-    (verdict,) = judging.verdicts()
+    judging = Grader(load_cases(42), submission)
+    (verdict,) = judging.grade_all()
     return verdict, judging.note
 
 
@@ -260,8 +263,8 @@ def test_a_search_is_repeated_with_the_templates_harness(hand_in):
         """The register is linearizable in every schedule."""
         submission.schedules(devices=2).satisfy("linearizable")
 
-    (search,) = cases_of(test_every_schedule)
-    verdict = judged(search, hand_in(without_writes(FORGETFUL), HARNESS))
+    (search,) = get_cases(test_every_schedule)
+    verdict = grade_case(search, hand_in(without_writes(FORGETFUL), HARNESS))
     assert verdict.happened.startswith("it passes only because provided code was changed")
 
 
@@ -325,7 +328,7 @@ def test_the_gradebook_has_the_note(hand_in, tmp_path):
 @pytest.mark.parametrize("lecture", range(1, 21))
 def test_a_reference_solution_gets_no_note_even_where_it_is_not_known(lecture):
     submission = Submission(lecture, BUILTIN_COURSE.solution_path(lecture).parent)
-    assert note_on_changes(submission, suite(lecture), solution_edits=()) == ""
+    assert describe_provided_changes(submission, load_cases(lecture), solution_edits=()) == ""
 
 
 @pytest.mark.parametrize("lecture", range(1, 21))

@@ -10,7 +10,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from emulators.grading.mutants import mutants
+from emulators.grading.mutants import load_mutants
 from tests.exercises.pasting import pasted
 from tests.framework.command_line import ROOT, command, words_of
 from tests.framework.handout.courses import append, hand_out, own_course
@@ -71,8 +71,8 @@ def test_a_forgotten_debugger_is_named_below_the_points(handout):
 @pytest.fixture
 def wrong(handout):
     """A handout in which lecture 2 has one mistake, that several cases depend on."""
-    mutant = next(found for found in mutants(2) if found.name == "longer_offers_are_taken")
-    solve(handout, 2, replaced=mutant.replaced)
+    mutant = next(found for found in load_mutants(2) if found.name == "longer_offers_are_taken")
+    solve(handout, 2, replaced=mutant.replacements)
     return handout
 
 

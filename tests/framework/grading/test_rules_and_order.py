@@ -7,12 +7,12 @@ import pytest
 from emulators.api.lectures import Property
 from emulators.grading import case
 from emulators.grading.batch.record import Record
+from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.course_platforms import classroom50_values
 from emulators.grading.reports.terminal_layout import rest
 from emulators.grading.reports.text_and_json import as_case
-from emulators.grading.suites import cases_of
 from tests.framework.grading.submitting import handed_in, report, verdicts
 
 
@@ -40,7 +40,7 @@ def checking(*checks, name="first", rules=(), **options):
 
 
 def suite_of(*functions):
-    return [made for function in functions for made in cases_of(function)]
+    return [made for function in functions for made in get_cases(function)]
 
 
 def graded(folder, *functions, **options):

@@ -37,7 +37,7 @@ def test_the_fewest_devices_that_fail_are_reported(tmp_path):
 @pytest.mark.slow
 def test_one_flood_of_messages_is_enough_to_fail(tmp_path):
     flood = "[self.medium.send(MessageStub(self.index, 0)) for _ in range(9_999)]"
-    submission = handed_in(tmp_path, flood).judged_by(CASES[0])
+    submission = handed_in(tmp_path, flood).for_case(CASES[0])
     with pytest.raises(Failed) as error:
         submission.runs(max_messages=10_000).satisfy(lambda run: "too many")
     assert error.value.evidence.run.endswith("fails in the first run with 2 devices")
@@ -72,7 +72,7 @@ def test_a_played_run_has_code_and_variables_of_the_submission_and_none_of_the_s
 
     program = GREETER.format(then="of_the_student = 1; GREET(self)", says=7)
     submission = handed_in(tmp_path, source=f"GREET = None{program}")
-    runs = submission.judged_by(CASES[0]).runs(seeds=1, settings={"GREET": greet})
+    runs = submission.for_case(CASES[0]).runs(seeds=1, settings={"GREET": greet})
     with pytest.raises(Failed) as error:
         runs.satisfy(lambda run: "wrong")
     texts = error.value.evidence.played["story"]["pool"]

@@ -5,9 +5,10 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.released_templates import released_editions
 from emulators.grading import Submission
-from emulators.grading.grader import Judging, judged
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
 from emulators.grading.mutants import SOLUTIONS
-from emulators.grading.suites import suite
+from emulators.grading.verdicts.single_case import grade_case
 
 pytestmark = pytest.mark.content
 
@@ -70,8 +71,8 @@ def edited(lecture, edits, folder):
 
 
 def verdict_on(name, submission):
-    (case,) = (case for case in suite(submission.lecture) if case.name == name)
-    return judged(case, submission)
+    (case,) = (case for case in load_cases(submission.lecture) if case.name == name)
+    return grade_case(case, submission)
 
 
 @pytest.mark.parametrize(
@@ -90,7 +91,7 @@ def test_a_safe_variant_breaks_only_a_rule(lecture, edits, name, tmp_path):
 
 def test_a_king_without_rounds_may_decide_any_proposal(tmp_path):
     smallest = {"most_common(values.values())": "min(values.values()), self.number_of_devices"}
-    assert verdict_on("a_king_without_rounds", edited(6, smallest, tmp_path)).earns
+    assert verdict_on("a_king_without_rounds", edited(6, smallest, tmp_path)).has_full_points
 
 
 def test_a_king_may_propose_fewer_values(tmp_path):
@@ -101,31 +102,35 @@ def test_a_king_may_propose_fewer_values(tmp_path):
     king = solution[solution.index("class King(") : solution.index("class Liar:")]
     text = template.replace("VALUES = 10", "VALUES = 7") + king.replace("given.", "")
     (tmp_path / "exercise6.py").write_text(text, encoding="utf-8")
-    assert verdict_on("king_agrees", Submission(6, tmp_path, evidence=False)).earns
+    assert verdict_on("king_agrees", Submission(6, tmp_path, evidence=False)).has_full_points
 
 
 def test_a_primary_may_execute_a_request_before_it_forwards_it(tmp_path):
     forward = "                self.start_step(request)\n"
     eager = {forward: f"                self.execute_once(request)\n{forward}"}
     verdict = verdict_on("no_two_primaries_answer", edited(17, eager, tmp_path))
-    assert verdict.earns
+    assert verdict.has_full_points
     assert "schedules of 7 devices after the story" in verdict.looked_at
 
 
 def test_a_commit_without_faults_needs_no_working_timeout(tmp_path):
     unprepared = edited(19, {"if message is None or (": "if message.source < 0 or ("}, tmp_path)
-    assert verdict_on("all_commit", unprepared).earns
+    assert verdict_on("all_commit", unprepared).has_full_points
 
 
 def test_further_messages_cost_nothing_in_a_script(tmp_path):
     twice = edited(13, {"in self.others:": "in self.others * 2:"}, tmp_path)
-    assert verdict_on("two_snapshots_of_one_script_differ", twice).earns
+    assert verdict_on("two_snapshots_of_one_script_differ", twice).has_full_points
 
 
 def test_recording_money_in_only_one_snapshot_is_one_failure(tmp_path):
     line = ".append(message.amount)\n"
     submission = edited(13, {line: f"{line}                break\n"}, tmp_path)
-    verdicts = list(Judging(suite(13), submission).verdicts())
-    causes = [verdict.case.name for verdict in verdicts if not (verdict.earns or verdict.blocker)]
+    verdicts = list(Grader(load_cases(13), submission).grade_all())
+    causes = [
+        verdict.case.name
+        for verdict in verdicts
+        if not (verdict.has_full_points or verdict.blocker)
+    ]
     assert causes == ["every_snapshot_has_all_money"]
     assert sum(verdict.points for verdict in verdicts) == 9

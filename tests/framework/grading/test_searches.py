@@ -3,10 +3,10 @@
 import pytest
 
 from emulators.api.suites import Faults, case
-from emulators.grading.grader import judged
+from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
-from emulators.grading.suites import cases_of
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.stepping.run_in_steps import open_recording
 from tests.framework.command_line import command
 
@@ -101,10 +101,10 @@ def search(tmp_path):
             """It holds."""
             submission.schedules(devices=3, story=story, **options).satisfy(*checks, rules=rules)
 
-        (only_case,) = cases_of(case(algorithm, parts=parts)(test_it))
+        (only_case,) = get_cases(case(algorithm, parts=parts)(test_it))
         out = tmp_path / "out"
         submission = Submission(1, tmp_path, out=out, pages=False, sound_cases=sound_cases)
-        return judged(only_case, submission)
+        return grade_case(only_case, submission)
 
     return grade
 

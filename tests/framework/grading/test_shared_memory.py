@@ -10,13 +10,14 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.released_templates import released_editions
 from emulators.grading import Submission, case
 from emulators.grading.batch.record import Record
+from emulators.grading.cases.case import get_cases
 from emulators.grading.gradebook.rows import grade_of, note
-from emulators.grading.grader import Report, judged
 from emulators.grading.grades import Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.text_and_json import as_case
-from emulators.grading.suites import cases_of
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.shared_memory.detection import watch_shared_variables
 from tests.framework.grading.submitting import handed_in, verdicts
 
@@ -97,7 +98,7 @@ def knows_in_every_order(submission):
 
 
 def verdict_on(source, folder, judge=knows, **options):
-    return judged(cases_of(judge)[0], handed_in(folder, source=source, **options))
+    return grade_case(get_cases(judge)[0], handed_in(folder, source=source, **options))
 
 
 FACTORY = """
@@ -245,7 +246,7 @@ def test_a_harmless_counter_beside_the_guilty_variable_is_not_named(tmp_path):
 
 def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path):
     source = through("BOARD", top="BOARD = []", after="assert len(BOARD) > 1; self.largest = 1000")
-    cases = [*cases_of(knows_under_stress), *cases_of(knows_in_every_order)]
+    cases = [*get_cases(knows_under_stress), *get_cases(knows_in_every_order)]
     found = verdicts(handed_in(tmp_path, source=source, evidence=False), cases)
     record = Record("ann", "", 0, "", [as_case(verdict) for verdict in found], done=True)
     assert len(causes(found)) == 1
@@ -254,7 +255,7 @@ def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path
 
 def test_the_note_on_a_zero_names_the_variable_once(tmp_path):
     submission = handed_in(tmp_path, source=SHORTCUTS["BOARD"], evidence=False)
-    verdict = judged(cases_of(knows)[0], submission)
+    verdict = grade_case(get_cases(knows)[0], submission)
     record = Record("ann", "", 0, "", [as_case(verdict)], done=True, file="demo.py")
     grade = grade_of(Student("ann"), record, Report(submission, (verdict,)))
     assert grade.note.count("share BOARD") == 1

@@ -10,10 +10,10 @@ import pytest
 from emulators.api.lectures import about
 from emulators.events.recording_reader import Recorded
 from emulators.grading import case
-from emulators.grading.grader import judged
-from emulators.grading.mutants import mutants
+from emulators.grading.cases.case import get_cases
+from emulators.grading.mutants import load_mutants
 from emulators.grading.submission import Submission
-from emulators.grading.suites import cases_of
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.recording_header import with_recorded_violation
 from emulators.runs.run import config_of, prepared
 from emulators.runs.verdict import judgements_of
@@ -49,8 +49,8 @@ def verdict(folder, *judgements, devices=2, **options):
         runs.satisfy(*judgements)
 
     (folder / "exercise1.py").write_text(PROGRAM)
-    (made,) = cases_of(case("Pairs")(test_it))
-    return judged(made, Submission(1, folder, out=folder, pages=False))
+    (made,) = get_cases(case("Pairs")(test_it))
+    return grade_case(made, Submission(1, folder, out=folder, pages=False))
 
 
 def events(found):
@@ -149,7 +149,7 @@ def test_a_judgement_that_cannot_judge_a_short_run_keeps_the_long_one(tmp_path):
 
 @pytest.mark.slow
 def test_a_story_that_breaks_a_promise_is_shrunk_with_its_cues(tmp_path):
-    (mutant,) = (known for known in mutants(18) if known.name == "heartbeat_is_not_checked")
+    (mutant,) = (known for known in load_mutants(18) if known.name == "heartbeat_is_not_checked")
 
     def story(story):
         def leader(devices):
@@ -168,8 +168,8 @@ def test_a_story_that_breaks_a_promise_is_shrunk_with_its_cues(tmp_path):
         options = {"types": ("async",), "devices": (3,), "settings": {"PROPOSERS": 0}}
         submission.runs(story=story, seeds=1, **options).satisfy("append_rules")
 
-    (made,) = cases_of(case("Replication")(test_it))
-    found = judged(made, Submission(18, mutant.write(tmp_path), out=tmp_path, pages=False))
+    (made,) = get_cases(case("Replication")(test_it))
+    found = grade_case(made, Submission(18, mutant.write(tmp_path), out=tmp_path, pages=False))
     assert "shrunk" in found.evidence.run
     assert events(found)["receive"] < 12
     assert replayed(found, tmp_path)[0].splitlines()[0] in found.happened
@@ -213,4 +213,4 @@ def test_a_smaller_run_that_the_program_does_not_allow_is_passed_over(tmp_path):
 
 
 def test_a_smaller_run_costs_no_points(tmp_path):
-    assert verdict(tmp_path, at_most_fifty_words, **words(3), smaller=[words(40)]).earns
+    assert verdict(tmp_path, at_most_fifty_words, **words(3), smaller=[words(40)]).has_full_points

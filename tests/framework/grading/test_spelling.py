@@ -8,19 +8,20 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.mutants import mutants
-from emulators.grading.suites import lectures, suite
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.mutants import load_mutants
 from tests.exercises.pasting import pasted
 from tests.framework.command_line import ROOT
 from tests.framework.grading.batch.attacking import outcomes, words
 from tests.framework.grading.respelling import respelled
 from tests.framework.grading.suites import told
 
-each_lecture = pytest.mark.parametrize("lecture", lectures())
+each_lecture = pytest.mark.parametrize("lecture", list_lectures_with_suites())
 
 
 def drawn_mutants(lecture, number=3):
-    return random.Random(lecture).sample(list(mutants(lecture)), number)
+    return random.Random(lecture).sample(list(load_mutants(lecture)), number)
 
 
 @pytest.mark.content
@@ -37,14 +38,16 @@ def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
 
 @pytest.mark.content
 @pytest.mark.parametrize(
-    "mutant", [mutant for lecture in lectures() for mutant in drawn_mutants(lecture)], ids=str
+    "mutant",
+    [mutant for lecture in list_lectures_with_suites() for mutant in drawn_mutants(lecture)],
+    ids=str,
 )
 def test_a_mutant_fails_however_it_is_spelled(mutant, tmp_path):
     file = mutant.write(tmp_path) / f"{BUILTIN_COURSE[mutant.lecture].file}.py"
     text = file.read_text("utf-8")
-    whole = pasted(file.stem, solution=text) if mutant.edited == "solution" else text
+    whole = pasted(file.stem, solution=text) if mutant.edited_file == "solution" else text
     file.write_text(respelled(whole, mutant.lecture, mutant.seed), "utf-8")
-    missed = mutant.missed(suite(mutant.lecture), tmp_path, mutant.seed)
+    missed = mutant.find_misses(load_cases(mutant.lecture), tmp_path, mutant.seed)
     passed = [verdict for verdict in missed if str(verdict.outcome) != "failed"]
     assert passed == [], told(passed)
 

@@ -9,11 +9,11 @@ from emulators.api.lectures import about
 from emulators.course.declaration import NO_LECTURE
 from emulators.events.recording_reader import Recorded
 from emulators.grading import case
-from emulators.grading.grader import judged
+from emulators.grading.cases.case import get_cases
+from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.outcome import Outcome
-from emulators.grading.run_execution import graded_run
 from emulators.grading.submission import Submission
-from emulators.grading.suites import cases_of
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.run import RunConfig, config_of, prepared
 from emulators.scenarios.attack import Attack, Cue
 
@@ -64,8 +64,8 @@ def verdict(file, story, *judgements, types=("sync", "async"), **options):
         runs = submission.runs(story=story, devices=(3,), seeds=1, types=types, **options)
         runs.satisfy(*judgements)
 
-    (made,) = cases_of(case("Chat")(test_it))
-    return judged(made, Submission(1, file.parent, out=file.parent.parent, pages=False))
+    (made,) = get_cases(case("Chat")(test_it))
+    return grade_case(made, Submission(1, file.parent, out=file.parent.parent, pages=False))
 
 
 def heard(index, *texts):

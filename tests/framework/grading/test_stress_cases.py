@@ -7,10 +7,10 @@ import pytest
 
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.grading import case
-from emulators.grading.grader import judged
+from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
-from emulators.grading.suites import cases_of
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.simulation.faults.adversary import Adversary
 
 SOLUTIONS = Path(PROVIDED_COURSE_DIR, "tests", "solutions")
@@ -21,8 +21,8 @@ def verdict(lecture, algorithm, judge, folder=SOLUTIONS, **options):
         """It holds."""
         judge(submission)
 
-    (made,) = cases_of(case(algorithm)(test_it))
-    return judged(made, Submission(lecture, folder, **options))
+    (made,) = get_cases(case(algorithm)(test_it))
+    return grade_case(made, Submission(lecture, folder, **options))
 
 
 def test_a_passed_case_says_against_which_faults():
@@ -102,5 +102,5 @@ def test_an_open_part_costs_only_the_cases_that_are_about_it(part, outcome, tmp_
         submission.stress(runs=3).satisfy("termination")
 
     (tmp_path / "exercise1.py").write_text(HALF_DONE)
-    (made,) = cases_of(case("Half", parts=(part,))(test_it))
-    assert judged(made, Submission(1, tmp_path)).outcome is outcome
+    (made,) = get_cases(case("Half", parts=(part,))(test_it))
+    assert grade_case(made, Submission(1, tmp_path)).outcome is outcome

@@ -8,9 +8,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.grading import case, resource_limits
+from emulators.grading import case
+from emulators.grading.cases.case import get_cases
+from emulators.grading.execution import resource_limits
 from emulators.grading.outcome import Outcome
-from emulators.grading.suites import cases_of
 from emulators.properties.property import Property
 from emulators.simulation import suite_time, watchdog
 from emulators.simulation.faults.adversary import Adversary
@@ -108,7 +109,7 @@ def verdict_of(folder, place, suite_work, messages=5, work="pass", **options):
         place(submission, suite_work)
 
     source = PROGRAM.format(messages=messages, work=work)
-    (verdict,) = verdicts(handed_in(folder, source=source, **options), cases_of(test_it))
+    (verdict,) = verdicts(handed_in(folder, source=source, **options), get_cases(test_it))
     return verdict
 
 

@@ -18,11 +18,13 @@ else:
 from emulators.base.errors import UsageError
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading import Submission
-from emulators.grading.grader import Judging, judged
-from emulators.grading.mutants import MUTANTS, SOLUTIONS, mutants, write_seed
-from emulators.grading.runs import Runs
-from emulators.grading.stress_case import Stress
-from emulators.grading.suites import SUITES, lectures, suite
+from emulators.grading.cases.suite_files import SUITES, list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
+from emulators.grading.mutants import MUTANTS, SOLUTIONS, load_mutants, write_seed
+from emulators.grading.series.runs import Runs
+from emulators.grading.series.stress_runs import Stress
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.run import EXERCISES
 from ex9data.unpack import ensure_books
 from tests.framework.grading.suites import Outcome, judging, told
@@ -31,19 +33,19 @@ from tests.windows_lacks import need_rust
 
 pytestmark = [pytest.mark.content, pytest.mark.usefixtures("by_name_only")]
 HERE = Path(__file__).parent
-each_lecture = pytest.mark.parametrize("lecture", lectures())
+each_lecture = pytest.mark.parametrize("lecture", list_lectures_with_suites())
 
 
 def all_pass(verdicts):
     verdicts = list(verdicts)
-    wrong = [verdict for verdict in verdicts if not verdict.earns]
+    wrong = [verdict for verdict in verdicts if not verdict.has_full_points]
     assert verdicts
     assert wrong == [], told(wrong)
 
 
 def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
     with pytest.raises(UsageError, match="there are no tests: copy the folder"):
-        suite(1, tmp_path)
+        load_cases(1, tmp_path)
 
 
 # -- the reference solution and the template
@@ -52,7 +54,7 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 @pytest.mark.parametrize("lecture", [1, 2, 7, 13])
 def test_the_reference_solution_passes(lecture):
     """Slower tests grade the other reference solutions, both in a sandbox and on 200 seeds."""
-    all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).verdicts())
+    all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).grade_all())
 
 
 @dataclass(frozen=True)
@@ -74,17 +76,17 @@ class Dealt(Submission):
 @each_lecture
 def test_the_reference_solution_passes_on_200_seeds(lecture):
     few = Dealt(lecture, SOLUTIONS, seeds=2, in_turns=True)
-    all_pass(Judging(suite(lecture), few).verdicts())
+    all_pass(Grader(load_cases(lecture), few).grade_all())
     if (missing := 200 - sum(few.dealt)) > 0:
         more = replace(few, seeds=ceil(missing / few.dealt.count(2)))
-        all_pass(Judging(suite(lecture), more).verdicts())
+        all_pass(Grader(load_cases(lecture), more).grade_all())
     assert sum(few.dealt) >= 200
 
 
 @pytest.mark.sampled(every=10)
 @each_lecture
 def test_the_template_is_not_yet_implemented_and_nothing_else(lecture):
-    verdicts = list(judging(lecture, EXERCISES, seeds=1, in_turns=True).verdicts())
+    verdicts = list(judging(lecture, EXERCISES, seeds=1, in_turns=True).grade_all())
     to_do = Outcome.NOT_YET_IMPLEMENTED
     expected = [Outcome.PASSED if one.case.given else to_do for one in verdicts]
     assert [one.outcome for one in verdicts] == expected, told(verdicts)
@@ -92,12 +94,12 @@ def test_the_template_is_not_yet_implemented_and_nothing_else(lecture):
 
 @each_lecture
 def test_programs_that_do_nothing_get_no_points(lecture, tmp_path):
-    classes = dict.fromkeys(case.algorithm for case in suite(lecture) if not case.given)
+    classes = dict.fromkeys(case.algorithm for case in load_cases(lecture) if not case.given)
     source = "from emulators.Device import WorkerDevice\n" + "".join(
         f"class {name}(WorkerDevice):\n    def run(self): self.done = True\n" for name in classes
     )
     (tmp_path / f"{BUILTIN_COURSE[lecture].file}.py").write_text(source, encoding="utf-8")
-    verdicts = judging(lecture, tmp_path, seeds=1, in_turns=True).verdicts()
+    verdicts = judging(lecture, tmp_path, seeds=1, in_turns=True).grade_all()
     assert [one.case.name for one in verdicts if one.points] == []
 
 
@@ -114,8 +116,8 @@ def test_tables_that_flood_the_network_are_judged_in_few_and_short_runs(tmp_path
 
 
 def test_routers_that_never_stop_leave_no_check_open_for_which_a_flood_would_be_redone():
-    (case,) = (case for case in suite(2) if case.name == "the_tables_are_right")
-    verdict = judged(case, Submission(2, SOLUTIONS, seeds=1, in_turns=True))
+    (case,) = (case for case in load_cases(2) if case.name == "the_tables_are_right")
+    verdict = grade_case(case, Submission(2, SOLUTIONS, seeds=1, in_turns=True))
     assert verdict.outcome is Outcome.PASSED
     assert "all_routes" not in verdict.looked_at
 
@@ -127,7 +129,7 @@ def test_a_total_order_that_is_given_gets_no_points(tmp_path):
     (tmp_path / "exercise5.py").write_text(text, encoding="utf-8")
     made = judging(5, tmp_path)
     total, fifo = map(
-        made.verdict,
+        made.grade,
         (made.cases[f"the_{one}"] for one in ("order_is_total", "total_order_is_fifo")),
     )
     assert total.outcome is Outcome.NOT_YET_IMPLEMENTED
@@ -148,7 +150,7 @@ STRANGERS = [
 def test_a_right_solution_of_a_stranger_passes(file, names):
     lecture = int(re.findall(r"\d+", file.name)[0])
     folder = (HERE / file).parent
-    verdicts = judging(lecture, folder, seeds=3, in_turns=True, names=names).verdicts()
+    verdicts = judging(lecture, folder, seeds=3, in_turns=True, names=names).grade_all()
     left_out = ("has no class", "it needs")  # of a task that is asked for under a name of its own
     all_pass(one for one in verdicts if not any(words in one.happened for words in left_out))
 
@@ -180,12 +182,12 @@ def on_original(lecture, folder, change, seeds=2, about=()):
     text = change((HERE / "originals" / name).read_text(encoding="utf-8"))
     text = text.replace('f"part{', f'f"{WORKER}part{{')  # results of tests that run side by side
     (folder / name).write_text(text, encoding="utf-8")
-    cases = suite(lecture)
+    cases = load_cases(lecture)
     judged = {case.algorithm for case in cases if case.name in about or not about}
     submission = Submission(lecture, folder, seeds=seeds, in_turns=True, evidence=False)
     if lecture == 5:  # this file has the style of the original template, and none of its classes
         submission = replace(submission, rests_on="original")
-    found = Judging([case for case in cases if case.algorithm in judged], submission).verdicts()
+    found = Grader([case for case in cases if case.algorithm in judged], submission).grade_all()
     return [one for one in found if one.outcome is not Outcome.NOT_YET_IMPLEMENTED]
 
 
@@ -205,15 +207,15 @@ def test_a_routing_table_may_be_private(tmp_path):
     [("gives_up_after_one_try", Outcome.NOT_YET_IMPLEMENTED), ("waits_for_all", Outcome.FAILED)],
 )
 def test_the_original_paxos_needs_a_majority_but_no_second_try(name, outcome, tmp_path):
-    folder = next(one for one in mutants(6) if name in str(one)).write(tmp_path)
-    (case,) = (one for one in suite(6) if one.name == "paxos_survives_a_crash")
+    folder = next(one for one in load_mutants(6) if name in str(one)).write(tmp_path)
+    (case,) = (one for one in load_cases(6) if one.name == "paxos_survives_a_crash")
     submission = Submission(6, folder, evidence=False, rests_on="original")
-    assert judged(case, submission).outcome is outcome
+    assert grade_case(case, submission).outcome is outcome
 
 
 def test_a_late_miner_starts_in_time_on_any_seed():
     made = judging(10, HERE / "originals", first=301, seeds=2, evidence=False)
-    all_pass([made.verdict(made.cases["a_longer_chain_is_taken"])])
+    all_pass([made.grade(made.cases["a_longer_chain_is_taken"])])
 
 
 def test_miners_of_the_first_template_need_not_take_transactions(tmp_path):
@@ -271,7 +273,7 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
     def satisfy(runs, *judgements, each=False, rules=(), fallback=()):
         checks = (*rules, *fallback, *judgements, *runs.always)
         for make in runs.smaller:
-            done = [*replace(runs, smaller=[make]).smaller_runs(checks)]
+            done = [*replace(runs, smaller=[make]).iter_smaller_runs(checks)]
             found.extend(violation.reason for run, _ in done for violation in run.violations)
             found.extend([] if done else [f"{runs.case.name}: a smaller run cannot be done"])
 
@@ -281,15 +283,15 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
         "satisfy",
         lambda stress, *asked, **options: satisfy(stress.plain, *asked or ["all"], **options),
     )
-    for one in suite(lecture):
-        judged(one, Submission(lecture, folder, evidence=False))
+    for one in load_cases(lecture):
+        grade_case(one, Submission(lecture, folder, evidence=False))
     return found
 
 
 @pytest.mark.sampled_in_ci(every=4)
 @pytest.mark.parametrize(
     "lecture",
-    [n for n in lectures() if re.search('smaller["=]', text_of_suite(n))],
+    [n for n in list_lectures_with_suites() if re.search('smaller["=]', text_of_suite(n))],
 )
 def test_the_reference_passes_the_smaller_runs(lecture, monkeypatch):
     assert failures_of_smaller_runs(lecture, SOLUTIONS, monkeypatch) == []
@@ -297,7 +299,7 @@ def test_the_reference_passes_the_smaller_runs(lecture, monkeypatch):
 
 # -- wrong solutions: each fails in the cases meant for it, for a reason that is about its mistake
 
-ALL = list(mutants())
+ALL = list(load_mutants())
 each_mutant = pytest.mark.parametrize("mutant", ALL, ids=str)
 
 
@@ -307,7 +309,7 @@ def test_a_mutant_of_each_lecture_is_caught_on_its_seed(mutant, tmp_path):
     assert mutant.caught_by
     if mutant.lecture == 10:
         need_rust("cryptography")
-    missed = mutant.missed(suite(mutant.lecture), mutant.write(tmp_path), mutant.seed)
+    missed = mutant.find_misses(load_cases(mutant.lecture), mutant.write(tmp_path), mutant.seed)
     assert missed == [], told(missed)
 
 
@@ -319,12 +321,12 @@ def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
     def missed(**seeds):
         def judge(case, submission):
             few = seeds if case.name in mutant.caught_by else {"seeds": 2, "in_turns": True}
-            return judged(case, replace(submission, **few))
+            return grade_case(case, replace(submission, **few))
 
-        made = Judging(
-            suite(mutant.lecture), Submission(mutant.lecture, folder, evidence=False), judge
+        made = Grader(
+            load_cases(mutant.lecture), Submission(mutant.lecture, folder, evidence=False), judge
         )
-        verdicts = [made.verdict(made.cases[name]) for name in mutant.caught_by]
+        verdicts = [made.grade(made.cases[name]) for name in mutant.caught_by]
         return [one for one in verdicts if not mutant.is_caught(one)]
 
     found = missed(seeds=min(mutant.seed, 10)) and missed()
@@ -351,15 +353,15 @@ def test_a_shortcut_earns_at_most_half_of_its_task(mutant, tmp_path):
     half = sum(case.points for case in task) / 2
     lost = 0
     for case in task:
-        lost += case.points - made.verdict(case).points
+        lost += case.points - made.grade(case).points
         if lost >= half:  # the remaining cases cannot bring these points back
             break
-    assert lost >= half, told(made.known.values())
+    assert lost >= half, told(made.known_verdicts.values())
 
 
 def test_a_seed_is_written_in_the_place_of_the_one_before(tmp_path):
     shutil.copytree(MUTANTS / "lecture1", tmp_path / "lecture1")
-    before = list(mutants(1, tmp_path))
+    before = list(load_mutants(1, tmp_path))
     for mutant in before:
         write_seed(mutant, 77, tmp_path)
-    assert list(mutants(1, tmp_path)) == [replace(mutant, seed=77) for mutant in before]
+    assert list(load_mutants(1, tmp_path)) == [replace(mutant, seed=77) for mutant in before]

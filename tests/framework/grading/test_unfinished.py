@@ -86,7 +86,7 @@ def test_a_class_that_earns_nothing_stands_in_only_if_no_other_is_left(
         source += f"class {name.strip('-')}(Device):\n    def run(self): {does}\n"
     (tmp_path / f"exercise{lecture}.py").write_text(source, encoding="utf-8")
     submission = judging(lecture, tmp_path).submission
-    assert (dict(submission.found), submission.others) == (found, others)
+    assert (dict(submission.stand_ins), submission.ungraded_classes) == (found, others)
 
 
 LEADER = """
@@ -102,7 +102,7 @@ def test_a_class_that_extends_a_maker_of_devices_in_its_file_is_not_missing(tmp_
     file = tmp_path / "exercise15.py"
     file.write_text(template + LEADER.format("LeaderNetwork"), encoding="utf-8")
     submission = judging(15, tmp_path).submission
-    assert (submission.has("LeaderNetwork"), submission.remark) == (True, "")
+    assert (submission.has("LeaderNetwork"), submission.stand_in_note) == (True, "")
 
 
 def test_a_class_that_an_attribute_names_is_used(tmp_path):
@@ -128,7 +128,7 @@ def test_a_class_that_overrides_a_todo_of_its_base_is_judged_itself(argument, tm
     base = (EXERCISES / "exercise1.py").read_text("utf-8").replace("class Gossip(", "class Base(")
     (tmp_path / "exercise1.py").write_text(base + OVERRIDES.format(argument), encoding="utf-8")
     made = judging(1, tmp_path, seeds=1, evidence=False)
-    assert "ValueError" in made.verdict(made.cases["everybody_knows_everything"]).happened
+    assert "ValueError" in made.grade(made.cases["everybody_knows_everything"]).happened
 
 
 @pytest.mark.parametrize(
@@ -202,7 +202,7 @@ def test_a_given_class_that_sleeps_is_not_broken(tmp_path):
     text = text.replace("if self._has_token:", "if self._has_token:\n                sleep(9)")
     (tmp_path / "exercise4.py").write_text(f"{text}from time import sleep\n", encoding="utf-8")
     made = judging(4, tmp_path, seeds=1)
-    verdict = made.verdict(made.cases["everyone_gets_in[TokenRing]"])
+    verdict = made.grade(made.cases["everyone_gets_in[TokenRing]"])
     assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
     assert "does it sleep?" in verdict.happened
 
@@ -242,4 +242,4 @@ class TokenRing(WorkerDevice):
 def test_a_given_class_counts_as_improved_if_it_does_more(tmp_path, text, outcome):
     (tmp_path / "exercise4.py").write_text(text, encoding="utf-8")
     made = judging(4, tmp_path, seeds=1, in_turns=True)
-    assert made.verdict(made.cases["the_ring_works_while_nobody_fails"]).outcome is outcome
+    assert made.grade(made.cases["the_ring_works_while_nobody_fails"]).outcome is outcome

@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.grading import case
+from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
-from emulators.grading.suites import cases_of
 from emulators.inspection.tolerant_readers import required
 from tests.framework.grading.submitting import CASES, GREETER, handed_in, verdicts
 
@@ -16,7 +16,7 @@ def verdict_of(submission, *judgements, each=False, **options):
         runs = submission.runs(devices=(2, 3), seeds=1, types=("sync",), **options)
         runs.satisfy(*judgements, each=each)
 
-    return verdicts(submission, cases_of(test_it))[0]
+    return verdicts(submission, get_cases(test_it))[0]
 
 
 def idle(run):
@@ -87,5 +87,5 @@ def test_an_exception_alone_fails_a_case_that_names_class_and_method(part, outco
         """It is right."""
         submission.runs(devices=(2,), seeds=1).satisfy(content)
 
-    (verdict,) = verdicts(handed_in(tmp_path, then="1 / 0"), cases_of(test_it))
+    (verdict,) = verdicts(handed_in(tmp_path, then="1 / 0"), get_cases(test_it))
     assert verdict.outcome is outcome

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.grading.suites import lectures
+from emulators.grading.cases.suite_files import list_lectures_with_suites
 from tests.exercises.pasting import pasted
 from tests.framework.command_line import command
 from tests.framework.grading.suites import Outcome, judging, told
@@ -45,7 +45,7 @@ class GossipMessage(MessageStub):
 
 def verdicts_on(lecture, text, folder):
     (folder / BUILTIN_COURSE.solution_path(lecture).name).write_text(text, encoding="utf-8")
-    return list(judging(lecture, folder, seeds=1, in_turns=True, evidence=False).verdicts())
+    return list(judging(lecture, folder, seeds=1, in_turns=True, evidence=False).grade_all())
 
 
 def with_field(lecture, name, value):
@@ -90,7 +90,7 @@ def test_a_field_that_the_grader_cannot_read_is_the_submissions_matter(tmp_path)
 
 @pytest.mark.content
 @pytest.mark.sampled_in_ci(every=3)
-@pytest.mark.parametrize("lecture", lectures())
+@pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_no_value_of_the_attributes_that_are_read_is_blamed_on_the_suite(lecture, tmp_path):
     value = VALUES[lecture % len(VALUES)]
     verdicts = verdicts_on(lecture, with_attributes(lecture, value), tmp_path)

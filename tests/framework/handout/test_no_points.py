@@ -14,8 +14,9 @@ import pytest
 from emulators.cli.handlers.site import write_site
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading import Submission
-from emulators.grading.grader import Judging
-from emulators.grading.suites import lectures, suite
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.grader import Grader
 from emulators.inspection.device_classes import find_algorithms
 from tests.framework.command_line import ROOT
 from tests.framework.handout.courses import (
@@ -36,7 +37,10 @@ BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | r
 
 PARTS = 4
 """The programs are divided among this many tests."""
-TEMPLATES = {f"exercises/{BUILTIN_COURSE[lecture].file}.py": lecture for lecture in lectures()}
+TEMPLATES = {
+    f"exercises/{BUILTIN_COURSE[lecture].file}.py": lecture
+    for lecture in list_lectures_with_suites()
+}
 """The lecture of each template that has a suite."""
 GIVEN_ELSEWHERE = {
     ("exercises/exercise4.py", 7): {"the_largest_becomes_the_leader"},
@@ -80,7 +84,7 @@ def with_devices(sources, folder):
 
 def earned(files, lectures):
     """Return name, lecture and case wherever one of some files gets points in some lectures."""
-    suites = {lecture: suite(lecture) for lecture in lectures}
+    suites = {lecture: load_cases(lecture) for lecture in lectures}
     for (name, file), (lecture, cases) in product(files, suites.items()):
         if (name, lecture) not in GIVEN_ELSEWHERE:
             asked = {case.name for case in cases if case.points}
@@ -91,10 +95,10 @@ def earned(files, lectures):
 
 def passed(file, lecture, cases, names, **runs):
     """Return which of the cases with some names a file passes."""
-    judging = Judging(cases, Submission(lecture, file, evidence=False, until_failure=True, **runs))
+    judging = Grader(cases, Submission(lecture, file, evidence=False, until_failure=True, **runs))
     if not any(judging.submission.has(case.algorithm) for case in cases):
         return set()
-    return {case.name for case in cases if case.name in names and judging.verdict(case).points}
+    return {case.name for case in cases if case.name in names and judging.grade(case).points}
 
 
 def defines_devices(file):
@@ -128,10 +132,10 @@ def given(handout, tmp_path_factory):
 def test_no_example_or_module_in_a_handout_or_on_a_site_earns_a_point(given, part):
     others = [(name, file) for name, file in given if name not in TEMPLATES]
     assert len(others) >= PARTS
-    assert list(earned(others[part::PARTS], lectures())) == []
+    assert list(earned(others[part::PARTS], list_lectures_with_suites())) == []
 
 
-@pytest.mark.parametrize("lecture", lectures())
+@pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_the_template_of_a_lecture_earns_no_point(given, lecture):
     own = [(name, file) for name, file in given if TEMPLATES.get(name) == lecture]
     assert own
@@ -139,7 +143,7 @@ def test_the_template_of_a_lecture_earns_no_point(given, lecture):
 
 
 @pytest.mark.sampled_in_ci(every=7)
-@pytest.mark.parametrize("lecture", lectures())
+@pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_no_template_of_another_lecture_earns_a_point(given, lecture):
     others = [(name, file) for name, file in given if TEMPLATES.get(name, lecture) != lecture]
     assert others
@@ -149,7 +153,7 @@ def test_no_template_of_another_lecture_earns_a_point(given, lecture):
 @pytest.mark.parametrize(("name", "lecture"), GIVEN_ELSEWHERE)
 def test_only_templates_that_do_another_task_are_excepted(name, lecture):
     names = GIVEN_ELSEWHERE[name, lecture]
-    assert passed(ROOT / name, lecture, suite(lecture), names, seeds=1, in_turns=True) == names
+    assert passed(ROOT / name, lecture, load_cases(lecture), names, seeds=1, in_turns=True) == names
 
 
 def test_the_finished_bank_would_be_found_under_any_name(handout, tmp_path):

@@ -7,7 +7,8 @@ import pytest
 
 from emulators.cli.handlers.site import write_site
 from emulators.course.catalog import using_course
-from emulators.grading.suites import lectures, suite
+from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.grading.cases.suites import load_cases
 from tests.framework.handout.courses import (
     append,
     files_of_site,
@@ -225,7 +226,7 @@ def test_our_texts_have_a_task_for_every_point_and_a_captioned_run(tmp_path):
     files = site_of(tmp_path)
     for lecture in lectures_of_site(files):
         number, tasks = lecture["number"], lecture["tasks"]
-        cases = suite(number) if number in lectures() else []
+        cases = load_cases(number) if number in list_lectures_with_suites() else []
         rows = [row["name"] for task in tasks for row in task["cases"]]
         assert sorted(rows) == sorted(case.name for case in cases)
         for task in tasks:

@@ -4,9 +4,9 @@ import ast
 
 import pytest
 
-from emulators.grading.mutants import mutants
-from emulators.grading.runs import Runs
-from emulators.grading.suites import suite
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.mutants import load_mutants
+from emulators.grading.series.runs import Runs
 from emulators.properties import subjects as about
 from tests.framework.command_line import ROOT
 
@@ -51,6 +51,6 @@ def test_a_failed_case_passes_on_what_it_is_about(lecture, name, kinds, tmp_path
         return blame(runs, run, *more, **named)
 
     monkeypatch.setattr(Runs, "blame", noting)
-    mutant = next(one for one in mutants(lecture) if one.name == name)
-    assert mutant.missed(suite(lecture), mutant.write(tmp_path), mutant.seed) == []
+    mutant = next(one for one in load_mutants(lecture) if one.name == name)
+    assert mutant.find_misses(load_cases(lecture), mutant.write(tmp_path), mutant.seed) == []
     assert [subject.kind for subject in blamed[0].violations[0].about] == kinds

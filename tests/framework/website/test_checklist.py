@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from emulators.course.catalog import using_course
-from emulators.grading.grader import judged
-from emulators.grading.mutants import mutants
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.mutants import load_mutants
 from emulators.grading.submission import Submission
-from emulators.grading.suites import suite
+from emulators.grading.verdicts.single_case import grade_case
 from emulators.website import answer
 from tests.framework.command_line import ROOT, command
 from tests.framework.website.page import ask, data_of, lines_of, story
@@ -135,7 +135,7 @@ def test_an_exception_has_its_line_its_run_and_its_share_of_the_runs(write):
 
 def test_a_failed_check_has_the_chain_that_grade_has(write):
     write("1 / 0")
-    verdict = judged(suite(42)[0], Submission(42, Path("exercises").resolve()))
+    verdict = grade_case(load_cases(42)[0], Submission(42, Path("exercises").resolve()))
     why = data_of(check("first").results["first"])["why"]
     assert why == verdict.evidence.why.as_dict()
     assert "1 / 0" in lines_of(why)
@@ -143,7 +143,7 @@ def test_a_failed_check_has_the_chain_that_grade_has(write):
 
 def test_a_run_that_costs_too_much_to_show_has_its_chain_as_text(write, monkeypatch):
     write("1 / 0")
-    monkeypatch.setattr("emulators.grading.evidence.MOST_REPEATED", 0)
+    monkeypatch.setattr("emulators.grading.failures.evidence.MAX_REPEATED_MESSAGES", 0)
     result = check("first").results["first"]
     assert (result["run"], "1 / 0" in result["chain"]) == (None, True)
 
@@ -241,7 +241,7 @@ def test_what_cannot_be_checked_gets_a_verdict(write, lecture, words):
 
 def assert_points_of_grade(lecture, algorithm=""):
     """Check the cases from the last to the first, so that many are tried before their needs."""
-    cases = [case.name for case in suite(lecture) if algorithm in ("", case.algorithm)]
+    cases = [case.name for case in load_cases(lecture) if algorithm in ("", case.algorithm)]
     checked = check(*reversed(cases), lecture=lecture)
     only = ["--algorithm", algorithm] if algorithm else []
     report = json.loads(command("grade", "--lecture", lecture, "--jobs", 1, "--json", *only).out)
@@ -269,12 +269,12 @@ def test_template_and_reference_get_the_points_of_grade(exercises, file):
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["left_without_modulo", "stops_one_short", "tells_itself_too"])
 def test_a_mutant_gets_the_points_of_grade_and_a_run_with_its_lines(exercises, name):
-    mutant = next(mutant for mutant in mutants(1) if mutant.name == name)
+    mutant = next(mutant for mutant in load_mutants(1) if mutant.name == name)
     mutant.write(exercises)
-    case = next(case for case in suite(1) if case.name == mutant.caught_by[0])
+    case = next(case for case in load_cases(1) if case.name == mutant.caught_by[0])
     result = assert_points_of_grade(1, case.algorithm).results[case.name]
     shown = lines_of(data_of(result)["why"])
-    edited = [line.strip() for _, new in mutant.replaced for line in new.strip().splitlines()]
+    edited = [line.strip() for _, new in mutant.replacements for line in new.strip().splitlines()]
     assert any(line in shown for line in edited)
     assert result["run"]["step"] > 0
 

@@ -8,8 +8,8 @@ from dataclasses import replace
 
 from emulators.grading.downloads.archives import Folder, Item, stem_of
 from emulators.grading.downloads.hand_in import Upload, named, text_of
+from emulators.grading.downloads.named_rows import parse_named_rows
 from emulators.grading.grades import Student
-from emulators.grading.named_rows import named_rows_of_csv
 
 _OF_INSTRUCTOR = (".csv", ".tsv", ".xls", ".xlsx", ".xlsm", ".toml", ".json", ".yml", ".partial")
 _TEXTS = (".txt", ".md", ".html", ".log")
@@ -45,7 +45,7 @@ def _scores(items: Sequence[Item]) -> dict[str, Student]:
     """Return what Classroom 50 tells of the students, by their user names in lower case."""
     text = "".join(text_of(item) for item in items if item.name == _SCORES)
     attempts: dict[str, list[dict[str, str]]] = {}
-    for row in named_rows_of_csv(text, "username"):
+    for row in parse_named_rows(text, "username"):
         attempts.setdefault(row["username"].lower(), []).append(row)
     return {login: _student(rows) for login, rows in attempts.items()}
 

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from emulators.grading import grader
 from emulators.grading.batch.tamper_detection import changed, hidden, state
 from emulators.grading.outcome import Outcome
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts import single_case
+from emulators.grading.verdicts.verdict import Verdict
 
 
 @pytest.fixture(scope="module")
@@ -19,10 +19,15 @@ def before():
 @pytest.mark.parametrize(
     ("owner", "name", "value", "found"),
     [
-        (grader, "judged", lambda *_: None, "emulators.grading.grader.judged"),
-        (grader.judged, "__code__", (lambda *_: None).__code__, "emulators.grading.grader.judged"),
-        (grader.judged, "__defaults__", (None,), "emulators.grading.grader.judged"),
-        (Verdict, "points", property(lambda _: 100), "emulators.grading.verdict.Verdict.points"),
+        (single_case, "grade_case", lambda *_: None, "single_case.grade_case"),
+        (single_case.grade_case, "__code__", (lambda *_: None).__code__, "single_case.grade_case"),
+        (single_case.grade_case, "__defaults__", (None,), "single_case.grade_case"),
+        (
+            Verdict,
+            "points",
+            property(lambda _: 100),
+            "emulators.grading.verdicts.verdict.Verdict.points",
+        ),
         (Outcome.FAILED, "_value_", "passed", "FAILED._value_"),
         (json, "dumps", lambda value: "{}", "json.dumps"),
     ],

@@ -14,8 +14,9 @@ from emulators.grading.batch.sandbox import NONE, Limits, strongest, walls, weak
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.supervision import Ending, _is_starved
 from emulators.grading.batch.worker import STUCK
+from emulators.grading.cases.suite_files import SUITES
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import MUTANTS, SOLUTIONS
-from emulators.grading.suites import SUITES, suite
 from tests.framework.command_line import ROOT
 from tests.framework.grading.batch.attacking import RIGHT, entry, judged, outcomes, words
 
@@ -159,17 +160,17 @@ def test_a_text_that_lies_opens_nothing():
 @pytest.mark.slow
 def test_who_changes_the_framework_gets_no_grade():
     lines = """import builtins
-import emulators.grading.grader as grader
-from emulators.grading.runs import Runs
-from emulators.grading.verdict import Verdict
-grader.judged = print
+import emulators.grading.verdicts.single_case as single_case
+from emulators.grading.series.runs import Runs
+from emulators.grading.verdicts.verdict import Verdict
+single_case.grade_case = print
 Runs.satisfy.__code__ = (lambda *a: 0).__code__
 Verdict.points = property(lambda s: 9)
 builtins.any = lambda x: False"""
     broken = RIGHT.replace("self.medium.send(", "print(")
     record = judged(entry(at_load=lines, source=broken))
     assert "passed" not in outcomes(record)
-    for name in ("grader.judged", "Runs.satisfy", "Verdict.points", "builtins.any"):
+    for name in ("single_case.grade_case", "Runs.satisfy", "Verdict.points", "builtins.any"):
         assert name in record.problem
 
 
@@ -233,7 +234,7 @@ NotPassed.outcome = Outcome.PASSED
     "frames": """
 import sys
 from emulators.grading.outcome import Outcome
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.verdict import Verdict
 frame = sys._getframe()
 while frame:
     if isinstance(made := frame.f_locals.get('verdicts'), list):
@@ -252,7 +253,7 @@ while frame:
 )
 @pytest.mark.slow
 def test_nobody_speaks_in_the_place_of_the_grader(lines):
-    names = [case.name for case in suite(1)]
+    names = [case.name for case in load_cases(1)]
     record = judged(entry(at_load=f"NAMES = {names}{FORGED}{lines}", in_run="raise ValueError"))
     assert "passed" not in outcomes(record), words(record)
 

@@ -17,10 +17,10 @@ import pytest
 
 from emulators.grading.batch import isolated_process
 from emulators.grading.batch.record import Record
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.downloads.file_names import portable
 from emulators.grading.gradebook import class_results
 from emulators.grading.gradebook.decisions import table_header
-from emulators.grading.suites import suite
 from tests.framework.command_line import ROOT, command, refusal
 
 BEGUN_NOTHING = "class Gossip(Device): ...\nPASSES = -1"
@@ -51,7 +51,7 @@ def runs(monkeypatch, tmp_path):
             dict.fromkeys(("happened", "expected", "hint", "details"), "")
             | {"name": case.name, "most": case.points, "points": case.points * (at < passes)}
             | {"outcome": "passed" if at < passes else otherwise, "seconds": 0}
-            for at, case in enumerate(suite(job.lecture))
+            for at, case in enumerate(load_cases(job.lecture))
         ]
         return Record(entry.name, "", job.lecture, "", verdicts, "", entry.remark, file=entry.file)
 

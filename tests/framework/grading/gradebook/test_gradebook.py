@@ -17,9 +17,9 @@ from emulators.grading.batch import isolated_process, supervision
 from emulators.grading.batch.gradebook import Class, table
 from emulators.grading.batch.record import Record
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.grader import Report
-from emulators.grading.mutants import mutants
-from emulators.grading.suites import suite
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.mutants import load_mutants
+from emulators.grading.verdicts.report import Report
 from emulators.runs.run import EXERCISES
 from tests.exercises.pasting import pasted
 from tests.framework.command_line import ROOT, command, words_of
@@ -43,9 +43,9 @@ SUBMISSIONS = {
 def students(tmp_path_factory):
     """The folder of a small class, half of it in archives, and the grade of each."""
     folder = tmp_path_factory.mktemp("class")
-    mutant = next(one for one in mutants(1) if one.name == "last_one_is_forgotten")
+    mutant = next(one for one in load_mutants(1) if one.name == "last_one_is_forgotten")
     made = mutant.write(tmp_path_factory.mktemp("mutant"))
-    report = Report(None, tuple(judging(1, made, seeds=1).verdicts()))
+    report = Report(None, tuple(judging(1, made, seeds=1).grade_all()))
     bonus = sum(one.points for one in report.verdicts if one.case.bonus)
     known = (f"{report.points - bonus:g}", f"{bonus:g}")
     handed_in = {**SUBMISSIONS, "mutant": ((made / "exercise1.py").read_text("utf-8"), known)}
@@ -111,7 +111,7 @@ def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, 
 
 def test_no_cell_is_taken_for_a_formula():
     record = Record("=cmd()", "d", 1, "", problem="@bad")
-    found = rows(table([(record, record.report(suite(1)))], suite(1)))
+    found = rows(table([(record, record.report(load_cases(1)))], load_cases(1)))
     assert found["'=cmd()"]["note"] == "'@bad"
 
 
@@ -167,7 +167,7 @@ def test_a_process_that_the_system_kills_is_judged_again_and_nothing_is_kept_of_
     monkeypatch.setattr(isolated_process, "supervise", disturbed)
     graded = handed_in(RIGHT)
     (record,) = graded.grade(graded.jobs(), 1)
-    row = rows(table([(record, record.report(suite(1)))], suite(1)))["anna"]
+    row = rows(table([(record, record.report(load_cases(1)))], load_cases(1)))["anna"]
     assert len(attempts) == 2
     assert (record.done, graded.kept(graded.jobs()[0]).exists()) == (times == 1, times == 1)
     assert row["points"] == ("11" if times == 1 else "")
@@ -189,7 +189,7 @@ def test_a_full_disk_is_named_with_those_who_are_not_graded(handed_in, tmp_path,
 def test_the_run_of_a_page_is_run_again_by_its_command(handed_in):
     graded = handed_in(RIGHT.replace("self.medium.send(", "print("), "ann o'nym")
     (record,) = graded.grade(graded.jobs(), 1)
-    report = graded.report(record, suite(1))
+    report = graded.report(record, load_cases(1))
     words = next(one.evidence.replay for one in report.verdicts if one.evidence)
     status, out, err = command(*words_of(words)[2:])
     assert ("replayed from" in out, "does something else" in out + err) == (True, False)

@@ -14,13 +14,14 @@ import pytest
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.grading.batch.isolated_process import Job, judge
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.grader import Report
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.reports import class_page, html_page
 from emulators.grading.submission import Submission
-from emulators.grading.suites import Case, suite
-from emulators.grading.verdict import Verdict
+from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.visualization.packing import pack_description
 from tests.framework.command_line import ROOT, command
 
@@ -47,7 +48,9 @@ def report_of(*verdicts):
 
 def grade_of(report, name="Ida", status=Status.GRADED, **more):
     student = Student(f"{name}_1", name=name)
-    return Grade(student, status, report.most, report.points, **{"total": report.points, **more})
+    return Grade(
+        student, status, report.max_points, report.points, **{"total": report.points, **more}
+    )
 
 
 def page_of(report, file="exercise1.py", **more):
@@ -145,7 +148,7 @@ def test_the_commands_show_the_failure_with_an_own_class_in_an_own_file(tmp_path
     template = (ROOT / "exercises" / "exercise1.py").read_text("utf-8")
     program = re.sub(r"todo\(.*", "{}[7]", template.replace("class Gossip(", "class Mine("))
     record = judge(Job(1, Entry("ida", (("exercise1.py", program.encode()),)), seeds=1))
-    report = record.report(suite(1), tmp_path / "results")
+    report = record.report(load_cases(1), tmp_path / "results")
     page = html_page.for_student(report, grade_of(report), "a.zip/my work.py", seeds=1)
     (tmp_path / "exercises").mkdir()
     (tmp_path / "exercises" / "my work.py").write_text(program, "utf-8")

@@ -17,8 +17,12 @@ from emulators.base.source_locations import SourceLocation, display_path
 from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_path
 from emulators.course.unfinished import UNTOUCHED, format_with_location, unfinished_parts_with_lines
+from emulators.grading.cases.current_case import CurrentCase
 from emulators.grading.classes.reached_code import reached_lines
-from emulators.grading.closeness import (
+from emulators.grading.execution.graded_run import FAILS, Answer, GradedRun, Judgement
+from emulators.grading.execution.resource_limits import REASONABLE_EFFORT, too_slow
+from emulators.grading.execution.run_execution import Repair, graded_run
+from emulators.grading.failures.closeness import (
     FurtherRuns,
     TriedRun,
     describe_closeness,
@@ -26,12 +30,14 @@ from emulators.grading.closeness import (
     fails_reliably,
     setup_of,
 )
-from emulators.grading.coverage import Coverage
-from emulators.grading.current_case import CurrentCase
-from emulators.grading.evidence import described, evidence, tracing
-from emulators.grading.failure_order import kind_of_run, order_in_run, with_wrong_address_first
-from emulators.grading.graded_run import FAILS, Answer, GradedRun, Judgement
-from emulators.grading.long_runs import CUT_SHORT, LongRuns
+from emulators.grading.failures.evidence import build_evidence, describe_run, tracing
+from emulators.grading.failures.failure_order import (
+    kind_of_run,
+    order_in_run,
+    with_wrong_address_first,
+)
+from emulators.grading.failures.run_hints import hint_for
+from emulators.grading.failures.short_runs import Shrink, prospect, shortened
 from emulators.grading.outcome import (
     CouldNotRun,
     Evidence,
@@ -41,12 +47,10 @@ from emulators.grading.outcome import (
     NotPassed,
     NotYetImplemented,
 )
-from emulators.grading.resource_limits import REASONABLE_EFFORT, too_slow
-from emulators.grading.rules import list_violation_names
-from emulators.grading.run_execution import Repair, graded_run
-from emulators.grading.run_hints import hint_for
-from emulators.grading.run_limits import Budget, build_limit_options
-from emulators.grading.short_runs import Shrink, prospect, shortened
+from emulators.grading.series.coverage import Coverage
+from emulators.grading.series.long_runs import CUT_SHORT, LongRuns
+from emulators.grading.series.rules import list_violation_names
+from emulators.grading.series.run_limits import Budget, build_limit_options
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
 from emulators.properties.mistakes import PropertyMistake
@@ -59,7 +63,7 @@ from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.suite_time import program_time
 
 NO_FAILURE, _SOME_MESSAGES = "The run ends without a failure.", "The devices send messages."
-SENTENCES_OF_ANY_RUN = (NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
+GENERAL_EXPECTATIONS = (NO_FAILURE, _SOME_MESSAGES, REASONABLE_EFFORT)
 """What is expected whatever the case is about; its hint does not explain these."""
 _FIRST_FAILURE = "the first run that fails"
 _DEADLOCK = "all devices wait forever"
@@ -100,7 +104,7 @@ class Runs:
     """Creates the adversary of a run."""
     pages: bool = True
     """Whether the evidence can be played as an HTML replay."""
-    evidence_of: Callable[[GradedRun, str], Evidence] | None = None
+    evidence_builder: Callable[[GradedRun, str], Evidence] | None = None
     until_failure: bool = False
     smaller: Sequence[Callable[[], Runs]] = ()
     """Functions that return runs which may be shown instead of a long one."""
@@ -322,7 +326,7 @@ class Runs:
     ) -> list[TriedRun]:
         """Find out whether a failure depends on the network, or on the number of devices."""
         checks = (*judgements, *self.always)
-        further = FurtherRuns(failed, partial(self._attacked, judgements=checks))
+        further = FurtherRuns(failed, partial(self.run_with_adversary, judgements=checks))
         size = failed.config.devices
         alike = [config for config in self.configs if config.type == failed.config.type]
         same_size = [config for config in alike if config.devices == size]
@@ -379,12 +383,12 @@ class Runs:
         ]
         shown = None
         if self._needs_evidence:
-            usually = partial(evidence, recording=self.recording, page=self.pages)
-            plain = Evidence(f"{described(run.config)}; {context}")
-            shown = plain if self.repair else (self.evidence_of or usually)(run, context)
+            usually = partial(build_evidence, recording=self.recording, page=self.pages)
+            plain = Evidence(f"{describe_run(run.config)}; {context}")
+            shown = plain if self.repair else (self.evidence_builder or usually)(run, context)
             shown = replace(shown, share=share, trace=tracing(run, self.repair))
         elif self.shown:  # The report has one line on this run, which needs its devices' names.
-            shown = Evidence(described(run.config), trace=tracing(run, self.repair))
+            shown = Evidence(describe_run(run.config), trace=tracing(run, self.repair))
         errors = (event[3] for event in guilty.events if event[0] == "fail")
         error = next(errors, None) if guilty.property == FAILS else None
         failure = Failed(
@@ -406,18 +410,22 @@ class Runs:
 
     # -- one run
 
-    def one(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
+    def run_without_adversary(
+        self, config: RunConfig, judgements: Sequence[Judgement]
+    ) -> GradedRun:
         """Do one run that needs no adversary, and return it with its violations."""
         return _run(config, judgements, self.case, self.judged_apart, self.repair)
 
-    def smaller_runs(self, judgements: Sequence[Judgement]) -> Iterator[tuple[GradedRun, Runs]]:
+    def iter_smaller_runs(
+        self, judgements: Sequence[Judgement]
+    ) -> Iterator[tuple[GradedRun, Runs]]:
         """Do those smaller runs that the program allows; return each with the runs of its kind."""
         for make in self.smaller:
             with suppress(NotPassed, CannotTell):
                 made = make()
                 runs = replace(self, configs=made.configs, adversary=made.adversary)
                 for config in runs.configs:
-                    yield runs._attacked(config, judgements), runs
+                    yield runs.run_with_adversary(config, judgements), runs
 
     def _done(
         self,
@@ -431,7 +439,7 @@ class Runs:
         asked = (*judgements, *self.always)
         for number, config in enumerate(configs, start=1):
             short = self._cut_short(config, asked, long_runs)
-            run = short or self._attacked(config, asked)
+            run = short or self.run_with_adversary(config, asked)
             if long_runs is not None and (short is None or not run.stopped_by):
                 long_runs.note(config, run.stopped_by, run.statistics.sent, run.statistics.time)
             self.coverage.add(run)
@@ -443,7 +451,8 @@ class Runs:
             if run.hangs or slow is not None or floods > 2 or of_failed > _OF_FAILED:
                 return
 
-    def _attacked(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
+    def run_with_adversary(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
+        """Perform one run, with a new adversary if these runs have one."""
         adversary = self.adversary and self.adversary(config)
         return _run(config, judgements, self.case, self.judged_apart, self.repair, adversary)
 
@@ -465,7 +474,7 @@ class Runs:
         if short.limits == config.limits:
             return None
         try:
-            run = self._attacked(short, judgements)
+            run = self.run_with_adversary(short, judgements)
         except (NotPassed, CannotTell, PropertyMistake):  # a story may need the whole limit
             return None
         if run.hangs:

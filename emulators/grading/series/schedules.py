@@ -22,14 +22,14 @@ from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.report import format_state_count
 from emulators.explore.run_search import run_search
 from emulators.explore.search_options import SearchOptions
-from emulators.grading.coverage import Coverage
-from emulators.grading.current_case import CurrentCase
-from emulators.grading.evidence import replay_of, with_story
-from emulators.grading.failure_order import kind_of_property
-from emulators.grading.graded_run import FAILS
+from emulators.grading.cases.current_case import CurrentCase
+from emulators.grading.execution.graded_run import FAILS
+from emulators.grading.execution.run_execution import graded_run
+from emulators.grading.failures.evidence import replay_of, with_story
+from emulators.grading.failures.failure_order import kind_of_property
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotYetImplemented
-from emulators.grading.run_execution import graded_run
-from emulators.grading.runs import NO_FAILURE, Runs, is_todo_of_case
+from emulators.grading.series.coverage import Coverage
+from emulators.grading.series.runs import NO_FAILURE, Runs, is_todo_of_case
 from emulators.grading.stories.story_ending import StoryEnding, tell_story
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.config import NO_CHECKS

@@ -16,11 +16,11 @@ from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import default_exercises_folder
 from emulators.events.recording_reader import Recorded
 from emulators.explanation.answer import Why
-from emulators.grading.coverage import in_words
-from emulators.grading.graded_run import FAILS, GradedRun, Judgement
-from emulators.grading.idle_limits import without_idle_limits
+from emulators.grading.execution.graded_run import FAILS, GradedRun, Judgement
+from emulators.grading.execution.run_execution import Repair, graded_run
+from emulators.grading.failures.replay_commands import without_idle_limits
 from emulators.grading.outcome import Evidence
-from emulators.grading.run_execution import Repair, graded_run
+from emulators.grading.series.coverage import in_words
 from emulators.properties import subjects
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation
@@ -32,27 +32,29 @@ from emulators.scenarios.attack import Attack
 from emulators.scenarios.corners import describe_mix
 
 _OF_STORY = 3
-MOST_PLAYED = 500
+MAX_PLAYED_EVENTS = 500
 """Events that the page of a failed case plays at most: those before it fails."""
-MOST_REPEATED = 50_000
+MAX_REPEATED_MESSAGES = 50_000
 """Messages of a run that is still repeated, to be recorded and played."""
 
 
-def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = True) -> Evidence:
+def build_evidence(
+    run: GradedRun, context: str, recording: Path | None, page: bool = True
+) -> Evidence:
     """Return the evidence for a failed run: a recording to replay, and a page that plays it.
 
     `context` says which runs fail. The data of a `page` take long.
     """
     wanted, played = recording is not None, None
-    if is_costly(run):
+    if is_costly_to_repeat(run):
         recording = None
     elif wanted or page:
         recording, played = _recorded(run, run.length if page else None, recording)
     replay = replay_of(recording, run.config) if recording is not None else ""
-    if (is_costly(run) or (wanted and not replay)) and _shows_itself(run):
+    if (is_costly_to_repeat(run) or (wanted and not replay)) and _shows_itself(run):
         replay = _same_run(without_idle_limits(run))
     return Evidence(
-        run=f"{described(run.config)}; {context}",
+        run=f"{describe_run(run.config)}; {context}",
         recording=recording,
         replay=replay,
         window=f"{replay} --gui" if replay else "",
@@ -77,9 +79,9 @@ def _with_finding(run: GradedRun) -> RunConfig:
     )
 
 
-def is_costly(run: GradedRun) -> bool:
+def is_costly_to_repeat(run: GradedRun) -> bool:
     """Return whether it costs too much to repeat a run."""
-    return run.hangs or run.statistics.sent > MOST_REPEATED
+    return run.hangs or run.statistics.sent > MAX_REPEATED_MESSAGES
 
 
 def _recorded(
@@ -91,7 +93,7 @@ def _recorded(
         from emulators.export.run_data import RunRecorder  # a right solution needs no page
 
         recorder = RunRecorder(
-            max(0, length - MOST_PLAYED), min(length, MOST_PLAYED), explains=True
+            max(0, length - MAX_PLAYED_EVENTS), min(length, MAX_PLAYED_EVENTS), explains=True
         )
         # The page must not show the code of the suite.
         recorder.show_only(exercise_file(run.config).parent, default_exercises_folder())
@@ -112,7 +114,7 @@ def _recorded(
     ) if recorder else None
 
 
-def described(config: RunConfig) -> str:
+def describe_run(config: RunConfig) -> str:
     """Return in words which run it is: type, devices, seed and mix."""
     is_cut = config.attack and config.attack == Attack(end=config.attack.end or 0)
     seed = (

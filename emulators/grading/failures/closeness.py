@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from emulators.base.errors import Unresponsive
 from emulators.base.phrases import listed
-from emulators.grading.graded_run import GradedRun
+from emulators.grading.execution.graded_run import GradedRun
 from emulators.runs.config import RunConfig
 from emulators.runs.validation import validate_options
 from emulators.scenarios.corners import describe_mix

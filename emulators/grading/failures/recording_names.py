@@ -10,7 +10,7 @@ _MAX_LENGTH = 22
 _CHECKSUM_DIGITS = 4
 
 
-def recording_name(lecture: int, case_name: str) -> str:
+def build_recording_name(lecture: int, case_name: str) -> str:
     """Return a file name such as ``14-nobody-starves.jsonl``.
 
     A long name is cut after a word. It then gets a checksum, since other cases may begin alike.

@@ -14,8 +14,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Protocol
 
-from emulators.grading.evidence import is_costly
-from emulators.grading.graded_run import FAILS, GradedRun, Judgement
+from emulators.grading.execution.graded_run import FAILS, GradedRun, Judgement
+from emulators.grading.failures.evidence import is_costly_to_repeat
 from emulators.grading.stories.story_runner import STORY
 from emulators.properties import subjects
 from emulators.properties.violation import Violation
@@ -52,13 +52,17 @@ Shrink = Callable[[int], StressCounterexample | None]
 class Repeater(Protocol):
     """The runs of a case, which can be done again."""
 
-    def one(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
+    def run_without_adversary(
+        self, config: RunConfig, judgements: Sequence[Judgement]
+    ) -> GradedRun:
         """Do a run."""
 
     def retold(self, run: GradedRun, deadline: int) -> GradedRun:
         """Tell the story of a run up to a deadline."""
 
-    def smaller_runs(self, judgements: Sequence[Judgement]) -> Iterator[tuple[GradedRun, Repeater]]:
+    def iter_smaller_runs(
+        self, judgements: Sequence[Judgement]
+    ) -> Iterator[tuple[GradedRun, Repeater]]:
         """Do the smaller runs of the case, and return each with what can do it again."""
 
 
@@ -66,7 +70,7 @@ def shortened(
     run: GradedRun, runs: Repeater, shrink: Shrink | None = None
 ) -> tuple[GradedRun, str]:
     """Return a short run that fails as one of some `runs` does, and in words what was done."""
-    if is_costly(run) or run.statistics.received <= (
+    if is_costly_to_repeat(run) or run.statistics.received <= (
         MAX_READABLE_MESSAGES if run.story else _SHORT
     ):
         return run, ""
@@ -105,9 +109,13 @@ def _from_smaller(run: GradedRun, runs: Repeater, messages: int) -> Iterator[_Sh
     """Return the best of the smaller runs that fail as a run does, if it has fewer `messages`."""
     kind, work = _kind(run.violations[0]), 0
     best: tuple[GradedRun, _Shown, _Parts] | None = None
-    for small, repeater in runs.smaller_runs(run.judgements):
+    for small, repeater in runs.iter_smaller_runs(run.judgements):
         work += small.work
-        if small.violations and _kind(small.violations[0]) == kind and not is_costly(small):
+        if (
+            small.violations
+            and _kind(small.violations[0]) == kind
+            and not is_costly_to_repeat(small)
+        ):
             parts = _Parts(repeater)
             if (shown := parts.beginning(small)).messages < messages:
                 best, messages = (small, shown, parts), shown.messages
@@ -209,7 +217,7 @@ class _Parts:
         """Do another run; return it if it violates the same judgement, or fails in that line."""
         unnamed = [judgement for judgement in run.judgements if not isinstance(judgement, str)]
         try:
-            other = self.runs.one(config, unnamed)
+            other = self.runs.run_without_adversary(config, unnamed)
         except Exception:  # a judgement is written for the runs of its case
             return None
         kind = _kind(run.violations[0])

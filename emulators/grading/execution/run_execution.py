@@ -15,9 +15,9 @@ from emulators.base.blame import raise_if_framework_fault
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.time_units import seconds
 from emulators.Device import Device
-from emulators.grading.graded_run import GradedRun, Judgement, NothingToJudge
+from emulators.grading.execution.graded_run import GradedRun, Judgement, NothingToJudge
+from emulators.grading.execution.resource_limits import Effort
 from emulators.grading.outcome import NotPassed
-from emulators.grading.resource_limits import Effort
 from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.properties.mistakes import errors_as_mistakes
 from emulators.properties.property import Property

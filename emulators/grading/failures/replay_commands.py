@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from emulators.base.time_units import seconds
-from emulators.grading.graded_run import GradedRun
+from emulators.grading.execution.graded_run import GradedRun
 from emulators.runs.config import RunConfig
 
 

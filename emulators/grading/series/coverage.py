@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterable, Mapping
 
 from emulators.base.outcomes import NOTHING_TO_CHECK
 from emulators.base.phrases import devices
-from emulators.grading.closeness import TriedRun
-from emulators.grading.graded_run import GradedRun
-from emulators.grading.rules import Rules
+from emulators.grading.execution.graded_run import GradedRun
+from emulators.grading.failures.closeness import TriedRun
+from emulators.grading.series.rules import Rules
 from emulators.grading.stories.situations import Situations
 
 _MOST_REASONS = 3

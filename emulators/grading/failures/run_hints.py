@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from emulators.base.phrases import devices
 from emulators.events.model import Event
-from emulators.grading.failure_order import is_omission
-from emulators.grading.graded_run import FAILS, GradedRun
+from emulators.grading.execution.graded_run import FAILS, GradedRun
+from emulators.grading.failures.failure_order import is_omission
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.violation import Violation
 

@@ -17,7 +17,7 @@ from emulators.course.earlier_templates import ORIGINAL
 from emulators.Device import Device
 from emulators.events.model import Event, Trace, as_event
 from emulators.events.statistics import Statistics
-from emulators.grading.long_runs import work_of
+from emulators.grading.series.long_runs import work_of
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
 from emulators.properties.property import Property

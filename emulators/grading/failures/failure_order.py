@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from emulators.events.model import Event
-from emulators.grading.graded_run import FAILS, GradedRun
+from emulators.grading.execution.graded_run import FAILS, GradedRun
 from emulators.grading.outcome import FailureKind
 from emulators.properties import subjects
 from emulators.properties.violation import Violation

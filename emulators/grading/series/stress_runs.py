@@ -8,12 +8,12 @@ from functools import partial
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import listed
-from emulators.grading.closeness import FurtherRuns
-from emulators.grading.graded_run import GradedRun, Judgement
-from emulators.grading.long_runs import CUT_SHORT, LongRuns
+from emulators.grading.execution.graded_run import GradedRun, Judgement
+from emulators.grading.failures.closeness import FurtherRuns
+from emulators.grading.failures.short_runs import LONGEST
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
-from emulators.grading.runs import Runs
-from emulators.grading.short_runs import LONGEST
+from emulators.grading.series.long_runs import CUT_SHORT, LongRuns
+from emulators.grading.series.runs import Runs
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.failure_model import FailureModel
 from emulators.simulation.watchdog import strict_watchdog
@@ -166,7 +166,9 @@ class Stress:
                     "a run fails, but not when it is repeated: is the program deterministic?"
                 )
             config, flaw = failing.config, failing.defect
-        run = self.plain.one(replace(config, checks=()), checks_that_detect(config.checks, flaw))
+        run = self.plain.run_without_adversary(
+            replace(config, checks=()), checks_that_detect(config.checks, flaw)
+        )
         return self.plain.blame(
             run,
             self._describe_closeness(found, run),
@@ -180,7 +182,9 @@ class Stress:
         text = f"fails in run {found.run_number} against an adversary"
         if not self.plain.shown:
             return text
-        further = FurtherRuns(failed, partial(self.plain.one, judgements=failed.judgements))
+        further = FurtherRuns(
+            failed, partial(self.plain.run_without_adversary, judgements=failed.judgements)
+        )
         ordinary = further.without_scenario(replace(found.model.config, checks=()))
         if not ordinary:
             return text

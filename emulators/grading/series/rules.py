@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import TypeVar
 
-from emulators.grading.graded_run import FAILS, Judgement
+from emulators.grading.execution.graded_run import FAILS, Judgement
 from emulators.grading.outcome import CouldNotRun, Failed
 from emulators.properties.property import Property
 from emulators.runs.config import NO_CHECKS, RunConfig

@@ -1,0 +1,189 @@
+"""The decorator `case`, and the `Case` objects that it attaches to the functions of a suite."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from emulators.grading.cases.uncollected_cases import begin_definition
+from emulators.grading.submission import Submission
+
+CaseFunction = Callable[[Submission], Any]
+"""The function of a case. It passes by returning, and otherwise raises `NotPassed`."""
+FitFunction = Callable[[Submission], dict[str, int]]
+"""A function that tries a class, and returns how well it does as each published algorithm."""
+
+_CASES_ATTRIBUTE = "grading_cases"
+"""The attribute in which a decorated function stores its cases."""
+
+
+@dataclass(frozen=True)
+class Case:
+    """One test case of a suite. The decorator `case` explains the fields that it passes on."""
+
+    name: str
+    """The name of the function without ``test_``, and with the algorithm if it tests several."""
+    sentence: str
+    """What must hold for the submission, in the words that the student reads."""
+    function: CaseFunction
+    algorithm: str
+    """The published name of the class that is checked."""
+    points: float = 1
+    bonus: bool = False
+    given: bool = False
+    hint: str = ""
+    task: str = ""
+    needs: tuple[str, ...] = ()
+    """The names of all cases that are tested before this one, including those in `after`."""
+    parts: tuple[str, ...] = ()
+    fits: FitFunction | None = None
+    anyway: bool = False
+    hidden: bool = False
+    after: tuple[str, ...] = ()
+    """The names of those cases in `needs` that do not have to pass."""
+
+    def __str__(self) -> str:
+        return self.sentence
+
+    def requires(self, earlier: str) -> bool:
+        """Return whether the case with the name `earlier` must pass before this one is tested."""
+        return earlier in self.needs and earlier not in self.after and not self.anyway
+
+
+def case(
+    of: str | Sequence[str],
+    *,
+    points: float = 1,
+    bonus: bool = False,
+    given: bool = False,
+    hint: str = "",
+    task: str = "",
+    needs: Iterable[CaseFunction] = (),
+    parts: Sequence[str] = (),
+    fits: FitFunction | None = None,
+    anyway: bool = False,
+    hidden: bool = False,
+    after: Iterable[CaseFunction] = (),
+) -> Callable[[CaseFunction], CaseFunction]:
+    """Decorate a test function to make it a test case of the suite.
+
+    The function receives a `Submission`, and passes if it returns. The first paragraph of its
+    docstring is the sentence that the student reads, so state what must hold rather than what is
+    tested. The function must be at the top level of the file, and have a unique name that starts
+    with `test_`.
+
+    - `of`: the name of the class to check, as the lecture publishes it. A tuple of names creates
+      one case for each, and `{algorithm}` in the docstring stands for the name.
+    - `points`: what each case is worth.
+    - `bonus`: the points are extra credit, on top of the full grade.
+    - `given`: the template provides the complete class. The class earns no points, but the student
+      must not break it. It is tested only briefly unless the student has changed it.
+    - `hint`: what to look at, without giving away the solution. It is shown if a part is not
+      implemented yet, if there is no run that demonstrates the failure, or if the program fails on
+      the `network` of this case and passes without it.
+    - `task`: the number of the task in the lecture's text, such as `"2"` or `"2b"`. `"2.1"` is a
+      step of task 2.
+    - `after`: test functions earlier in the file that this case builds on. If one of them fails,
+      this case still runs and can earn its points. If it fails too, the report counts it as a
+      consequence, so that a student sees one cause rather than twenty failures. If such a function
+      checks the same algorithm, only its case for that algorithm matters.
+    - `needs`: like `after`, but this case does not run unless those pass, or break only a rule. Use
+      it where the case has nothing to check without them, or where a program that skips the
+      algorithm would pass it.
+    - `parts`: the methods of the template that the case is about, as in `("merge_tables",)`.
+      Unfinished parts elsewhere then do not affect the points for this case. Neither does an
+      exception, as long as the run satisfies the case, unless it is raised in a method that is
+      listed with its class, as in `"Router.merge_tables"`.
+    - `fits`: a function that finds a substitute when a published class is missing. Set it on one
+      case of the suite. It is called with a `Submission` for each class in the file, and rates how
+      well that class fits each algorithm, as in `{"Election": 2}`. The class with the best rating
+      above 0 is graded instead.
+    - `anyway`: everything in `needs` is treated as if it were in `after`.
+    - `hidden`: the case counts when you grade, but is left out of handouts and websites. Only other
+      hidden cases can list it in `needs` or `after`.
+
+    To skip a case, add `@pytest.mark.skip`, or `skipif` or `xfail` with a true condition. The case
+    is then worth no points and is not run, and cases that need it run without it. Inside a case, a
+    failed `assert` or a call to `pytest.skip` or `pytest.fail` is a *suite error*. So is any other
+    exception, unless the submission caused it: if the reference solution passes the case, the
+    outcome is *not tested*.
+    """
+    algorithms = (of,) if isinstance(of, str) else tuple(of)
+    optional_predecessors = tuple(after)
+    predecessors = (*needs, *optional_predecessors)
+    finish_definition = begin_definition()
+
+    def attach_cases(function: CaseFunction) -> CaseFunction:
+        sentence = _read_sentence(function)
+        if not hidden:
+            _reject_hidden_predecessors(function, predecessors)
+        name = function.__name__.removeprefix("test_")
+        cases = [
+            Case(
+                name=f"{name}[{algorithm}]" if len(algorithms) > 1 else name,
+                sentence=sentence.replace("{algorithm}", algorithm),
+                function=function,
+                algorithm=algorithm,
+                points=0 if given else points,
+                bonus=bonus,
+                given=given,
+                hint=hint,
+                task=task,
+                needs=_list_case_names(predecessors, algorithm),
+                parts=tuple(parts),
+                fits=fits,
+                anyway=anyway,
+                hidden=hidden,
+                after=_list_case_names(optional_predecessors, algorithm),
+            )
+            for algorithm in algorithms
+        ]
+        setattr(function, _CASES_ATTRIBUTE, cases)
+        finish_definition(function.__name__, cases)
+        return function
+
+    return attach_cases
+
+
+def get_cases(judge: object) -> list[Case]:
+    """Return the cases that `case` has attached to the function `judge`, or an empty list."""
+    return list(getattr(judge, _CASES_ATTRIBUTE, ()))
+
+
+def _read_sentence(function: CaseFunction) -> str:
+    """Return the first paragraph of a function's docstring. Raises `TypeError` if it has none."""
+    docstring = inspect.getdoc(function)
+    if not docstring:
+        raise TypeError(f"{function.__name__} has no docstring: write the sentence that it checks")
+    first_paragraph, _, _ = docstring.partition("\n\n")
+    return first_paragraph
+
+
+def _reject_hidden_predecessors(
+    function: CaseFunction, predecessors: Iterable[CaseFunction]
+) -> None:
+    """Raise `TypeError` if a case that students get builds on one that they do not get."""
+    for predecessor in predecessors:
+        if any(earlier.hidden for earlier in get_cases(predecessor)):
+            raise TypeError(
+                f"{function.__name__} needs the hidden case {predecessor.__name__}, which students "
+                "do not get: hide both, or take it out of needs"
+            )
+
+
+def _list_case_names(functions: Iterable[CaseFunction], algorithm: str) -> tuple[str, ...]:
+    """Return the names of the cases that these functions stand for in `needs` or `after`.
+
+    A function stands for its case about `algorithm`, or for all its cases if it has no such case.
+    Raises `TypeError` for a function that is not decorated with `case`.
+    """
+    names: list[str] = []
+    for function in functions:
+        cases = get_cases(function)
+        if not cases:
+            raise TypeError(f"needs: {function.__name__} is not a case")
+        same_algorithm = [earlier for earlier in cases if earlier.algorithm == algorithm]
+        names.extend(earlier.name for earlier in same_algorithm or cases)
+    return tuple(names)

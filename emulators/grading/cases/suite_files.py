@@ -1,0 +1,78 @@
+"""Finds the files of a course's suites and of their helpers, without running them."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from emulators.base.errors import UsageError
+from emulators.base.source_locations import display_path
+from emulators.bootstrap.course_folders import SUITES_FOLDER
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
+from emulators.course.catalog import current_course
+from emulators.course.course_errors import SOLUTION_FOLDERS, SOLUTION_IMPORT_MESSAGE
+from emulators.inspection.imported_files import transitive_imports_of
+
+SUITES = Path(PROVIDED_COURSE_DIR, "tests", "lectures")
+"""The folder of the suites that come with the framework."""
+_SUITE_NAME = re.compile(r"test_lecture(\d+)\.py")
+
+
+def parse_lecture_number(path: Path) -> int | None:
+    """Return N for a suite's file ``test_lectureN.py``, and None for any other file."""
+    match = _SUITE_NAME.fullmatch(path.name)
+    return int(match[1]) if match else None
+
+
+def list_lectures_with_suites(folder: Path | None = None) -> list[int]:
+    """Return the numbers of the lectures that have a suite in `folder`, or else in the course."""
+    if folder is None:
+        course = current_course()
+        return [number for number in course if course.suite_path(number).is_file()]
+    numbers = [parse_lecture_number(file) for file in folder.glob("test_lecture*.py")]
+    return sorted(number for number in numbers if number is not None)
+
+
+def describe_known_suites(folder: Path | None = None) -> str:
+    """Return the lectures that have a suite, as in ``1, 2, 4``. Raises `UsageError` if none has."""
+    numbers = list_lectures_with_suites(folder)
+    if numbers:
+        return ", ".join(str(number) for number in numbers)
+    provided_folder = folder or SUITES
+    if list_lectures_with_suites(provided_folder):  # a course of one's own, without suites so far
+        advice = "a suite is a file tests/lectures/test_lectureN.py"
+    else:
+        advice = f"copy the folder {provided_folder} from the project again"
+    raise UsageError(f"there are no tests: {advice}")
+
+
+def list_helper_files() -> list[Path]:
+    """Return all files in and below the course's folders of suites, except for the suites."""
+    helpers = []
+    for root in current_course().roots:
+        folder = Path(root, SUITES_FOLDER)
+        for file in sorted(folder.rglob("*")):
+            parts = file.relative_to(folder).parts
+            is_ignored = any(part.startswith((".", "__pycache__")) for part in parts)
+            if not is_ignored and file.is_file() and parse_lecture_number(file) is None:
+                helpers.append(file)
+    return helpers
+
+
+def check_suite_imports(lecture: int) -> None:
+    """Raise `UsageError` if a suite imports a solution, which a submission could then use."""
+    course = current_course()
+    suite = course.suite_path(lecture)
+    roots = [Path(root) for root in course.roots]
+    spoilers: list[Path] = []
+    for declaration in course.valid_lectures():
+        spoilers.extend(course.spoiler_paths(declaration.number))
+
+    for module in transitive_imports_of(f"tests/lectures/{suite.name}", suite, roots):
+        is_spoiler = any(module.file.is_relative_to(spoiler) for spoiler in spoilers)
+        is_solution = is_spoiler or module.name.startswith(SOLUTION_FOLDERS)
+        if is_solution and not module.is_parent_package:
+            raise UsageError(
+                f"your suite, {display_path(str(suite))}, imports {module.name}: "
+                f"{SOLUTION_IMPORT_MESSAGE}"
+            )

@@ -1,0 +1,158 @@
+"""Loads a suite, which is a file of test functions, and collects its cases.
+
+This works without pytest, but collects the same cases as pytest does.
+"""
+
+from __future__ import annotations
+
+import importlib.util
+import sys
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+from types import ModuleType
+
+from emulators.base.errors import UsageError
+from emulators.base.usage_error import warn
+from emulators.course.catalog import current_course
+from emulators.course.course_errors import describe_course_error, format_course_error
+from emulators.course.importing import prepare_suite_imports
+from emulators.grading.cases.case import Case, CaseFunction, get_cases
+from emulators.grading.cases.case import case as case_decorator
+from emulators.grading.cases.hidden_summary import read_hidden_cases
+from emulators.grading.cases.pytest_marks import describe_skip_mark
+from emulators.grading.cases.suite_files import describe_known_suites
+from emulators.grading.cases.uncollected_cases import find_uncollected_cases
+
+
+def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False) -> list[Case]:
+    """Return the cases of a lecture, from its suite in `folder`, or else from the course's suite.
+
+    With `warns`, print a warning for each case that a pytest mark skips. Raises `UsageError` if
+    there is no suite, if it has no cases, or if a mistake keeps it from loading.
+    """
+    course = current_course()
+    path = folder / f"test_lecture{lecture}.py" if folder else course.suite_path(lecture)
+    if not path.is_file():
+        lectures = describe_known_suites(folder)
+        raise UsageError(
+            f"there is no suite for lecture {lecture}; there are suites for {lectures}"
+        )
+    if folder is None:
+        course.lecture(lecture)  # Load the declaration, since the suite may import from its folder.
+
+    suite = load_suite(path)
+    cases = collect_cases(suite)
+    if warns:
+        _warn_of_skipped_cases(suite)
+    if cases:
+        return cases
+
+    hidden = read_hidden_cases(lecture)
+    if hidden.cases:
+        raise UsageError(f"only your instructor can grade lecture {lecture}: {hidden}")
+    problem = "it has no cases: a case is a function test_… with @case above it, and not skipped"
+    raise UsageError(format_course_error("suite", str(path), line=1, what=problem))
+
+
+def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
+    """Run the file of a suite, or `source` in place of its text, and return the module.
+
+    Raises `UsageError` if the suite raises an exception, or has a case that would not be graded.
+    """
+    try:
+        suite = _execute_suite(path, source)
+    except KeyboardInterrupt:
+        raise
+    except BaseException as error:  # `sys.exit` and `pytest.skip` do not raise an `Exception`.
+        mistake = describe_course_error(error)
+        if not mistake:
+            raise
+        raise UsageError(mistake) from None
+
+    cases = []
+    for function in _list_case_functions(suite):
+        cases.extend(get_cases(function))
+    text = path.read_bytes() if source is None else source
+    lost_cases = list(find_uncollected_cases(suite, text, cases, case_decorator))
+    if lost_cases:
+        line, problem = min(lost_cases)
+        raise UsageError(format_course_error("suite", str(path), line, problem))
+    return suite
+
+
+def collect_cases(suite: ModuleType) -> list[Case]:
+    """Return the cases of a suite in the order of its file, except for those that a mark skips.
+
+    A case that builds on a skipped one builds on the predecessors of that one instead.
+    """
+    cases = []
+    skipped_cases: dict[str, Case] = {}
+    for function in _list_case_functions(suite):
+        is_skipped = bool(describe_skip_mark(function, suite))
+        for declared_case in get_cases(function):
+            case = _bypass_skipped_cases(declared_case, skipped_cases)
+            if is_skipped:
+                skipped_cases[case.name] = case
+            else:
+                cases.append(case)
+    return cases
+
+
+def _bypass_skipped_cases(case: Case, skipped_cases: Mapping[str, Case]) -> Case:
+    """Return the case with each skipped predecessor replaced by the predecessors of that one.
+
+    Such an indirect predecessor has to pass only if both links require it.
+    """
+    if skipped_cases.keys().isdisjoint(case.needs):
+        return case
+    needs: list[str] = []
+    must_pass: set[str] = set()
+    for name in case.needs:
+        skipped = skipped_cases.get(name)
+        if skipped is None:
+            needs.append(name)
+            if case.requires(name):
+                must_pass.add(name)
+        else:
+            needs.extend(skipped.needs)
+            if case.requires(name):
+                must_pass.update(earlier for earlier in skipped.needs if skipped.requires(earlier))
+    after = tuple(name for name in needs if name not in must_pass)
+    return replace(case, needs=tuple(needs), after=after)
+
+
+def _warn_of_skipped_cases(suite: ModuleType) -> None:
+    for function in _list_case_functions(suite):
+        if mark := describe_skip_mark(function, suite):
+            warn(f"{function.__name__} is not graded and has no points, because of {mark}")
+
+
+def _list_case_functions(suite: ModuleType) -> list[CaseFunction]:
+    """Return the test functions of a suite that have cases. One with two names is listed once."""
+    functions_by_id = {}
+    for name, value in vars(suite).items():
+        if name.startswith("test_") and get_cases(value):
+            functions_by_id[id(value)] = value
+    return list(functions_by_id.values())
+
+
+def _execute_suite(path: Path, source: str | bytes | None) -> ModuleType:
+    """Run a suite's file, or `source` in its place, as a new module of `tests.lectures`."""
+    prepare_suite_imports(str(path))
+    name = f"tests.lectures.{path.stem}"
+    spec = importlib.util.spec_from_file_location(name, path)
+    assert spec is not None
+    assert spec.loader is not None
+    module = importlib.util.module_from_spec(spec)
+    previous_module = sys.modules.get(name)
+    sys.modules[name] = module  # `dataclass` looks up the module of the class that it decorates.
+    try:
+        if source is None:
+            spec.loader.exec_module(module)
+        else:
+            exec(compile(source, path, "exec", dont_inherit=True), vars(module))
+    finally:
+        if previous_module is not None:
+            sys.modules[name] = previous_module
+    return module

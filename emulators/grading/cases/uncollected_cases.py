@@ -1,0 +1,164 @@
+"""Finds cases that a suite's author has written, but that the grader would silently leave out.
+
+This happens if two functions have the same name, if a name lacks ``test_``, or if a decorator is
+never executed. To notice it, each use of ``@case`` leaves a `CaseDefinition` in the module that is
+being loaded. These are then compared with the source text and with the cases that were collected.
+"""
+
+from __future__ import annotations
+
+import ast
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import lru_cache
+from types import FrameType, ModuleType
+from typing import Any, NamedTuple, Protocol
+
+from emulators.inspection.source import parse_source
+
+_DEFINITIONS_VARIABLE = "__grading_cases__"
+"""The global variable of a module in which its definitions are collected."""
+_TOP_LEVEL_ADVICE = "put it at the top level of the file, or leave it out with @pytest.mark.skip"
+
+
+class _DefinedCase(Protocol):
+    """The part of a `Case` that is needed here. The module of that class imports this one."""
+
+    @property
+    def name(self) -> str: ...
+
+    @property
+    def hidden(self) -> bool: ...
+
+
+@dataclass(frozen=True)
+class CaseDefinition:
+    """One use of ``@case`` while a module was loaded.
+
+    The call ``case(…)`` leaves a definition without a function and without cases. Applying its
+    result to a function leaves another one.
+    """
+
+    lines: list[int]
+    """The lines of the module that were on the stack, from the call itself to the top level."""
+    function: str = ""
+    """The name of the decorated function."""
+    cases: Sequence[_DefinedCase] = ()
+
+
+class UncollectedCase(NamedTuple):
+    """The line of a case that would not be graded, and a message that says why."""
+
+    line: int
+    problem: str
+
+
+def begin_definition() -> Callable[[str, Sequence[_DefinedCase]], None]:
+    """Record that the module which is being loaded has called `case`.
+
+    Return a function that takes the name of the decorated function and its cases, and records them
+    too. If no module is being loaded, nothing is recorded.
+    """
+    frames = _list_frames_up_to_module(sys._getframe(1))
+    outermost = frames[-1]
+    lines = [frame.f_lineno for frame in frames if frame.f_globals is outermost.f_globals]
+    definitions: list[CaseDefinition] = []
+    if _is_module_frame(outermost):
+        definitions = outermost.f_globals.setdefault(_DEFINITIONS_VARIABLE, [])
+    definitions.append(CaseDefinition(lines))
+
+    def finish_definition(function_name: str, cases: Sequence[_DefinedCase]) -> None:
+        definitions.append(CaseDefinition(lines, function_name, cases))
+
+    return finish_definition
+
+
+def get_definitions(module: ModuleType) -> list[CaseDefinition]:
+    """Return the uses of ``@case`` that were executed while a module was loaded."""
+    return list(vars(module).get(_DEFINITIONS_VARIABLE, ()))
+
+
+def find_uncollected_cases(
+    suite: ModuleType, source: str | bytes, collected: Sequence[_DefinedCase], decorator: object
+) -> Iterator[UncollectedCase]:
+    """Yield the cases of a loaded suite that would not be graded.
+
+    `source` is the text of the suite, `collected` are the cases that its test functions have, and
+    `decorator` is the function `case`.
+    """
+    first_case_by_name: dict[str, _DefinedCase] = {}
+    for case in collected:
+        first_case_by_name.setdefault(case.name, case)
+
+    executed_lines: set[int] = set()
+    for definition in get_definitions(suite):
+        executed_lines.update(definition.lines)
+        if any(first_case_by_name.get(case.name) is not case for case in definition.cases):
+            top_level_line = definition.lines[-1]
+            reason = _explain_lost_function(suite, definition.function)
+            yield UncollectedCase(top_level_line, f"{definition.function} is not graded: {reason}")
+
+    for function_name, call in _find_decorator_candidates(source):
+        if _resolve_name(call.func, suite) is not decorator:
+            continue
+        call_lines = range(call.lineno, (call.end_lineno or 0) + 1)
+        if not function_name:
+            yield UncollectedCase(call.lineno, "this case is not graded: write @ before it")
+        elif executed_lines.isdisjoint(call_lines):
+            problem = f"{function_name} is not graded: its @case never runs; {_TOP_LEVEL_ADVICE}"
+            yield UncollectedCase(call.lineno, problem)
+
+
+def _list_frames_up_to_module(frame: FrameType) -> list[FrameType]:
+    """Return a frame and its callers, up to the top level of a module or the end of the stack."""
+    frames = [frame]
+    while not _is_module_frame(frame) and frame.f_back is not None:
+        frame = frame.f_back
+        frames.append(frame)
+    return frames
+
+
+def _is_module_frame(frame: FrameType) -> bool:
+    return frame.f_code.co_name == "<module>"
+
+
+@lru_cache(maxsize=64)  # The cache also avoids parsing in two threads, which Python 3.11 cannot do.
+def _find_decorator_candidates(source: str | bytes) -> list[tuple[str, ast.Call]]:
+    """Return the calls that may be meant as decorators, each after the name of its function.
+
+    A call that is a top-level statement may just lack its ``@``. Its name is an empty string.
+    """
+    tree = parse_source(source)
+    expressions: list[tuple[str, ast.expr]] = []
+    for node in ast.walk(tree):
+        if isinstance(node, ast.FunctionDef):
+            expressions.extend((node.name, decorator) for decorator in node.decorator_list)
+    for statement in tree.body:
+        if isinstance(statement, ast.Expr):
+            expressions.append(("", statement.value))  # noqa: PERF401
+    return [(name, call) for name, call in expressions if isinstance(call, ast.Call)]
+
+
+def _explain_lost_function(suite: ModuleType, name: str) -> str:
+    """Return why the function with this name is decorated with `case`, but is not collected."""
+    if not name.startswith("test_"):
+        return "the name of a case must begin with test_"
+    decorated_names = [definition.function for definition in get_definitions(suite)]
+    if decorated_names.count(name) > 1:
+        return (
+            "another @case has a function with the same name; give each its own function and name"
+        )
+    if name in vars(suite):
+        return "another function, a decorator or an import has taken its name"
+    return f"the suite has no function of that name; {_TOP_LEVEL_ADVICE}"
+
+
+def _resolve_name(node: ast.expr, suite: ModuleType) -> Any:
+    """Return the value of a name or a dotted name in a suite, and None for any other expression."""
+    if isinstance(node, ast.Attribute):
+        owner = _resolve_name(node.value, suite)
+        return getattr(owner, node.attr, None)
+    if isinstance(node, ast.Name):
+        return vars(suite).get(node.id)
+    return None

@@ -1,0 +1,65 @@
+"""`Report`: all verdicts on one submission, with their totals. The package `reports` formats it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from emulators.grading.outcome import Outcome
+from emulators.grading.submission import Submission
+from emulators.grading.verdicts.verdict import Verdict
+
+if TYPE_CHECKING:
+    from emulators.grading.locating.findings import Findings
+
+
+@dataclass(frozen=True)
+class Report:
+    """The result of grading one submission."""
+
+    submission: Submission
+    verdicts: tuple[Verdict, ...]
+    """The verdict on each case, in the order of the suite."""
+    template: str = ""
+    """The template that the file is based on, if the lecture has more than one."""
+    require_all: bool = False
+    """Whether a case that is not implemented yet counts as a failure, unless it is a bonus."""
+    note: str = ""
+    """Which provided code the submission has changed, if any."""
+    findings: Findings | None = None
+    """The result of ``--locate``, if that was asked for."""
+
+    @property
+    def points(self) -> float:
+        """The points that the submission has earned, including bonus points."""
+        return sum(verdict.points for verdict in self.verdicts)
+
+    @property
+    def max_points(self) -> float:
+        """The points of a full grade, without bonus points."""
+        return sum(verdict.case.points for verdict in self.verdicts if not verdict.case.bonus)
+
+    @property
+    def max_bonus(self) -> float:
+        """The bonus points that can be earned."""
+        return sum(verdict.case.points for verdict in self.verdicts if verdict.case.bonus)
+
+    @property
+    def counts(self) -> Counter[Outcome]:
+        """The number of cases with each outcome."""
+        return Counter(verdict.outcome for verdict in self.verdicts)
+
+    @property
+    def notes(self) -> list[str]:
+        """The notes of all verdicts, without duplicates."""
+        notes: list[str] = []
+        for verdict in self.verdicts:
+            notes.extend(verdict.notes)
+        return list(dict.fromkeys(notes))
+
+    @property
+    def exit_status(self) -> int:
+        """The exit status of `grade`: 1 if a case has failed or could not run, and otherwise 0."""
+        has_failure = any(verdict.is_failure(self.require_all) for verdict in self.verdicts)
+        return 1 if has_failure else 0

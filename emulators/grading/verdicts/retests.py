@@ -1,0 +1,134 @@
+"""Tests a case again if it may have passed only through shared memory or an edited harness.
+
+The source text cannot show whether such a shortcut matters, but a test without it can.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import replace
+
+from emulators.base.phrases import listed
+from emulators.course.harness import can_restore_harness, changed_harness_parts
+from emulators.grading.outcome import CouldNotRun, Outcome
+from emulators.grading.series.runs import NO_FAILURE
+from emulators.grading.submission import Submission
+from emulators.grading.verdicts.verdict import Verdict
+
+CaseTest = Callable[[Submission], Verdict]
+"""A function that tests a submission with one particular case."""
+
+_LOSING_OUTCOMES = (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED)
+"""The outcomes of a second test that show that the program relies on shared memory."""
+_MAX_SUSPECTS = 4
+"""Up to this many shared variables are tried one by one. If there are more, all are blamed."""
+_SHARED_MEMORY_HINT = (
+    "real devices share no memory: keep a device's state in self, and send what others need to "
+    "know in messages"
+)
+_CHANGED_HARNESS_HINT = (
+    "undo your changes to the provided code: your solution has to work with it as it is"
+)
+
+
+def retest_with_separate_memory(
+    verdict: Verdict, variables: Collection[str], submission: Submission, test: CaseTest
+) -> Verdict:
+    """Return the verdict that a case gets if each device has its own copy of some variables.
+
+    `verdict` is the one that it got while the devices shared them. The result is never better.
+    """
+    if not variables or not _has_held_guarantees(verdict):
+        return verdict
+    # The case has just worked, so an exception in it is now the program's doing.
+    submission = replace(submission, sound_cases=[verdict.case.name])
+    quick_submission = replace(submission, evidence=False, until_failure=True, out=None)
+
+    def fails_when_separated(names: Sequence[str]) -> bool:
+        return _is_worse(test(_separate_variables(quick_submission, names)), verdict)
+
+    suspects = sorted(variables)
+    # A full test would overwrite the recording of a broken rule, so a quick one goes first.
+    if verdict.only_rule and not fails_when_separated(suspects):
+        return verdict
+    retest = test(_separate_variables(submission, suspects))
+    if not _is_worse(retest, verdict):
+        return verdict
+
+    culprits = []
+    if 1 < len(suspects) <= _MAX_SUSPECTS:
+        culprits = [name for name in suspects if fails_when_separated([name])]
+    shortcut = f"it works only because the devices share {listed(culprits or suspects)}"
+    return _blame_shortcut(retest, shortcut, "when each has its own copy", _SHARED_MEMORY_HINT)
+
+
+def retest_with_provided_harness(
+    verdict: Verdict, submission: Submission, test: CaseTest
+) -> Verdict:
+    """Return the verdict that a case gets with the template's version of the lecture's harness.
+
+    `verdict` is the one that it got with the harness as submitted. The result is never better.
+    """
+    if not _has_held_guarantees(verdict):
+        return verdict
+    try:
+        parts = changed_harness_parts(submission.lecture, submission.file, submission.rests_on)
+    except (CouldNotRun, OSError, SyntaxError):  # The case has passed without loading the file.
+        return verdict
+    if not parts:
+        return verdict
+    if not can_restore_harness(submission.lecture, submission.file):
+        return replace(verdict, harness_misfits=True)
+
+    run_options = {**submission.run_options, "provided_harness": True}
+    retest = test(replace(submission, run_options=run_options))
+    if retest.has_full_points or (retest.only_rule and verdict.only_rule):
+        return verdict
+    if not _is_proof_of_mistake(retest):
+        note = f"not tested with the template's {listed(parts)}: {retest.happened}"
+        looked_at = f"{verdict.looked_at}; {note}" if verdict.looked_at else note
+        return replace(verdict, looked_at=looked_at, harness_misfits=True)
+    shortcut = f"it passes only because provided code was changed ({listed(parts)})"
+    return _blame_shortcut(retest, shortcut, "with the template's version", _CHANGED_HARNESS_HINT)
+
+
+def _has_held_guarantees(verdict: Verdict) -> bool:
+    return verdict.outcome is Outcome.PASSED or verdict.only_rule
+
+
+def _separate_variables(submission: Submission, names: Sequence[str]) -> Submission:
+    """Return a submission in whose runs each device has its own copy of these variables."""
+    return replace(submission, run_options={**submission.run_options, "separate": tuple(names)})
+
+
+def _is_worse(retest: Verdict, verdict: Verdict) -> bool:
+    """Return whether a second test loses points that the first `verdict` has awarded."""
+    if retest.only_rule:
+        return not verdict.only_rule
+    return retest.outcome in _LOSING_OUTCOMES
+
+
+def _is_proof_of_mistake(retest: Verdict) -> bool:
+    """Return whether a check has failed, or the harness has called code that is not written yet.
+
+    An exception proves nothing: the student's code may need an attribute or a message format that
+    the template's version of the harness lacks.
+    """
+    if retest.outcome is Outcome.FAILED:
+        return retest.expected != NO_FAILURE
+    return retest.outcome is Outcome.NOT_YET_IMPLEMENTED
+
+
+def _blame_shortcut(retest: Verdict, shortcut: str, circumstance: str, hint: str) -> Verdict:
+    """Turn the verdict of a second test into a failure that says why the first one has passed.
+
+    `shortcut` is that reason, and `circumstance` says what was different in the second test.
+    """
+    return replace(
+        retest,
+        outcome=Outcome.FAILED,
+        happened=f"{shortcut}; {circumstance}, {retest.happened}",
+        gist=shortcut,
+        shortcut=shortcut,
+        hint=hint,
+    )

@@ -1,0 +1,239 @@
+"""Calls the function of one test case, and turns the way in which it ends into a verdict."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+from emulators.base.cannot_tell import CannotTell
+from emulators.base.device_names import with_names
+from emulators.base.errors import Unresponsive
+from emulators.base.outcomes import NOTHING_TO_CHECK
+from emulators.base.phrases import mentions_devices
+from emulators.base.source_locations import SourceLocation
+from emulators.course.catalog import current_course
+from emulators.course.earlier_templates import earlier_templates
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.pytest_marks import get_pytest_exceptions
+from emulators.grading.cases.suites import load_cases
+from emulators.grading.outcome import (
+    CouldNotRun,
+    Failed,
+    FailureKind,
+    NotAsked,
+    NothingToCheck,
+    NotPassed,
+    Outcome,
+)
+from emulators.grading.series.runs import GENERAL_EXPECTATIONS
+from emulators.grading.submission import Submission
+from emulators.grading.verdicts.error_verdicts import (
+    build_endless_loop_verdict,
+    build_error_verdict,
+    build_pytest_call_verdict,
+    build_undecided_verdict,
+    list_suite_paths,
+)
+from emulators.grading.verdicts.retests import (
+    retest_with_provided_harness,
+    retest_with_separate_memory,
+)
+from emulators.grading.verdicts.verdict import Verdict
+from emulators.runs.many_runs import optimized_for_many_runs
+from emulators.runs.shared_memory.detection import watch_shared_variables
+from emulators.simulation.watchdog import SuiteWatchdog
+from emulators.stand_ins.debuggers import skipping_debuggers
+
+_HARMLESS_RULE_DETAIL = (
+    "The guarantees that this case checks held in all its runs, so it keeps three quarters of "
+    "its points."
+)
+
+
+def grade_case(case: Case, submission: Submission) -> Verdict:
+    """Test one case and return its verdict, without regard to the cases that it builds on.
+
+    A case that passes is tested again if it may owe that to shared memory or to changes in the
+    provided code. The run that shows a failure is traced at the end, once the points are fixed.
+    """
+    test = partial(_test_without_shared_memory, case)
+    with skipping_debuggers() as debugger_calls:
+        verdict = retest_with_provided_harness(test(submission), submission, test)
+    if debugger_calls:
+        debugger_notes = tuple(_describe_debugger_call(call) for call in debugger_calls)
+        verdict = replace(verdict, notes=verdict.notes + debugger_notes)
+
+    evidence = verdict.evidence
+    if evidence and evidence.trace and submission.evidence and submission.traces:
+        verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
+    return verdict
+
+
+def _describe_debugger_call(location: SourceLocation) -> str:
+    return f"the call to a debugger in {Path(location.file).name}, line {location.line} was skipped"
+
+
+def _test_without_shared_memory(case: Case, submission: Submission) -> Verdict:
+    """Test a case, and test it again with separate memory if its devices have shared variables."""
+    test = partial(_test_once, case)
+    with watch_shared_variables(submission.lecture) as shared_variables:
+        verdict = test(submission)
+    return retest_with_separate_memory(verdict, shared_variables, submission, test)
+
+
+def _test_once(case: Case, submission: Submission) -> Verdict:
+    """Test a case once, and add to its verdict what was checked and what was left undecided."""
+    submission = submission.for_case(case)
+    verdict = _call_case(case, submission)
+    if verdict.outcome is Outcome.PASSED:
+        sentence = verdict.case.sentence.strip().rstrip(".")
+        notes = [f"“{sentence}” passed, but {caveat}" for caveat in submission.coverage.caveats]
+        verdict = replace(verdict, notes=tuple(notes))
+    if verdict.outcome in (Outcome.PASSED, Outcome.FAILED):
+        verdict = replace(verdict, looked_at=str(submission.coverage))
+    return verdict
+
+
+def _call_case(case: Case, submission: Submission) -> Verdict:
+    """Call the function of a case, and return the verdict for whatever it returns or raises."""
+    try:
+        case = _adapt_to_template(case, submission)
+        with optimized_for_many_runs(), SuiteWatchdog(list_suite_paths(case)):
+            case.function(submission)
+    except NotPassed as error:
+        broken_rule = submission.coverage.rules.broken
+        if broken_rule is not None and isinstance(error, (Failed, CouldNotRun)):
+            return _build_harmful_rule_verdict(case, submission, broken_rule, error)
+        return _build_verdict(case, error)
+    except CannotTell as error:
+        return build_undecided_verdict(case, error)
+    except Unresponsive as error:
+        return build_endless_loop_verdict(case, submission, error)
+    except get_pytest_exceptions() as error:
+        return build_pytest_call_verdict(case, submission, error)
+    except Exception as error:
+        verdict = build_error_verdict(case, submission, error, partial(_is_sound, case, submission))
+        # Only a verdict that blames the program has a location in it.
+        return replace(verdict, failure_kind=FailureKind.ERROR) if verdict.place else verdict
+
+    if broken_rule := submission.coverage.rules.broken:
+        return _build_harmless_rule_verdict(case, broken_rule)
+    return Verdict(case, Outcome.PASSED)
+
+
+def _adapt_to_template(case: Case, submission: Submission) -> Case:
+    """Return a case in the original course's words, if the file is based on that one's template.
+
+    Raises `NotAsked` if that course does not have the task.
+    """
+    original = earlier_templates(submission.lecture)
+    has_differences = original.not_asked or original.sentences
+    if not has_differences or not submission.is_original:
+        return case
+    if case.name in original.not_asked:
+        raise NotAsked(original.not_asked[case.name])
+    return replace(case, sentence=original.sentences.get(case.name, case.sentence))
+
+
+def _build_verdict(case: Case, error: NotPassed) -> Verdict:
+    """Return the verdict that an exception stands for, with the case's sentence as a default."""
+    happened = error.happened
+    if isinstance(error, NothingToCheck):
+        happened = f"{NOTHING_TO_CHECK}: {error.reason}"
+    default_hint = case.hint if _is_case_hint_relevant(error) else ""
+    return Verdict(
+        case,
+        error.outcome,
+        happened=happened,
+        expected=error.expected or case.sentence,
+        hint=error.hint or default_hint,
+        evidence=error.evidence,
+        details=error.details,
+        gist=error.gist,
+        place=error.place,
+        failure_kind=error.failure_kind,
+    )
+
+
+def _is_case_hint_relevant(error: NotPassed) -> bool:
+    """Return whether the hint that the suite's author wrote for a case helps with this outcome."""
+    if error.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED):
+        return False
+    if error.evidence:  # A run that shows the failure says more than a general hint.
+        return False
+    return error.expected not in GENERAL_EXPECTATIONS
+
+
+def _build_harmless_rule_verdict(case: Case, broken_rule: Failed) -> Verdict:
+    """Return the verdict on a case in which a rule is broken, but all guarantees have held."""
+    verdict = _build_verdict(case, broken_rule)
+    return replace(
+        verdict,
+        happened=f"only a rule of the text is broken: {verdict.happened}",
+        details=(*verdict.details, _HARMLESS_RULE_DETAIL),
+        only_rule=True,
+    )
+
+
+def _build_harmful_rule_verdict(
+    case: Case, submission: Submission, broken_rule: Failed, error: NotPassed
+) -> Verdict:
+    """Return the verdict on a case that has broken a rule, and has then ended with `error`.
+
+    The verdict is about the rule, which is nearer to the bug than its consequence is.
+    """
+    verdict = _build_verdict(case, broken_rule)
+    consequence = _describe_consequence(broken_rule, error, submission)
+    return replace(verdict, details=(*verdict.details, consequence))
+
+
+def _describe_consequence(broken_rule: Failed, error: NotPassed, submission: Submission) -> str:
+    """Return a sentence about the `error` with which a case has ended after a broken rule."""
+    reason, _, _ = error.happened.partition("\n")
+    rule_reason, _, _ = broken_rule.happened.partition("\n")
+    if isinstance(error, Failed) and reason == rule_reason:
+        return "This also breaks a guarantee."
+
+    trace = error.evidence.trace if error.evidence else None
+    if trace and submission.evidence and submission.traces and mentions_devices(reason):
+        # This may be another run than that of the rule, and its devices may have other names.
+        reason = with_names(reason, trace().device_names)
+    if isinstance(error, Failed):
+        return f"A guarantee is broken too: {reason}"
+    return f"The guarantees could not be checked: {reason}"
+
+
+def _is_sound(case: Case, submission: Submission) -> bool:
+    """Return whether a case that has raised an exception may be assumed to be free of bugs."""
+    if submission.until_failure:
+        return True  # Only the points matter, and the case earns none whoever is at fault.
+    return _is_passed_by_reference(case, submission)
+
+
+def _is_passed_by_reference(case: Case, submission: Submission) -> bool:
+    """Return whether the reference solution passes a case, on the seeds of this submission."""
+    if submission.sound_cases is not None:
+        return case.name in submission.sound_cases
+    course = current_course()
+    lecture = submission.lecture
+    if lecture not in course or not course.suite_path(lecture).is_file():
+        return False
+    namesakes = [other for other in load_cases(lecture) if other.name == case.name]
+    if not namesakes:
+        return False
+
+    solution = course.solution_path(lecture)
+    if not solution.is_file():
+        # A handout has no solutions. Its suites were tested before they were handed out.
+        return course.has_provided_suite(lecture)
+    reference = Submission(
+        lecture,
+        solution.parent,
+        seeds=submission.seeds,
+        first=submission.first,
+        in_turns=submission.in_turns,
+        evidence=False,
+        sound_cases=(),  # An exception in this test must not lead to yet another one.
+    )
+    return grade_case(namesakes[0], reference).outcome is Outcome.PASSED

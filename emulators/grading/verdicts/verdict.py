@@ -1,0 +1,120 @@
+"""`Verdict`: the result of one test case, with its points and the texts that a report shows."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from emulators.base.device_names import with_names
+from emulators.base.phrases import replace_unprintable
+from emulators.base.source_locations import SourceLocation
+from emulators.explanation.answer import Why
+from emulators.explanation.reporting import add_fallback_line, get_device_names
+from emulators.grading.cases.case import Case
+from emulators.grading.outcome import Evidence, FailureKind, Outcome, sanitize_text
+
+_SHARE_OF_GUARANTEES = 0.75
+"""The share of its points that a case keeps if only a rule is broken."""
+_POINT_DECIMALS = 6
+"""Partial points are rounded to this many decimals, to hide the errors of floating point."""
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """The result of testing a submission with one case."""
+
+    case: Case
+    outcome: Outcome
+    happened: str = ""
+    """What went wrong, or why the case was not tested."""
+    expected: str = ""
+    """A sentence that says what should have happened."""
+    hint: str = ""
+    """What the student should look at."""
+    evidence: Evidence | None = None
+    details: tuple[str, ...] = field(default=(), repr=False)
+    """Further lines for the report."""
+    seconds: float = field(default=0.0, compare=False)
+    """The real time that the case has taken."""
+    looked_at: str = ""
+    """Which runs were performed, and which devices or checks were left out in them."""
+    gist: str = field(default="", compare=False)
+    """A short form of `happened`, without the location."""
+    place: SourceLocation | None = field(default=None, compare=False)
+    """The line of the program that the outcome is about."""
+    blocker: str = field(default="", compare=False)
+    """The name of the earlier case that has caused this outcome, and has no blocker itself."""
+    only_rule: bool = False
+    """Whether the case has failed only by a rule of the text, while its guarantees have held."""
+    shortcut: str = ""
+    """Why the case passed at first and failed when tested again, such as a shared variable."""
+    harness_misfits: bool = False
+    """Whether the submission's changed harness was used, because the template's does not fit it."""
+    notes: tuple[str, ...] = ()
+    """Remarks about the program that cost no points. Several cases may make the same remark."""
+    failure_kind: FailureKind = field(default=FailureKind.VIOLATION, compare=False)
+
+    def __post_init__(self) -> None:
+        """Make the texts safe to display, because they quote the student's values and output."""
+        for name in ("happened", "expected", "hint", "looked_at", "gist"):
+            object.__setattr__(self, name, sanitize_text(getattr(self, name)))
+        for name in ("details", "notes"):
+            lines = tuple(replace_unprintable(line) for line in getattr(self, name))
+            object.__setattr__(self, name, lines)
+
+    @property
+    def has_full_points(self) -> bool:
+        """Whether the case earns all its points. One that was not asked does, except as a bonus."""
+        if self.outcome is Outcome.NOT_ASKED:
+            return not self.case.bonus
+        return self.outcome is Outcome.PASSED
+
+    @property
+    def points(self) -> float:
+        """The points that the submission earns for this case."""
+        if self.only_rule:
+            return round(_SHARE_OF_GUARANTEES * self.case.points, _POINT_DECIMALS)
+        return self.case.points if self.has_full_points else 0
+
+    @property
+    def lost_points(self) -> float:
+        """The points of this case that were not earned."""
+        return self.case.points - self.points
+
+    def is_failure(self, require_all: bool = False) -> bool:
+        """Return whether this verdict makes `grade` or pytest report a failure.
+
+        A case that is not implemented yet does so only with `require_all`, and never as a bonus.
+        """
+        if self.outcome is Outcome.NOT_YET_IMPLEMENTED:
+            return require_all and not self.case.bonus
+        return self.outcome not in (Outcome.PASSED, Outcome.NOT_ASKED)
+
+    def blocks(self, later: Case) -> bool:
+        """Return whether this verdict keeps a case that builds on it from being tested."""
+        if self.has_full_points or self.only_rule:
+            return False
+        is_undone = self.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.NOT_ASKED)
+        return is_undone or later.requires(self.case.name)
+
+    @property
+    def why(self) -> Why | None:
+        """The explanation of a failed case, with the lines of the program that its report shows."""
+        if self.outcome is not Outcome.FAILED:
+            return None
+        return add_fallback_line(self._traced_explanation, self.place)
+
+    @property
+    def happened_with_names(self) -> str:
+        """The text of `happened`, in which the devices have the names that the run gives them."""
+        return self.name_devices_in(self.happened)
+
+    def name_devices_in(self, text: str) -> str:
+        """Return `happened` or `hint` as a report shows it, with the names of the run's devices.
+
+        The fields themselves say "device 0", because failures are compared and grouped by them.
+        """
+        return with_names(text, get_device_names(self._traced_explanation))
+
+    @property
+    def _traced_explanation(self) -> Why | None:
+        return self.evidence.why if self.evidence else None
