@@ -730,7 +730,10 @@ MOVED = {
     "visualization.diagram.labels": "visualization.diagram.label_places "
     "visualization.diagram.line_breaking",
     "visualization.diagram.layout": "visualization.diagram.visible visualization.diagram.arrows",
-    "visualization.narration.guarded_calls": "simulation.read_only",
+    "visualization.narration.device_inspection": "visualization.narration.device_views",
+    "visualization.narration.guarded_calls": "simulation.read_only "
+    "visualization.narration.stack_frames",
+    "visualization.narration.state": "visualization.narration.state_reader",
     "visualization.network.board": "visualization.network.stage",
     "visualization.network.cards": "visualization.network.discs",
     "visualization.network.link_layout": "visualization.network.curves",
@@ -2769,6 +2772,42 @@ RENAMED = {
     "visualization.drawing": {
         "text_width": "measure_text",
     },
+    "visualization.failure.answers": {
+        "sources_of": "find_answer_sources",
+    },
+    "visualization.failure.failures": {
+        "FailureDescriber.of_deadlock": "describe_deadlock",
+        "FailureDescriber.of_error": "describe_error",
+        "FailureDescriber.of_violation": "describe_violation",
+        "FailureDescriber.step_of": "find_violation_step",
+        "FailureDescriber.step_of_error": "find_error_step",
+        "Failures": "FailureDescriber",
+        "title_of": "format_property_title",
+    },
+    "visualization.failure.findings": {
+        "Findings": "RunFindings",
+        "findings_of": "collect_findings",
+        "judged": "apply_findings",
+    },
+    "visualization.failure.focus": {
+        "MOST_LANES": "MAX_LANES",
+        "MOST_ROWS": "MAX_ROWS",
+        "Past": "PastEvents",
+        "focus_on": "build_focus",
+    },
+    "visualization.failure.past_events": {
+        "PastEvents.arrow": "get_message_events",
+        "PastEvents.before": "iter_before",
+        "PastEvents.has": "has_device",
+        "PastEvents.heard": "iter_recent_receipts",
+        "PastEvents.last_from": "find_last_receipt_from",
+        "PastEvents.missed": "find_missed_message",
+        "PastEvents.near": "find_nearest",
+    },
+    "visualization.failure.waits": {
+        "circle_in": "find_wait_cycle",
+        "waits_of": "build_wait_graph",
+    },
     "visualization.history": {
         "CROWD": "MIN_CROWD_SIZE",
         "EventIndex.clock": "compute_clock",
@@ -2795,6 +2834,69 @@ RENAMED = {
         "marks_of": "parse_marks",
         "merged": "merge_marks",
         "short": "format_mark_value",
+    },
+    "visualization.narration.device_inspection": {
+        "DeviceInspector.at": "take_snapshot",
+        "DeviceInspector.marks_of_message": "read_message_marks",
+        "DeviceInspector.place": "make_place",
+        "DeviceInspector.place_of": "find_place",
+        "Look": "DeviceSnapshot",
+        "Looks": "DeviceInspector",
+        "UNSEEN": "EMPTY_SNAPSHOT",
+    },
+    "visualization.narration.device_views": {
+        "FLAGS": "FLAG_CHANGES",
+        "view_of": "build_device_view",
+    },
+    "visualization.narration.guarded_calls": {
+        "StudentCalls": "StudentCallGuard",
+    },
+    "visualization.narration.headline": {
+        "Draft": "HeadlineDraft",
+        "headline": "compose_headline",
+    },
+    "visualization.narration.narrator": {
+        "Narrator.pause": "describe_open_step",
+        "Narrator.settled": "last_settled_step",
+    },
+    "visualization.narration.rows": {
+        "EventRows": "EventRowBuilder",
+        "row_of": "find_event_row",
+    },
+    "visualization.narration.scene": {
+        "MOST_INSPECTED": "MAX_INSPECTED_DEVICES",
+        "Scene.forget": "note_missed_steps",
+        "Scene.keep_looks": "take_final_snapshots",
+        "Scene.look": "take_snapshot",
+        "Scene.note": "note_event",
+        "Scene.outlines": "get_outlines",
+        "Scene.read_states": "set_reads_states",
+    },
+    "visualization.narration.stack_frames": {
+        "of_program": "select_program_frames",
+        "stack": "walk_stack",
+    },
+    "visualization.narration.state": {
+        "Node": "StateNode",
+        "UNSEEN": "EMPTY_STATE",
+        "unreadable": "make_unreadable_state",
+        "with_locals_of": "replace_locals",
+    },
+    "visualization.narration.state_changes": {
+        "Pair": "PartChange",
+        "changed_lines": "find_changed_lines",
+        "in_short": "summarize_changes",
+    },
+    "visualization.narration.state_reader": {
+        "DeviceStateReader.of": "read",
+        "Stacks": "FramesByTask",
+        "States": "DeviceStateReader",
+    },
+    "visualization.narration.step_observations": {
+        "Sighting": "RunPosition",
+        "Sightings": "StepObserver",
+        "StepObserver.of_call": "find_call",
+        "StepObserver.of_violation": "find_violation",
     },
     "visualization.network.board": {
         "BoardBuilder.of": "build",

@@ -17,7 +17,7 @@ from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import CLASS, SERIAL, RawEnvelope, open_envelope
 from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.visualization.description import EventRow
-from emulators.visualization.narration.guarded_calls import StudentCalls
+from emulators.visualization.narration.guarded_calls import StudentCallGuard
 
 SENTENCES = {
     "send": "{device} sends {message} to {to}",
@@ -70,7 +70,7 @@ class FrozenTexts:
         self._texts: list[str] = []
         self._text_by_serial: dict[int, str] = {}
         self._last_argument_by_device: dict[int | None, Any] = {}
-        self._student_calls = StudentCalls()
+        self._student_calls = StudentCallGuard()
 
     def add(self, event: RawEvent) -> None:
         """Record the text of the next event. This may call `__str__` methods of the program."""

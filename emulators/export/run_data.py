@@ -32,7 +32,7 @@ from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, ProgramRewriter
 from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.description import EventRow
-from emulators.visualization.failure.findings import findings_of
+from emulators.visualization.failure.findings import collect_findings
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.packing import pack_description
@@ -140,7 +140,7 @@ class RunRecorder(Observer, ProgramRewriter):
             narrator.shows_state = lambda number: len(narrator.steps) <= MAX_DETAILED_GAME_STEPS
             narrator.shows_marks = lambda number: len(narrator.steps) <= MAX_GAME_STEPS_WITH_MARKS
         narrator.watch(emulator, picture)
-        emulator.before_close.append(narrator.scene.keep_looks)
+        emulator.before_close.append(narrator.scene.take_final_snapshots)
 
     def begin_with(self, actions: Callable[[], object]) -> None:
         """Perform the user's actions from before the first step, and show them at step 0."""
@@ -190,7 +190,7 @@ class RunRecorder(Observer, ProgramRewriter):
         if narrator.omitted_event_count:
             note = f"{narrator.omitted_event_count} later events are omitted"
             verdict = replace(verdict, notes=[*verdict.notes, note])
-        findings = findings_of(result, narrator, verdict)
+        findings = collect_findings(result, narrator, verdict)
         self.violation = findings.violation
         if not about:
             about = describe_run_setup(result.config, result.seed)
@@ -203,10 +203,10 @@ class RunRecorder(Observer, ProgramRewriter):
         once the run has gone on.
         """
         narrator = self._narrator
-        last_step = narrator.step_count if is_idle else narrator.settled
+        last_step = narrator.step_count if is_idle else narrator.last_settled_step
         narrator.describe_pending_steps()
         narrator.stop_tracing()
-        findings = findings_of(result, narrator)
+        findings = collect_findings(result, narrator)
         self.violation = findings.violation
         narrator.discard_steps_after(last_step)
         return build_narrated_story(result.config.algorithm, about, narrator, findings)

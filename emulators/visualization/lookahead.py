@@ -26,11 +26,11 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stand_ins.output_capture import listening_to_output, suppress_output
 from emulators.visualization.description import NOBODY, EventRow, Step
-from emulators.visualization.failure.findings import Findings, findings_of, judged
-from emulators.visualization.narration.guarded_calls import StudentCalls
+from emulators.visualization.failure.findings import RunFindings, apply_findings, collect_findings
+from emulators.visualization.narration.guarded_calls import StudentCallGuard
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
-from emulators.visualization.narration.scene import MOST_INSPECTED
+from emulators.visualization.narration.scene import MAX_INSPECTED_DEVICES
 from emulators.visualization.step_filter import StepFilter
 
 _LEAD_IN_STEPS = 24
@@ -61,8 +61,8 @@ class Lookahead:
     """
 
     def __init__(self) -> None:
-        self.student_calls = StudentCalls()
-        self.findings = Findings()
+        self.student_calls = StudentCallGuard()
+        self.findings = RunFindings()
         self.rows: Sequence[EventRow] = ()
         self.files: dict[str, str] = {}
         self._branch_key: tuple[object, ...] = ()
@@ -98,7 +98,7 @@ class Lookahead:
         step = self._cached_steps[available_number]
         if is_current_step and not self._matches_real_run(step, stepper):
             return self._describe_without_copy(config, stepper)
-        return judged(step, self.findings)
+        return apply_findings(step, self.findings)
 
     def keep_up(self, config: RunConfig, stepper: Stepper) -> None:
         """Let the copy follow a run that is in the middle of a jump, without describing any step.
@@ -136,7 +136,7 @@ class Lookahead:
 
     def select(self, config: RunConfig, index: int) -> None:
         """Choose the device whose state is shown. This matters if there are too many to inspect."""
-        if index != self._selected_device and config.devices > MOST_INSPECTED:
+        if index != self._selected_device and config.devices > MAX_INSPECTED_DEVICES:
             self.close()
         self._selected_device = index
 
@@ -161,7 +161,7 @@ class Lookahead:
         if branch_key != self._branch_key:
             self.close()
             self._branch_key = branch_key
-            self.findings = Findings()
+            self.findings = RunFindings()
             self.rows = ()
             self._fallback = None
 
@@ -197,14 +197,14 @@ class Lookahead:
         with emulator.watchdog:
             for index in range(self._fallback.events_read, len(trace)):
                 narrator.on_event(trace[index])
-            narrator.pause()
+            narrator.describe_open_step()
             step = narrator.end() if stepper.ended else narrator.steps[max(narrator.steps)]
-            self.findings = findings_of(build_current_result(config, emulator), narrator)
+            self.findings = collect_findings(build_current_result(config, emulator), narrator)
         self._fallback.events_read = len(trace)
         self.rows = narrator.rows
         self.files.update(narrator.inspector.files)
         step = structs.replace(step, number=stepper.position, detail=_UNREPEATABLE_NOTE)
-        return judged(step, self.findings)
+        return apply_findings(step, self.findings)
 
     def _start_fallback(self, config: RunConfig, stepper: Stepper) -> _Fallback:
         """Return a narrator for the run itself, which describes only the stepper's current step."""
@@ -222,7 +222,9 @@ class Lookahead:
         if self._is_copy_over and self._narrator is not None and number > self._narrator.step_count:
             return
         narrator, emulator = self._prepare_copy(config, stepper, number, lead_in)
-        while narrator.settled < number and not emulator.ended and not emulator.is_waiting:
+        while (
+            narrator.last_settled_step < number and not emulator.ended and not emulator.is_waiting
+        ):
             emulator.advance(max(number, emulator.steps) + 1)
         branch_config = replace(config, actions=tuple(stepper.branch.actions))
         with emulator.watchdog:
@@ -242,7 +244,7 @@ class Lookahead:
         if narrator is not None and emulator is not None:
             if baseline_step > narrator.step_count:
                 self._skip_to(stepper, baseline_step)
-            if number > max(self._baseline_step, narrator.settled):
+            if number > max(self._baseline_step, narrator.last_settled_step):
                 return narrator, emulator
         self._close_copy()
         self._skip_to(stepper, baseline_step)
@@ -281,7 +283,7 @@ class Lookahead:
         # An earlier copy may have come further, or even to the verdict.
         if len(narrator.rows) >= len(self.rows) and self.findings.verdict is None:
             self.rows = narrator.rows
-            self.findings = findings_of(build_current_result(config, emulator), narrator)
+            self.findings = collect_findings(build_current_result(config, emulator), narrator)
         self.files.update(narrator.inspector.files)
 
     def _cache_finished_steps(self, narrator: Narrator) -> None:
@@ -289,7 +291,7 @@ class Lookahead:
         if len(self._cached_steps) > _MAX_CACHED_STEPS:
             self._cached_steps.clear()
         for number in list(narrator.steps):
-            if self._is_copy_over or number <= narrator.settled:
+            if self._is_copy_over or number <= narrator.last_settled_step:
                 step = narrator.steps.pop(number)
                 # The other steps were only narrated for later ones to be compared to.
                 if number > self._baseline_step or number == 0 or step.is_end:

@@ -16,7 +16,7 @@ from emulators.events.event_text import shorten
 from emulators.inspection.source import cached_source_lines
 from emulators.visualization.causes import iter_causal_pasts
 from emulators.visualization.description import EventRow, Step
-from emulators.visualization.failure.findings import Findings, judged
+from emulators.visualization.failure.findings import RunFindings, apply_findings
 from emulators.visualization.failure.indicators import Label, list_indicator_lines
 from emulators.visualization.failure.wording import is_failure_step, promote_failure_to_headline
 from emulators.visualization.history import (
@@ -93,18 +93,20 @@ class Story(Struct, frozen=True):
     """The position of each row in the space-time diagram."""
 
 
-def build_narrated_story(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
+def build_narrated_story(
+    title: str, about: str, narrator: Narrator, findings: RunFindings
+) -> Story:
     """Return the story of a run that a narrator has observed to its end."""
     steps = []
     for step in narrator.steps.values():
         step_with_key_moment = narrator.key_moments.add_to(step)
-        steps.append(judged(step_with_key_moment, findings))
+        steps.append(apply_findings(step_with_key_moment, findings))
     story = assemble_story(title, about, tuple(steps), narrator.rows)
     sources = _collect_excerpts(steps, narrator.inspector.files)
     return replace(story, sources=sources, start=_choose_opening_step(steps, findings))
 
 
-def _choose_opening_step(steps: Sequence[Step], findings: Findings) -> int:
+def _choose_opening_step(steps: Sequence[Step], findings: RunFindings) -> int:
     """Return the number of the step to show first: the failure, a game's end, or the beginning."""
     last_step = steps[-1]
     if findings.failure is not None:

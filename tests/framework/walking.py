@@ -12,7 +12,7 @@ from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.stepping.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
-from emulators.visualization.narration.state import States
+from emulators.visualization.narration.state_reader import DeviceStateReader
 from tests.framework.making import Note
 
 LIMITS = Limits(rounds=40, time=4.0, messages=300)
@@ -92,7 +92,11 @@ def picture(walked: Stepper) -> tuple[Any, ...]:
     emulator = walked.emulator
     return (
         events(walked),
-        [States().of(port.device, {}).lines for port in emulator.ports.values() if port.device],
+        [
+            DeviceStateReader().read(port.device, {}).lines
+            for port in emulator.ports.values()
+            if port.device
+        ],
         [(one.serial, one.ready, one.envelope.arrives) for one in walked.waiting()],
         [port.ended for port in emulator.ports.values()],
         (emulator.synchronous, walked.ended, emulator.scheduler.now, emulator.number_of_rounds),

@@ -1,5 +1,6 @@
 """Works out how the visualization shows a failure: its step, its sentence and its causes.
 
-Start with `findings`, which collects the status of the properties and the verdict for each step.
-`failures` determines what went wrong first, and `focus` selects the events to highlight.
+Start with `findings`, which decides what went wrong first, and adds the status of the properties
+and the verdict to each step. `failures` describes a violation, an error or a deadlock, and `focus`
+selects the events for its diagram. `indicators` and `wording` have texts that the views share.
 """

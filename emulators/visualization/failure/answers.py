@@ -1,39 +1,63 @@
-"""Sources of the answer to an operation: who has given it, and whom that device has heard."""
+"""Finds the devices from which the response to a client's operation has come.
+
+If a read returns a stale value, the diagram can then say which replicas have supplied it.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import takewhile
 
 from emulators.visualization.description import EventRow
-from emulators.visualization.failure.focus import Past
+from emulators.visualization.failure.past_events import PastEvents
 
 
-def sources_of(past: Past, call: EventRow, answer: EventRow) -> set[int]:
-    """Return the devices behind an answer. One that only passes it on is none of them."""
+def find_answer_sources(past: PastEvents, call: EventRow, answer: EventRow) -> set[int]:
+    """Return the devices behind the `answer` to an operation that began at `call`.
 
-    def receipts(event: EventRow) -> Iterator[EventRow]:
-        rows = takewhile(lambda row: row.row > call.row, past.before(event.device, event.row))
-        return (row for row in rows if row.kind == "receive" and past.arrow(row)[0].row > call.row)
-
-    origin, receipt = answer, next(receipts(answer), None)
-    while receipt is not None:
-        origin = past.arrow(receipt)[0]
-        copies = (row for row in receipts(origin) if row.text == origin.text)
-        receipt = next(copies, None)
-    sources = _replies(past, call, answer) if origin is not answer else set()
-    if len(sources) < 2:
-        sources = {origin.device, *_replies(past, call, origin)}
+    If the client has asked several devices itself, these are the sources. Otherwise they are the
+    device that first sent the answer and those that it has asked. One that only forwards is none.
+    """
+    origin = _find_origin(past, call, answer)
+    sources = set() if origin is answer else _find_repliers(past, call, answer)
+    if len(sources) <= 1:
+        sources = {origin.device} | _find_repliers(past, call, origin)
     return {source for source in sources if source is not None and source != call.device}
 
 
-def _replies(past: Past, call: EventRow, event: EventRow) -> set[int | None]:
-    """Return whom a device has asked and then heard, between a call and one of its events."""
-    heard: set[int | None] = set()
-    replied = set()
-    for row in takewhile(lambda row: row.row > call.row, past.before(event.device, event.row)):
+def _find_origin(past: PastEvents, call: EventRow, answer: EventRow) -> EventRow:
+    """Return the first send of the message that brought an answer, or the answer if none did."""
+    origin = answer
+    receipt = next(_iter_receipts_during_call(past, call, answer), None)
+    while receipt is not None:
+        origin = past.get_message_events(receipt)[0]
+        # A sender that has itself received a message with the same text has only forwarded it.
+        receipts = _iter_receipts_during_call(past, call, origin)
+        receipt = next((other for other in receipts if other.text == origin.text), None)
+    return origin
+
+
+def _iter_receipts_during_call(
+    past: PastEvents, call: EventRow, event: EventRow
+) -> Iterator[EventRow]:
+    """Yield a device's receipts before its `event` of messages sent after a call, latest first."""
+    for row in past.iter_before(event.device, event.row):
+        if row.row <= call.row:
+            return
         if row.kind == "receive":
-            heard.add(row.source)
-        elif row.kind == "send" and row.destination in heard:
-            replied.add(row.destination)
-    return replied
+            send = past.get_message_events(row)[0]
+            if send.row > call.row:
+                yield row
+
+
+def _find_repliers(past: PastEvents, call: EventRow, event: EventRow) -> set[int | None]:
+    """Return whom a device has asked and then heard from, between a call and its own `event`."""
+    later_senders: set[int | None] = set()
+    repliers: set[int | None] = set()
+    for row in past.iter_before(event.device, event.row):  # backward in time
+        if row.row <= call.row:
+            break
+        if row.kind == "receive":
+            later_senders.add(row.source)
+        elif row.kind == "send" and row.destination in later_senders:
+            repliers.add(row.destination)
+    return repliers

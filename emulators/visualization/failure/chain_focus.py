@@ -1,4 +1,7 @@
-"""Focus of a diagram on the chain of a failure, for one that names no events itself."""
+"""Focuses the diagram of a failure on the chain of steps that explains it.
+
+This is for a failure that names no offending events itself, such as a wrong result at the end.
+"""
 
 from __future__ import annotations
 
@@ -10,35 +13,44 @@ from emulators.events.event_text import shorten
 from emulators.explanation.answer import Why
 from emulators.visualization.description import EventRow, Step, is_step_row
 from emulators.visualization.failure.failures import DEADLOCK
-from emulators.visualization.failure.focus import Clue, Past, focus_on
+from emulators.visualization.failure.focus import Clue, build_focus
+from emulators.visualization.failure.past_events import PastEvents
 
-_LONGEST_NOTE = 48
+_MAX_NOTE_LENGTH = 48
 
 
 def focus_on_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
-    """Return a step whose failure shows the messages of a chain, with what has come of each."""
+    """Return a step whose failure shows the messages of an explanation, with the effect of each.
+
+    A deadlock, and a failure with offending events of its own, keep the focus that they have.
+    """
     failure = step.failure
-    if failure is None or failure.title == DEADLOCK or (failure.focus and failure.focus.guilty):
+    if failure is None or failure.title == DEADLOCK:
         return step
-    past = Past(rows, failure.step, len(step.devices))
-    effects = _effects_by_step(why)
+    if failure.focus is not None and failure.focus.guilty:
+        return step
+
+    past = PastEvents(rows, failure.step, len(step.devices))
+    effects = _collect_effects(why)
     clues = [
         Clue(row, shorten(effects[row.step, row.device]))
         for row in past.rows
         if is_step_row(row) and (row.step, row.device) in effects
     ]
-    focus = focus_on(past, [], clues, failure.devices, is_missing=True)
-    return replace(step, failure=replace(failure, focus=focus or failure.focus))
+    focus = build_focus(past, guilty=[], beside=clues, named=failure.devices, is_missing=True)
+    if focus is None:
+        return step
+    return replace(step, failure=replace(failure, focus=focus))
 
 
-def _effects_by_step(why: Why) -> dict[tuple[int, int | None], str]:
+def _collect_effects(why: Why) -> dict[tuple[int, int | None], str]:
     """Return a short effect, or an empty text, for each step number and device of an explanation.
 
-    One step of the run may be told in several parts, of which the first with an effect counts.
+    One step of the run may be explained in several parts. The first with a short effect counts.
     """
     effects: dict[tuple[int, int | None], str] = {}
     for part in why.steps:
         key = (part.step, part.device)
         if not part.is_fault and not effects.get(key):
-            effects[key] = part.effect if len(part.effect) <= _LONGEST_NOTE else ""
+            effects[key] = part.effect if len(part.effect) <= _MAX_NOTE_LENGTH else ""
     return effects

@@ -1,21 +1,22 @@
-"""Failure of a run for its picture: what has gone wrong first, at which step, and who is guilty."""
+"""Describes a violation, an error or a deadlock as a `Failure`.
+
+That takes its step, one sentence, the devices to blame, and the events for its diagram.
+"""
 
 from __future__ import annotations
 
 import os
 import re
 from bisect import bisect_right
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import pairwise, zip_longest
+from collections.abc import Iterable, Sequence
 
 from emulators.base import errors
-from emulators.base.device_names import Names, list_devices
+from emulators.base.device_names import Names
 from emulators.base.phrases import BYZANTINE_LABEL, devices, listed, wait_or_waits
 from emulators.events.event_text import shorten
 from emulators.events.model import CALL, RawEvent
 from emulators.events.value_text import format_value
 from emulators.events.wording import WORDINGS, wording_of
-from emulators.properties import subjects
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.fault_log import FaultSummary
 from emulators.properties.textbook.invariant import IS_FALSE_PREFIX
@@ -23,270 +24,335 @@ from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import setbacks_of
 from emulators.visualization.description import ERROR, Failure, Focus, Sentence
-from emulators.visualization.failure.answers import sources_of
-from emulators.visualization.failure.focus import Clue, Past, focus_on
-from emulators.visualization.failure.waits import Wait, circle_in, waits_of
+from emulators.visualization.failure.clues import (
+    MAX_FOLLOWED_DEVICES,
+    find_invocations,
+    find_last_events,
+    find_last_reply,
+    find_open_requests,
+    find_subject_events,
+)
+from emulators.visualization.failure.focus import Clue, build_focus
+from emulators.visualization.failure.past_events import PastEvents
+from emulators.visualization.failure.waits import (
+    Wait,
+    build_wait_graph,
+    find_wait_cycle,
+    select_waits_hit_by,
+)
 from emulators.visualization.narration.narrator import Narrator
-from emulators.visualization.narration.rows import row_of
+from emulators.visualization.narration.rows import find_event_row
 from emulators.visualization.sentences import highlight_devices
 
 DEADLOCK = "deadlock"
 NO_FAILURE = "no_failure"
 """The name of the property that an exception violates."""
-_LOST = "{0.text} from device {0.source} " + WORDINGS["lose"].past
-_NUMBERED = re.compile(r"\b\w+ \d+\b")
-_MOST_FOLLOWED = 4
-"""Guilty devices whose last events are shown, where a failure has no events of its own."""
-_MOST_BY_NAME = 3
-_MOST_WAITS = 6
-_MOST_OF_ERROR = 120
+
+_NUMBERED_NAME = re.compile(r"\b\w+ \d+\b")
+_MAX_EVENTS_PER_FAULT = 4
+_MAX_SHOWN_WAITS = 6
+_MAX_ERROR_LENGTH = 120
 
 
-def title_of(name: str) -> str:
-    """Return the name of a property as a picture has it: in words, and without its file."""
-    return name.rpartition(".py:")[2].replace("_", " ")
+def format_property_title(name: str) -> str:
+    """Turn the name of a property, such as ``checks.py:one_leader``, into "one leader"."""
+    _, _, bare_name = name.rpartition(".py:")
+    return bare_name.replace("_", " ")
 
 
-class Failures:
-    """Describes the ways in which a run has failed so far; its end is the step `last`."""
+class FailureDescriber:
+    """Describes the ways in which a run has failed so far."""
 
     def __init__(self, result: Result, narrator: Narrator) -> None:
-        self.last = narrator.step_count + 1
-        self._result, self._run = result, result.emulator
-        self._rows, self._sightings = narrator.rows, narrator.sightings
+        self.end_step = narrator.step_count + 1
+        """The number of the step that stands for the end of the run."""
+        self._result = result
+        self._run = result.emulator
+        self._rows = narrator.rows
+        self._step_observer = narrator.step_observer
         self._names = narrator.scene.names
 
     # -- a violation
 
-    def step_of(self, violation: Violation) -> int:
-        """Return the step that completes a violation. What is missing, only the end shows."""
+    def find_violation_step(self, violation: Violation) -> int:
+        """Return the step that completes a violation. If something never happens, it is the end."""
         if violation.at_end:
-            return self.last
-        if sighting := self._sightings.of_violation(violation):
-            return sighting.step
-        return max(map(self._step_of_event, violation.events), default=0) or self.last
+            return self.end_step
+        position = self._step_observer.find_violation(violation)
+        if position is not None:
+            return position.step
+        last_step = max((self._find_event_step(event) for event in violation.events), default=0)
+        return last_step if last_step > 0 else self.end_step
 
-    def _step_of_event(self, event: RawEvent) -> int:
-        found = self._sightings.of_call(event) if event[0] == CALL else row_of(self._rows, event)
-        if found is not None:
-            return found.step
-        until = self._rows_until(event[1])
-        return self._rows[until - 1].step if until else 0
+    def _find_event_step(self, event: RawEvent) -> int:
+        """Return the step of an event, or else the last step that had begun by its time."""
+        kind, time, _, _ = event
+        if kind == CALL:
+            if position := self._step_observer.find_call(event):
+                return position.step
+        elif row := find_event_row(self._rows, event):
+            return row.step
+        row_count = self._count_rows_until(time)
+        return self._rows[row_count - 1].step if row_count > 0 else 0
 
-    def _rows_until(self, time: int) -> int:
+    def _count_rows_until(self, time: int) -> int:
         return bisect_right(self._rows, time, key=lambda row: row.time)
 
-    def of_violation(self, title: str, violation: Violation, step: int) -> Failure:
-        """Return the failure of a property. The events that it names are guilty."""
-        past, line = self._past(step), violation.reason.partition("\n")[0]
-        text = _by_numbers(line, self._names)
-        if text.startswith(IS_FALSE_PREFIX) and violation.sentence:
-            text = f"“{violation.sentence.removesuffix('.')}”{text.removeprefix('it')}"
-        pairs = zip_longest(violation.events, violation.notes[: len(violation.events)])
-        guilty = [clue for event, note in pairs if (clue := self._clue(past, event, note))]
-        guilty.sort(key=lambda clue: clue.row.row)
-        sighting = self._sightings.of_violation(violation)
-        if violation.changed is not None and sighting and not guilty:
-            last = next(past.before(violation.changed, sighting.rows), None)
-            if last is not None and (last.step == step or not last.message):
-                guilty = [Clue(last, f"violates {title}")]
-            elif lost := past.missed(violation.changed, sighting.rows):  # it acts on a timeout
-                guilty = [Clue(lost, WORDINGS["lose"].note)]
-        blamed = self._among(_blamed(violation, devices_mentioned_in(text)))
-        named = self._among([*blamed, *devices_mentioned_in(text)])
-        beside = self._sources(past, guilty) if guilty else self._about(past, violation, blamed)
+    def describe_violation(self, title: str, violation: Violation, step: int) -> Failure:
+        """Describe the violation, at a step, of the property with this title."""
+        past = self._index_events(step)
+        reason, _, _ = violation.reason.partition("\n")
+        text = _word_reason(reason, violation, self._names)
+        mentioned_devices = devices_mentioned_in(text)
+        blamed_devices = self._select_devices(_choose_blamed(violation, mentioned_devices))
+        named_devices = self._select_devices([*blamed_devices, *mentioned_devices])
+
+        offending = self._find_offending_events(past, violation)
+        if not offending and (clue := self._find_cause_of_change(past, violation, title, step)):
+            offending = [clue]
+        if offending:
+            context = find_invocations(past, offending, self._names)
+        else:
+            context = find_subject_events(past, violation, blamed_devices)
+
         if violation.at_end:
-            setbacks = setbacks_of(self._result, devices_mentioned_in(line))
-            text = self._after(text, setbacks)
-            focus = self._focus_on_end(past, setbacks, guilty, beside, named)
+            faults = setbacks_of(self._result, devices_mentioned_in(reason))
+            offending += self._find_fault_events(past, faults)
+            focus = build_focus(past, offending, context, named_devices, is_missing=True)
+            text = self._append_faults(text, faults)
         else:
-            focus = focus_on(past, guilty, beside, named)
-            heard = (self._rows[row] for row in (focus.rows if focus else ()))
-            if focus and focus.decisive >= 0 and self._rows[focus.decisive].kind == "lose":
-                text += f", after {_LOST.format(self._rows[focus.decisive])}"
-            text = self._with_liars(text, (row.source for row in heard if row.kind == "receive"))
-        return Failure(title, self._sentence(text), step, blamed, focus, (), f"“{title}” fails")
+            focus = build_focus(past, offending, context, named_devices)
+            if focus is not None:
+                text = self._append_shown_faults(text, focus)
+        sentence = self._make_sentence(text)
+        return Failure(title, sentence, step, blamed_devices, focus, heading=f"“{title}” fails")
 
-    def _about(self, past: Past, violation: Violation, blamed: Sequence[int]) -> list[Clue]:
-        """Return the messages that a violation is about. The last events of devices are shown only
-        if it is about no more than those.
-        """
-        about = violation.about
-        if all(subject.kind == subjects.DEVICE for subject in about):
-            return self._last_events(past, blamed)
-        kinds = subjects.MESSAGE, subjects.IGNORED
-        serials = {subject.path[0] for subject in about if subject.kind in kinds}
-        return [Clue(row) for row in past.rows if row.kind == "send" and row.message in serials]
-
-    def _clue(self, past: Past, event: RawEvent, note: str | None = None) -> Clue | None:
-        """Return the row of an event; a call has that of an event beside it."""
-        kind, time, device, subject = event
-        if kind == CALL:
-            sighting = self._sightings.of_call(event)
-            row = past.near(device, sighting.rows if sighting else self._rows_until(time), time)
-            note = note or f"{subject[0]} {format_value(subject[1], exact=True)}"
-        else:
-            row = row_of(past.rows, event)
-        return None if row is None else Clue(row, shorten(note or wording_of(kind).note))
-
-    def _sources(self, past: Past, guilty: Iterable[Clue]) -> list[Clue]:
-        """Return the calls of the guilty operations with a result, and from whom that has come."""
+    def _find_offending_events(self, past: PastEvents, violation: Violation) -> list[Clue]:
+        """Return the events that a violation names, in the order of the run, with its notes."""
         clues = []
-        for answer in (row for row, _ in guilty if row.kind == "respond" and row.text):
-            calls = (row for row in past.before(answer.device, answer.row) if row.kind == "invoke")
-            if (call := next(calls, None)) and (sources := sources_of(past, call, answer)):
-                clues.append(Clue(call, f"from {_together(sorted(sources), self._names)}"))
-        return clues
+        for index, event in enumerate(violation.events):
+            note = violation.notes[index] if index < len(violation.notes) else ""
+            clue = self._make_clue(past, event, note)
+            if clue is not None:
+                clues.append(clue)
+        return sorted(clues, key=lambda clue: clue.row.row)
+
+    def _find_cause_of_change(
+        self, past: PastEvents, violation: Violation, title: str, step: int
+    ) -> Clue | None:
+        """If a change in a device's attributes has violated a property, return the event for it."""
+        device = violation.changed
+        position = self._step_observer.find_violation(violation)
+        if device is None or position is None:
+            return None
+        last_event = next(past.iter_before(device, position.row_count), None)
+        if last_event is not None and (last_event.step == step or not last_event.message):
+            return Clue(last_event, f"violates {title}")
+        # The device has acted on a timeout, perhaps because a message never came.
+        loss = past.find_missed_message(device, position.row_count)
+        return None if loss is None else Clue(loss, WORDINGS["lose"].note)
+
+    def _append_shown_faults(self, text: str, focus: Focus) -> str:
+        """Add to a text the decisive loss and the Byzantine senders that a diagram shows."""
+        if focus.decisive >= 0:
+            decisive = self._rows[focus.decisive]
+            if decisive.kind == "lose":
+                was_lost = WORDINGS["lose"].past
+                text += f", after {decisive.text} from device {decisive.source} {was_lost}"
+        shown_rows = [self._rows[row] for row in focus.rows]
+        senders = [row.source for row in shown_rows if row.kind == "receive"]
+        return self._append_byzantine_devices(text, senders)
 
     # -- an error
 
-    def step_of_error(self, error: errors.Failure) -> int:
-        """Return the step at which a device, or the run, has failed first."""
-        sighting = self._sightings.errors.get(error.device)
-        return self.last if sighting is None else sighting.step
+    def find_error_step(self, error: errors.Failure) -> int:
+        """Return the step at which the device of an error, or the run itself, has first failed."""
+        position = self._step_observer.first_errors.get(error.device)
+        return self.end_step if position is None else position.step
 
-    def of_error(self, error: errors.Failure, step: int) -> Failure:
-        """Return the failure of a device that has raised an exception, or of the whole run."""
-        past, place = self._past(step), error.place
-        row = next((row for row in past.lanes[error.device] if row.kind == "fail"), None)
-        who = "the run" if error.device is None else f"device {error.device}"
-        where = f" in line {place.line} of {os.path.basename(place.file)}" if place else ""
-        problem = " ".join(error.problem.split())
-        problem = problem if len(problem) <= _MOST_OF_ERROR else f"{problem[:_MOST_OF_ERROR]}…"
-        blamed = self._among([error.device])
-        guilty = [Clue(row, WORDINGS["fail"].note)] if row else []
-        focus = focus_on(past, guilty) if blamed and row else None
-        focus = focus or focus_on(past, [], self._last_events(past, blamed))
-        sentence = self._sentence(f"{who} fails{where}: {problem}")
-        return Failure(ERROR, sentence, step, blamed, focus)
+    def describe_error(self, error: errors.Failure, step: int) -> Failure:
+        """Describe an exception in a device, or an error of the whole run, at a step."""
+        past = self._index_events(step)
+        blamed_devices = self._select_devices([error.device])
+        fail_event = next((row for row in past.lanes[error.device] if row.kind == "fail"), None)
+        focus = None
+        if blamed_devices and fail_event is not None:
+            focus = build_focus(past, guilty=[Clue(fail_event, WORDINGS["fail"].note)])
+        if focus is None:
+            focus = build_focus(past, guilty=[], beside=find_last_events(past, blamed_devices))
+        sentence = self._make_sentence(_word_error(error))
+        return Failure(ERROR, sentence, step, blamed_devices, focus)
 
     # -- a deadlock
 
-    def of_deadlock(self) -> Failure:
-        """Return the failure of devices that wait for ever."""
-        past, unanswered = self._past(self.last), waits_of(self._run, self._rows)
-        waiting = self._among(unanswered or self._run.standing)
-        waits = [(device, other) for device in unanswered for other in unanswered[device]]
-        setbacks = setbacks_of(self._result, self._run.standing)
-        are_all = len(waiting) == past.devices > 2
-        who = f"all {len(waiting)} devices" if are_all else devices(waiting) if waiting else "all"
-        text = f"{who} {wait_or_waits(waiting)} forever"
-        chief = [*_hit(waits, setbacks)] if setbacks else circle_in(unanswered)
-        blamed = self._among(device for device, _ in chief) or waiting
-        if chief and not setbacks:
-            whom = "the other" if len(chief) == 2 else "the next, in a cycle"
-            text = f"devices {listed(device for device, _ in chief)} each wait for {whom}"
-        elif not setbacks:
-            text += ", and no message can arrive"
-        followed = blamed[:_MOST_FOLLOWED]
-        asked = [clue for device in followed for clue in _requests(past, device, chief or waits)]
-        guilty = [clue for clue in asked if clue.row.kind == "ask"]
-        last = [clue for device in followed for clue in _last_answer(past, device)]
-        if not guilty:
-            last = self._last_events(past, followed, "waits from here on")
-        elif setbacks:
-            last = []
-        focus = self._focus_on_end(past, setbacks, guilty, [*asked, *last])
-        waits = waits if len(waits) <= _MOST_WAITS else (chief or waits)[:_MOST_WAITS]
-        sentence = self._sentence(self._after(text, setbacks))
-        return Failure(DEADLOCK, sentence, self.last, blamed, focus, tuple(waits))
+    def describe_deadlock(self) -> Failure:
+        """Describe the end of a run in which devices wait forever."""
+        past = self._index_events(self.end_step)
+        graph = build_wait_graph(self._run, self._rows)
+        waiting_devices = self._select_devices(graph or self._run.standing)
+        all_waits = [(device, other) for device, others in graph.items() for other in others]
+        faults = setbacks_of(self._result, self._run.standing)
+
+        # The key waits explain the deadlock: those that a fault has hit, or else a cycle.
+        key_waits = select_waits_hit_by(faults, all_waits) if faults else find_wait_cycle(graph)
+        if faults:
+            text = _word_waiting(waiting_devices, past.device_count)
+        elif key_waits:
+            text = _word_cycle(key_waits)
+        else:
+            text = f"{_word_waiting(waiting_devices, past.device_count)}, and no message can arrive"
+        sentence = self._make_sentence(self._append_faults(text, faults))
+
+        key_devices = self._select_devices(device for device, _ in key_waits)
+        blamed_devices = key_devices or waiting_devices
+        relevant_waits = key_waits or all_waits
+        focus = self._focus_on_deadlock(past, blamed_devices, relevant_waits, faults)
+        shown_waits = all_waits
+        if len(all_waits) > _MAX_SHOWN_WAITS:
+            shown_waits = relevant_waits[:_MAX_SHOWN_WAITS]
+        return Failure(DEADLOCK, sentence, self.end_step, blamed_devices, focus, tuple(shown_waits))
+
+    def _focus_on_deadlock(
+        self,
+        past: PastEvents,
+        blamed_devices: Sequence[int],
+        waits: Sequence[Wait],
+        faults: Sequence[FaultSummary],
+    ) -> Focus | None:
+        """Focus on where a few devices began to wait, and on the faults or votes behind it."""
+        followed_devices = blamed_devices[:MAX_FOLLOWED_DEVICES]
+        context = []
+        for device in followed_devices:
+            context += find_open_requests(past, device, waits)
+        offending = [clue for clue in context if clue.row.kind == "ask"]
+
+        if not offending:
+            context += find_last_events(past, followed_devices, note="waits from here on")
+        elif not faults:
+            replies = [find_last_reply(past, device) for device in followed_devices]
+            context += [reply for reply in replies if reply is not None]
+        offending += self._find_fault_events(past, faults)
+        return build_focus(past, offending, context, is_missing=True)
 
     # -- for all of them
 
-    def _past(self, step: int) -> Past:
-        return Past(self._rows, step, len(self._run.ids))
+    def _index_events(self, last_step: int) -> PastEvents:
+        return PastEvents(self._rows, last_step, len(self._run.ids))
 
-    def _among(self, indices: Iterable[object]) -> tuple[int, ...]:
-        """Return those of some values that are devices of the run, in their order."""
-        named = set(indices)
-        return tuple(index for index in self._run.ids if index in named)
+    def _select_devices(self, values: Iterable[object]) -> tuple[int, ...]:
+        """Return those of some values that are indices of the run's devices, in the run's order."""
+        candidates = set(values)
+        return tuple(index for index in self._run.ids if index in candidates)
 
-    def _last_events(self, past: Past, indices: Sequence[int], note: str = "") -> list[Clue]:
-        """Return the last events of a few devices; by default of those that have acted last."""
-        lanes = [lane for device, lane in past.lanes.items() if lane and device is not None]
-        rows = [lane[-1] for lane in lanes if not indices or lane[-1].device in indices]
-        rows.sort(key=lambda row: -row.row)
-        return [
-            Clue(row, WORDINGS["end"].note if row.kind == "end" else note)
-            for row in rows[:_MOST_FOLLOWED]
-        ]
+    def _make_clue(self, past: PastEvents, event: RawEvent, note: str = "") -> Clue | None:
+        """Return the row of an event with a note, by default the usual one, or None without a row.
 
-    def _focus_on_end(
-        self,
-        past: Past,
-        setbacks: Sequence[FaultSummary],
-        guilty: list[Clue],
-        beside: list[Clue],
-        named: Sequence[int] = (),
-    ) -> Focus | None:
-        """Return the focus on something that is missing, with what has happened to the run."""
-        events = [event for setback in setbacks for event in setback.events[:_MOST_FOLLOWED]]
-        hit = [clue for event in events if (clue := self._clue(past, event))]
-        return focus_on(past, [*guilty, *hit], beside, named, is_missing=True)
+        A call of a method has no row, and borrows that of a neighboring event.
+        """
+        kind, time, device, subject = event
+        if kind == CALL:
+            position = self._step_observer.find_call(event)
+            row_count = self._count_rows_until(time) if position is None else position.row_count
+            row = past.find_nearest(device, row_count, time)
+            if not note:
+                method_name, value = subject
+                note = f"{method_name} {format_value(value, exact=True)}"
+        else:
+            row = find_event_row(past.rows, event)
+        if row is None:
+            return None
+        return Clue(row, shorten(note or wording_of(kind).note))
 
-    def _after(self, text: str, setbacks: Sequence[FaultSummary]) -> str:
-        """Return what is missing at the end, with the losses, crashes and liars of the run."""
-        if setbacks:
-            text += f", after {' and '.join(setback.text for setback in setbacks)}"
-        return self._with_liars(text, self._run.liars)
+    def _find_fault_events(self, past: PastEvents, faults: Iterable[FaultSummary]) -> list[Clue]:
+        """Return the first few events of each kind of fault that has hit the run."""
+        clues = []
+        for fault in faults:
+            for event in fault.events[:_MAX_EVENTS_PER_FAULT]:
+                clue = self._make_clue(past, event)
+                if clue is not None:
+                    clues.append(clue)
+        return clues
 
-    def _with_liars(self, text: str, senders: Iterable[int | None]) -> str:
-        liars = self._run.liars.intersection(senders).difference(devices_mentioned_in(text))
-        return f"{text}, with {devices(liars)} {BYZANTINE_LABEL} in the run" if liars else text
+    def _append_faults(self, text: str, faults: Sequence[FaultSummary]) -> str:
+        """Add to a text the faults of the run, and its Byzantine devices."""
+        if faults:
+            text += f", after {' and '.join(fault.text for fault in faults)}"
+        return self._append_byzantine_devices(text, self._run.liars)
 
-    def _sentence(self, text: str) -> Sentence:
+    def _append_byzantine_devices(self, text: str, candidates: Iterable[int | None]) -> str:
+        """Add to a text which of some devices are Byzantine, unless it mentions them already."""
+        byzantine_devices = self._run.liars.intersection(candidates)
+        unmentioned_devices = byzantine_devices.difference(devices_mentioned_in(text))
+        if not unmentioned_devices:
+            return text
+        return f"{text}, with {devices(unmentioned_devices)} {BYZANTINE_LABEL} in the run"
+
+    def _make_sentence(self, text: str) -> Sentence:
         return highlight_devices(shorten(text), self._names)
 
 
-def _blamed(violation: Violation, named: Iterable[int]) -> set[int | None]:
-    """Return the guilty devices: those that are `named`, as far as the events are theirs, too."""
-    acting = {event[2] for event in violation.events}
-    said = {*named, violation.changed} - {None}
-    return (said if violation.at_end else said & acting) or said or acting
+def _choose_blamed(violation: Violation, mentioned_devices: Iterable[int]) -> set[int | None]:
+    """Return the devices to blame for a violation, given those that its text mentions.
+
+    Devices that are both mentioned and involved in its events come first, then those that are only
+    mentioned, and then those that are only involved. At the end of a run, a mention is enough.
+    """
+    involved_devices: set[int | None] = {device for _, _, device, _ in violation.events}
+    suspects: set[int | None] = set(mentioned_devices)
+    if violation.changed is not None:
+        suspects.add(violation.changed)
+    if not violation.at_end and suspects & involved_devices:
+        return suspects & involved_devices
+    return suspects or involved_devices
 
 
-def _hit(waits: Iterable[Wait], setbacks: Iterable[FaultSummary]) -> Iterator[Wait]:
-    """Return who waits for a device that has crashed, or over a channel that has lost a message."""
-    events = [event for setback in setbacks for event in setback.events]
-    crashed = {event[2] for event in events if event[0] == "crash"}
-    channels = [{event[2], event[3][2]} for event in events if event[0] == "lose"]
-    return (pair for pair in waits if pair[1] in crashed or set(pair) in channels)
+def _word_reason(reason: str, violation: Violation, names: Names) -> str:
+    """Return the first line of a violation's reason as the text of its failure."""
+    text = _replace_names_with_indices(reason, names)
+    if text.startswith(IS_FALSE_PREFIX) and violation.sentence:
+        # In "it is false …", quote the invariant in place of "it".
+        return f"“{violation.sentence.removesuffix('.')}”{text.removeprefix('it')}"
+    return text
 
 
-def _requests(past: Past, device: int, waits: Iterable[Wait]) -> list[Clue]:
-    """Return where a device has last asked for the critical section, and its open requests."""
-    others = [other for waiter, other in waits if waiter == device]
-    sends: dict[int | None, Clue] = {}
-    for row in past.before(device, len(past.rows)):
-        if row.kind == "ask":
-            note = f"waits for {listed(others)}" if 0 < len(others) <= _MOST_BY_NAME else "waits"
-            return [Clue(row, note), *sends.values()]
-        if row.kind == "enter":
-            break
-        if row.kind == "send" and row.destination in others:
-            sends[row.destination] = Clue(row)
-    return []
+def _replace_names_with_indices(text: str, names: Names) -> str:
+    """Replace each device name such as "client 1" with "device 4", which later steps recognize."""
+    index_by_name = {}
+    for index, name in names.items():
+        plain_name = name.removesuffix(f" {BYZANTINE_LABEL}").lower()
+        index_by_name[plain_name] = index
+
+    def replace_name(match: re.Match[str]) -> str:
+        phrase = match.group()
+        return f"device {index_by_name[phrase]}" if phrase in index_by_name else phrase
+
+    return _NUMBERED_NAME.sub(replace_name, text)
 
 
-def _last_answer(past: Past, device: int) -> list[Clue]:
-    """Return the last message that a device has sent on a receipt: its vote, if it has one."""
-    for row, earlier in pairwise(past.before(device, len(past.rows))):
-        if (row.kind, earlier.kind) == ("send", "receive"):
-            whom = "itself" if row.destination == device else row.destination
-            return [Clue(row, f"last reply: to {whom}")]
-    return []
+def _word_error(error: errors.Failure) -> str:
+    """Return a text such as "device 1 fails in line 7 of exercise1.py: KeyError: 3"."""
+    subject = "the run" if error.device is None else f"device {error.device}"
+    location = ""
+    if error.place:
+        location = f" in line {error.place.line} of {os.path.basename(error.place.file)}"
+    problem = " ".join(error.problem.split())
+    if len(problem) > _MAX_ERROR_LENGTH:
+        problem = f"{problem[:_MAX_ERROR_LENGTH]}…"
+    return f"{subject} fails{location}: {problem}"
 
 
-def _together(indices: Sequence[int], names: Names) -> str:
-    """Return some devices in a few words; those of one kind as in ``nodes 4 and 5``."""
-    return f"{len(indices)} devices" if len(indices) > _MOST_WAITS else list_devices(indices, names)
+def _word_waiting(waiting_devices: Sequence[int], device_count: int) -> str:
+    """Return a text such as "devices 0 and 2 wait forever"."""
+    if not waiting_devices:
+        subject = "all"
+    elif len(waiting_devices) == device_count and device_count > 2:
+        subject = f"all {device_count} devices"
+    else:
+        subject = devices(waiting_devices)
+    return f"{subject} {wait_or_waits(waiting_devices)} forever"
 
 
-def _by_numbers(text: str, names: Names) -> str:
-    """Return a text in which a device with a name such as ``client 1`` is called by its index."""
-    indices = {
-        name.removesuffix(f" {BYZANTINE_LABEL}").lower(): index for index, name in names.items()
-    }
-    return _NUMBERED.sub(
-        lambda found: f"device {indices[found[0]]}" if found[0] in indices else found[0], text
-    )
+def _word_cycle(cycle: Sequence[Wait]) -> str:
+    """Return a text such as "devices 0 and 1 each wait for the other"."""
+    blocker = "the other" if len(cycle) == 2 else "the next, in a cycle"
+    return f"devices {listed(device for device, _ in cycle)} each wait for {blocker}"

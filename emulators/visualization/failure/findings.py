@@ -1,8 +1,13 @@
-"""Findings of a run for its picture: lights, the first failure and the verdict, at every step."""
+"""Collects what a run's properties have found, and adds it to the descriptions of its steps.
+
+This happens after the steps are described, because a property that is checked at the end may blame
+an early step. The status of one property is called a *light*.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
+from enum import IntEnum, auto
 from functools import partial
 from typing import NamedTuple
 
@@ -37,190 +42,317 @@ from emulators.runs.verdict import (
     verdict_of,
 )
 from emulators.visualization.description import EventRow, Failure, Light, Part, Step
-from emulators.visualization.failure.failures import DEADLOCK, NO_FAILURE, Failures, title_of
+from emulators.visualization.failure.failures import (
+    DEADLOCK,
+    NO_FAILURE,
+    FailureDescriber,
+    format_property_title,
+)
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.sentences import build_event_sentence, collect_device_names
 
-_VIOLATION_NOTES = (f"{VIOLATED}: ", f"also {VIOLATED}: ")
+_VIOLATION_NOTE_PREFIXES = (f"{VIOLATED}: ", f"also {VIOLATED}: ")
+_NO_STEP = -1
 
 
-class Findings(NamedTuple):
-    """What is known of a run so far. `rules` say what each light stands for while it is open.
-
-    The `deed` is the event that completes the failure, if that is no message. `violation` is the
-    failure as `emulators.explanation` explains it.
-    """
+class RunFindings(NamedTuple):
+    """What is known about the properties and the failure of a run so far."""
 
     lights: tuple[Light, ...] = ()
-    rules: tuple[Light, ...] = ()
+    """The latest status of each property."""
+    undecided_lights: tuple[Light, ...] = ()
+    """What stands in place of each light at the steps before it is decided."""
     failure: Failure | None = None
+    """What has gone wrong first."""
     verdict: RunVerdict | None = None
-    deed: EventRow | None = None
+    completing_event: EventRow | None = None
+    """The event that completes the failure, unless that is a message."""
     violation: Violation | None = None
+    """The failure in the form that `emulators.explanation` can explain."""
 
 
-def findings_of(result: Result, narrator: Narrator, verdict: RunVerdict | None = None) -> Findings:
-    """Return what the properties say of a run; at its end, with its `verdict` or that of it."""
-    if result.ended:
-        verdict = verdict or verdict_of(result)
-    judgements = verdict.judgements if verdict else judgements_of(result, result.todos)
-    failures = Failures(result, narrator)
-    steps = [failures.step_of(found.violation) if found.violation else -1 for found in judgements]
-    is_broken = result.todos or any(failure.fatal for failure in result.failures)
-    broken = _first_step(narrator.rows, "todo", "fail") if is_broken else -1
-    lights = tuple(
-        _light(found, step if found.violation else _unjudged_from(found, narrator.rows, broken))
-        for found, step in zip(judgements, steps, strict=True)
-    )
-    names = narrator.scene.names
-    lights = tuple(replace(light, text=with_names(light.text, names)) for light in lights)
-    rules = tuple(
-        Light(light.name, _kept(light.title), None, judgement.sentence)
-        for light, judgement in zip(lights, judgements, strict=True)
-    )
-    first = min(_ways(result, failures, judgements, steps, verdict), key=_earliest, default=None)
-    if first is None or (first.step == failures.last and verdict is None):
-        return Findings(lights, rules, None, verdict)
-    told, key = narrator.sightings.told, (first.step, first.violation.reason)
-    failure = told.get(key) or first.describe()
-    if first.step < narrator.step_count:  # no later event belongs to that step
-        told[key] = failure
-    failure = replace(
-        failure,
-        beyond=shorten(describe_actions_beyond_model(result, judgements, failure.step)),
-        printed=narrator.output.last_lines(failure.step, failure.devices),
-    )
-    guilty = [narrator.rows[row] for row in failure.focus.guilty[-1:]] if failure.focus else []
-    deeds = (row for row in guilty if row.step == failure.step and not row.message)
-    return Findings(lights, rules, failure, verdict, next(deeds, None), first.violation)
+class _FailureRank(IntEnum):
+    """Orders the failures of one step. An earlier one is the likely cause of a later one."""
+
+    VIOLATION = auto()
+    ERROR = auto()
+    DEADLOCK = auto()
+    CONSEQUENCE = auto()
+    """A violation that shows only at the end of the run, or that involves an error."""
 
 
-def _unjudged_from(judgement: PropertyVerdict, rows: Sequence[EventRow], broken: int) -> int:
-    """Return the step from which it is clear that a property is not judged, or -1.
-
-    None is from the step at which the program is `broken`: it fails, or lacks a part.
-    """
-    if judgement.detail == CLIENTS_OFF_REASON:
-        return _first_step(rows, "live")
-    return -1 if judgement.is_conclusive else broken
-
-
-def _first_step(rows: Sequence[EventRow], *kinds: str) -> int:
-    return next((row.step for row in rows if row.kind in kinds), -1)
-
-
-class _Way(NamedTuple):
-    """A way in which a run has failed. Of two at one step, the lower `rank` is the cause."""
+class _FailureCandidate(NamedTuple):
+    """One way in which a run has failed. Only the first is described, as that takes time."""
 
     step: int
-    rank: int
+    rank: _FailureRank
     violation: Violation
     describe: Callable[[], Failure]
 
 
-def _earliest(way: _Way) -> tuple[int, int]:
-    return way.step, way.rank
+def collect_findings(
+    result: Result, narrator: Narrator, verdict: RunVerdict | None = None
+) -> RunFindings:
+    """Return the status of a run's properties, and its first failure.
+
+    A run that has ended also gets a verdict: its own, unless `verdict` is given.
+    """
+    if verdict is None and result.ended:
+        verdict = verdict_of(result)
+    judgements = judgements_of(result, result.todos) if verdict is None else verdict.judgements
+    describer = FailureDescriber(result, narrator)
+    lights = _build_lights(result, narrator, describer, judgements)
+    undecided_lights = tuple(
+        Light(light.name, _word_as_holding(light.title), holds=None, text=judgement.sentence)
+        for light, judgement in zip(lights, judgements, strict=True)
+    )
+    findings = RunFindings(lights, undecided_lights, verdict=verdict)
+
+    candidates = _list_failure_candidates(result, describer, judgements, verdict)
+    if not candidates:
+        return findings
+    first = min(candidates, key=lambda candidate: (candidate.step, candidate.rank))
+    if first.step == describer.end_step and verdict is None:  # The run has not got there yet.
+        return findings
+
+    failure = _describe_with_cache(first, narrator)
+    failure = replace(
+        failure,
+        beyond=shorten(describe_actions_beyond_model(result, judgements, failure.step)),
+        printed=narrator.output.find_last_lines(failure.step, failure.devices),
+    )
+    return findings._replace(
+        failure=failure,
+        completing_event=_find_completing_event(failure, narrator.rows),
+        violation=first.violation,
+    )
 
 
-_IN_THE_RUN, _ERROR, _STUCK, _FOLLOWS = range(4)
+# -- the first failure
 
 
-def _ways(
+def _list_failure_candidates(
     result: Result,
-    failures: Failures,
+    describer: FailureDescriber,
     judgements: Sequence[PropertyVerdict],
-    steps: Sequence[int],
     verdict: RunVerdict | None,
-) -> list[_Way]:
+) -> list[_FailureCandidate]:
     """Return the violations of a run, its first error, and its deadlock."""
-    ways = []
-    deadlock = Violation(DEADLOCK, "", errors.DEADLOCK_PROBLEM)
-    is_deadlocked = is_deadlock(result) or any(map(_is_deadlock, result.failures))
-    for judgement, step in zip(judgements, steps, strict=True):
-        if judgement.violation is not None and judgement.name == DEADLOCK:
-            is_deadlocked, deadlock = True, judgement.violation
-        elif judgement.violation is not None:
-            is_of_error = any(event[0] == "fail" for event in judgement.violation.events)
-            rank = _FOLLOWS if judgement.violation.at_end or is_of_error else _IN_THE_RUN
-            tell = partial(failures.of_violation, title_of(judgement.name), judgement.violation)
-            ways.append(_Way(step, rank, judgement.violation, partial(tell, step)))
-    for error in [error for error in result.failures if not _is_deadlock(error)][:1]:
-        step = failures.step_of_error(error)
-        raised = Violation(NO_FAILURE, "", error.problem)
-        ways.append(_Way(step, _ERROR, raised, partial(failures.of_error, error, step)))
-    if verdict and verdict.tone == BAD and is_deadlocked:
-        ways.append(_Way(failures.last, _STUCK, deadlock, failures.of_deadlock))
-    return ways
+    candidates = [
+        _make_violation_candidate(judgement.name, judgement.violation, describer)
+        for judgement in judgements
+        if judgement.violation is not None and judgement.name != DEADLOCK
+    ]
+
+    first_error = next((error for error in result.failures if not _is_deadlock_error(error)), None)
+    if first_error is not None:
+        step = describer.find_error_step(first_error)
+        violation = Violation(property=NO_FAILURE, sentence="", reason=first_error.problem)
+        describe = partial(describer.describe_error, first_error, step)
+        candidates.append(_FailureCandidate(step, _FailureRank.ERROR, violation, describe))
+
+    deadlock = _find_deadlock(result, judgements)
+    if deadlock is not None and verdict is not None and verdict.tone == BAD:
+        candidates.append(
+            _FailureCandidate(
+                describer.end_step, _FailureRank.DEADLOCK, deadlock, describer.describe_deadlock
+            )
+        )
+    return candidates
 
 
-def _is_deadlock(error: errors.Failure) -> bool:
+def _make_violation_candidate(
+    property_name: str, violation: Violation, describer: FailureDescriber
+) -> _FailureCandidate:
+    step = describer.find_violation_step(violation)
+    involves_error = any(kind == "fail" for kind, _, _, _ in violation.events)
+    is_consequence = violation.at_end or involves_error
+    rank = _FailureRank.CONSEQUENCE if is_consequence else _FailureRank.VIOLATION
+    title = format_property_title(property_name)
+    describe = partial(describer.describe_violation, title, violation, step)
+    return _FailureCandidate(step, rank, violation, describe)
+
+
+def _find_deadlock(result: Result, judgements: Sequence[PropertyVerdict]) -> Violation | None:
+    """Return the deadlock of a run as a violation, whether or not a property has reported it."""
+    for judgement in reversed(judgements):
+        if judgement.name == DEADLOCK and judgement.violation is not None:
+            return judgement.violation
+    if is_deadlock(result) or any(_is_deadlock_error(error) for error in result.failures):
+        return Violation(property=DEADLOCK, sentence="", reason=errors.DEADLOCK_PROBLEM)
+    return None
+
+
+def _is_deadlock_error(error: errors.Failure) -> bool:
     return error.problem == errors.DEADLOCK_PROBLEM
 
 
-def judged(step: Step, findings: Findings) -> Step:
-    """Return a step with the lights and the failure of its moment; the end with its verdict."""
-    lights, rules, failure, verdict, deed, _ = findings
+def _describe_with_cache(candidate: _FailureCandidate, narrator: Narrator) -> Failure:
+    """Describe a failure. A stepped run asks at every step, so the result is cached once final."""
+    cache = narrator.step_observer.failure_cache
+    key = (candidate.step, candidate.violation.reason)
+    if key in cache:
+        return cache[key]
+    failure = candidate.describe()
+    if candidate.step < narrator.step_count:  # No later event can belong to that step.
+        cache[key] = failure
+    return failure
+
+
+def _find_completing_event(failure: Failure, rows: Sequence[EventRow]) -> EventRow | None:
+    """Return the last offending event, if it lies in the failure's step and is not a message."""
+    if failure.focus is None or not failure.focus.guilty:
+        return None
+    event = rows[failure.focus.guilty[-1]]
+    return event if event.step == failure.step and not event.message else None
+
+
+# -- the lights
+
+
+def _build_lights(
+    result: Result,
+    narrator: Narrator,
+    describer: FailureDescriber,
+    judgements: Sequence[PropertyVerdict],
+) -> tuple[Light, ...]:
+    """Return a light for each property, with the step from which its status is known, if any."""
+    # Once the program has failed or reached an unfinished part, open properties stay unchecked.
+    breakdown_step = _NO_STEP
+    if result.todos or any(failure.fatal for failure in result.failures):
+        breakdown_step = _find_first_step(narrator.rows, kinds=("todo", "fail"))
+
+    lights = []
+    for judgement in judgements:
+        if judgement.violation is not None:
+            step = describer.find_violation_step(judgement.violation)
+        elif judgement.detail == CLIENTS_OFF_REASON:
+            step = _find_first_step(narrator.rows, kinds=("live",))
+        elif judgement.is_conclusive:
+            step = _NO_STEP
+        else:
+            step = breakdown_step
+        light = _build_light(judgement, step)
+        lights.append(replace(light, text=with_names(light.text, narrator.scene.names)))
+    return tuple(lights)
+
+
+def _find_first_step(rows: Sequence[EventRow], kinds: Collection[str]) -> int:
+    """Return the step of the first event of one of some kinds, or `_NO_STEP`."""
+    for row in rows:
+        if row.kind in kinds:
+            return row.step
+    return _NO_STEP
+
+
+def _build_light(judgement: PropertyVerdict, step: int) -> Light:
+    """Return the light for a property whose status is known from a step on, or from `_NO_STEP`."""
+    title = format_property_title(judgement.name)
+    name = judgement.name if ".py" in judgement.name else title
+    if judgement.violation is not None:
+        first_line, _, _ = judgement.detail.partition("\n")
+        return Light(name, title, holds=False, text=shorten(first_line), step=step)
+
+    title = _word_as_holding(title)
+    if judgement.outcome == HOLDS:
+        return Light(name, title, holds=True, text=shorten(_describe_holding(judgement)))
+    if judgement.detail == RUN_NOT_OVER:
+        outcome = "" if step == _NO_STEP else NOT_JUDGED
+        text = judgement.sentence
+    else:
+        outcome = NOTHING_TO_JUDGE if judgement.had_nothing_to_check else judgement.outcome
+        text = f"{outcome_name(outcome)}: {judgement.detail}"
+    return Light(name, title, holds=None, text=shorten(text), step=step, outcome=outcome)
+
+
+def _describe_holding(judgement: PropertyVerdict) -> str:
+    """Return the sentence of a property that holds, with any qualifications in parentheses."""
+    qualifications = [text for text in (judgement.detail, describe_exemptions(judgement)) if text]
+    if not qualifications:
+        return judgement.sentence
+    return f"{judgement.sentence} ({'; '.join(qualifications)})"
+
+
+def _word_as_holding(title: str) -> str:
+    """Return the title for a property that is not violated. A green "deadlock" would mislead."""
+    return "no deadlock" if title == DEADLOCK else title
+
+
+# -- adding the findings to a step
+
+
+def apply_findings(step: Step, findings: RunFindings) -> Step:
+    """Return a step with the lights and the failure as of that step. The end gets the verdict."""
+    failure = findings.failure
     if failure is not None and failure.step <= step.number:
-        step = replace(step, failure=failure, is_focused=step.is_end or failure.step == step.number)
-    if deed and deed.step == step.number and not step.is_end and deed.device != step.actor:
-        sentence = build_event_sentence(deed, collect_device_names(step.devices))
-        above = (Part("Elsewhere: "), *step.sentence)
-        step = replace(step, sentence=sentence, detail="", above=above, is_rule=False)
-    if step.is_end and verdict is not None:
-        return replace(_with_verdict(step, verdict), lights=lights)
-    is_settled = [0 <= light.step <= step.number for light in lights]
-    if any(is_settled):
-        pairs = zip(lights, rules, is_settled, strict=True)
-        rules = tuple(light if settled else rule for light, rule, settled in pairs)
-    return replace(step, lights=rules)
+        is_focused = step.is_end or failure.step == step.number
+        step = replace(step, failure=failure, is_focused=is_focused)
+    if findings.completing_event is not None and not step.is_end:
+        step = _lead_with_event(step, findings.completing_event)
+    if step.is_end and findings.verdict is not None:
+        return replace(_apply_verdict(step, findings.verdict), lights=findings.lights)
+    return replace(step, lights=_select_lights(findings, step.number))
 
 
-def _with_verdict(end: Step, verdict: RunVerdict) -> Step:
-    """Return the end of a run with a headline that leaves the failure to its own sentence."""
-    headline, failure = verdict.outcome_text or verdict.headline, end.failure
-    notes = _beyond_lights(verdict, failure)
-    if failure and verdict.outcome_text and failure.title != DEADLOCK:
-        if verdict.outcome_text != FINISHED:
-            notes.insert(0, verdict.outcome_text)
-        headline = "The run did not end as it should"
-        if failure.step < end.number:
-            headline = f"The run went wrong at step {failure.step:,}"
-    is_in_run = any(found.violation and not found.violation.at_end for found in verdict.judgements)
-    completes_it = is_in_run and failure is not None and failure.step == end.number
+def _lead_with_event(step: Step, event: EventRow) -> Step:
+    """Make an event the headline of a step if it happens there, but on another device."""
+    if event.step != step.number or event.device == step.actor:
+        return step
+    headline = build_event_sentence(event, collect_device_names(step.devices))
+    aside = (Part("Elsewhere: "), *step.sentence)
+    return replace(step, sentence=headline, detail="", above=aside, is_rule=False)
+
+
+def _select_lights(findings: RunFindings, step_number: int) -> tuple[Light, ...]:
+    """Return the lights as of a step before the end. Those decided later are still undecided."""
+    decided_lights = [light for light in findings.lights if 0 <= light.step <= step_number]
+    if not decided_lights:
+        return findings.undecided_lights  # Most steps share this one object.
+    return tuple(
+        light if light in decided_lights else undecided_light
+        for light, undecided_light in zip(findings.lights, findings.undecided_lights, strict=True)
+    )
+
+
+def _apply_verdict(end: Step, verdict: RunVerdict) -> Step:
+    """Return the end of a run with its verdict, in a headline that does not repeat the failure."""
     tone = worst(verdict.tone, end.score.tone) if end.score else verdict.tone
     end = replace(end, tone=tone, verdict=shorten(verdict.headline))
-    if completes_it and end.sentence:
-        end = replace(end, detail=shorten("; ".join(_beyond_lights(verdict, failure))))
-    else:
-        end = replace(end, sentence=(Part(shorten(headline)),), detail=shorten("; ".join(notes)))
-    return replace(end, above=(), is_rule=False) if verdict.tone == BAD else end
+    if verdict.tone == BAD:
+        end = replace(end, above=(), is_rule=False)
+
+    failure = end.failure
+    notes = _select_verdict_notes(verdict, has_failure=failure is not None)
+    if end.sentence and _completes_violation(end, verdict):
+        # The last events of the run are the violation, so they remain the headline.
+        return replace(end, detail=shorten("; ".join(notes)))
+
+    headline = verdict.outcome_text or verdict.headline
+    if failure is not None and verdict.outcome_text and failure.title != DEADLOCK:
+        if verdict.outcome_text != FINISHED:
+            notes.insert(0, verdict.outcome_text)
+        if failure.step < end.number:
+            headline = f"The run went wrong at step {failure.step:,}"
+        else:
+            headline = "The run did not end as it should"
+    return replace(end, sentence=(Part(shorten(headline)),), detail=shorten("; ".join(notes)))
 
 
-def _beyond_lights(verdict: RunVerdict, failure: Failure | None) -> list[str]:
-    """Return the notes of a verdict without what the red lights and the failure already say."""
-    said = verdict.setback_notes if failure else ()
+def _completes_violation(end: Step, verdict: RunVerdict) -> bool:
+    """Return whether the failure is at the end, though a property was violated during the run."""
+    if end.failure is None or end.failure.step != end.number:
+        return False
+    return any(
+        judgement.violation is not None and not judgement.violation.at_end
+        for judgement in verdict.judgements
+    )
+
+
+def _select_verdict_notes(verdict: RunVerdict, has_failure: bool) -> list[str]:
+    """Return the notes of a verdict, without what the red lights and the failure already say."""
+    notes_in_failure = verdict.setback_notes if has_failure else ()
     return [
-        note for note in verdict.notes if note not in said and not note.startswith(_VIOLATION_NOTES)
+        note
+        for note in verdict.notes
+        if note not in notes_in_failure and not note.startswith(_VIOLATION_NOTE_PREFIXES)
     ]
-
-
-def _kept(name: str) -> str:
-    """Return the title of a light that is not red."""
-    return "no deadlock" if name == DEADLOCK else name
-
-
-def _light(judgement: PropertyVerdict, step: int) -> Light:
-    name, title = judgement.name, title_of(judgement.name)
-    name = name if ".py" in name else title
-    if judgement.violation is not None:
-        return Light(name, title, False, shorten(judgement.detail.partition("\n")[0]), step)
-    if judgement.outcome == HOLDS:
-        of_what = "; ".join(filter(None, [judgement.detail, describe_exemptions(judgement)]))
-        text = judgement.sentence + (f" ({of_what})" if of_what else "")
-        return Light(name, _kept(title), True, shorten(text))
-    if judgement.detail == RUN_NOT_OVER:
-        outcome = NOT_JUDGED if step >= 0 else ""
-        return Light(name, _kept(title), None, shorten(judgement.sentence), step, outcome)
-    outcome = NOTHING_TO_JUDGE if judgement.had_nothing_to_check else judgement.outcome
-    text = f"{outcome_name(outcome)}: {judgement.detail}"
-    return Light(name, _kept(title), None, shorten(text), step, outcome)

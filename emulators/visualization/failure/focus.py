@@ -1,32 +1,34 @@
-"""Focus of a diagram on a failure: the guilty events, their causes, and a count of the rest."""
+"""Selects the events for the diagram of a failure: the offending ones, and some of their causes.
+
+The diagram has space for only so many events and devices, so events are added in the order of their
+importance. The rest of the run is summed up in one line.
+"""
 
 from __future__ import annotations
 
-import re
-from bisect import bisect_left, bisect_right
-from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from itertools import islice
+from collections import Counter
+from collections.abc import Collection, Iterable, Sequence
+from itertools import zip_longest
 from typing import NamedTuple
 
+from emulators.base.phrases import plural
 from emulators.base.time_units import ROUND
 from emulators.events.model import CHANNEL_FAULT_KINDS
 from emulators.visualization.description import EventRow, Focus
+from emulators.visualization.failure.past_events import PastEvents
 
-MOST_ROWS, MOST_LANES = 24, 8
-_DEPTH = 3
-"""Messages in a chain that leads to a guilty event."""
-_MOST_HEARD = 4
-"""Messages of one kind that a device has collected; of more, only some are shown."""
-_FEW_ROWS = 14
-"""Events from which on causes are added to the decisive message only."""
-_MOST_FAULTS = 2
-_MOST_CLASSES, _MOST_LETTERS = 2, 20
-"""Classes of messages that the count of the rest names, and letters of their names together."""
-_OF_ARROW = frozenset({"send", "undeliverable", "duplicate", "corrupt", "receive", "lose"})
-_BEGINS_ANEW = frozenset({"ask", "leave", "invoke", "restart"})
-"""Events after which a device acts of its own accord, whatever it has received before."""
-_WORD = re.compile(r"[^\W\d]*")
+MAX_ROWS = 24
+MAX_LANES = 8
+_CROWDED_ROW_COUNT = 14
+"""From this many events on, causes are added for the decisive message only."""
+_MAX_CHAIN_LENGTH = 3
+"""The number of messages in a chain that leads to an offending event."""
+_MAX_SIMILAR_RECEIPTS = 4
+"""If a device has collected more messages of one kind, only some of them are shown."""
+_MAX_FAULTS = 2
+_MAX_NAMED_CLASSES = 2
+"""How many classes of messages the summary of the omitted events names."""
+_MAX_CLASS_NAMES_LENGTH = 20
 
 
 class Clue(NamedTuple):
@@ -36,199 +38,155 @@ class Clue(NamedTuple):
     note: str = ""
 
 
-class Past:
-    """The events of a run of so many `devices` up to a step, by device and by message."""
+class _EventSelection:
+    """The events and the devices that have been selected for a diagram so far."""
 
-    def __init__(self, rows: Sequence[EventRow], step: int, devices: int) -> None:
-        self.devices = devices
-        self.rows = rows[: bisect_right(rows, step, key=lambda row: row.step)]
-        self.lanes: defaultdict[int | None, list[EventRow]] = defaultdict(list)
-        self._arrows: defaultdict[int, list[EventRow]] = defaultdict(list)
-        for row in self.rows:
-            if row.kind in _OF_ARROW:
-                self._arrows[row.message].append(row)
-            if row.kind not in CHANNEL_FAULT_KINDS:
-                self.lanes[row.device].append(row)
-
-    def has(self, device: int) -> bool:
-        """Return whether there is such a device: a message may be addressed to nobody."""
-        return 0 <= device < self.devices
-
-    def arrow(self, row: EventRow) -> list[EventRow]:
-        """Return an event with the other events of its message, in their order."""
-        return self._arrows.get(row.message) or [row]
-
-    def before(self, device: int | None, row: int) -> Iterator[EventRow]:
-        """Return the events of a device before a row, the latest first."""
-        lane = self.lanes[device]
-        return (lane[at] for at in reversed(range(_place(lane, row))))
-
-    def near(self, device: int, row: int, time: int) -> EventRow | None:
-        """Return the event of a device that stands for what it does at a time, before a row.
-
-        That is what it has just received, or else what it sends at once, or else its last event.
-        """
-        lane = self.lanes[device]
-        at = _place(lane, row)
-        last = lane[max(at - 1, 0) : at]
-        received = [event for event in last if (event.kind, event.time) == ("receive", time)]
-        sent = [event for event in lane[at : at + 1] if (event.kind, event.time) == ("send", time)]
-        return next(iter([*received, *sent, *last]), None)
-
-    def last_from(self, source: int, row: EventRow) -> EventRow | None:
-        """Return the last message that the device of an event has got from another one by then."""
-        receipts = (
-            event for event in self.before(row.device, row.row + 1) if event.kind == "receive"
-        )
-        return next((receipt for receipt in receipts if receipt.source == source), None)
-
-    def missed(self, device: int | None, row: int) -> EventRow | None:
-        """Return the last message to a device that was lost, if it has received none since."""
-        for at in reversed(range(min(row, len(self.rows)))):
-            event = self.rows[at]
-            if event.kind in ("lose", "receive") and event.destination == device:
-                return event if event.kind == "lose" else None
-        return None
-
-    def heard(self, row: EventRow) -> Iterator[EventRow]:
-        """Return the last receipt up to an event, and those of its kind from other senders."""
-        receipts: dict[int | None, EventRow] = {}
-        kind = None
-        for event in self.before(row.device, row.row + 1):
-            if event.kind in _BEGINS_ANEW:
-                return
-            if event.kind == "receive" and (kind := kind or _kind(event)) == _kind(event):
-                if receipts.setdefault(event.source, event) is not event:
-                    return
-                yield event
-
-
-def _place(lane: Sequence[EventRow], row: int) -> int:
-    return bisect_left(lane, row, key=lambda event: event.row)
-
-
-def _kind(message: EventRow) -> tuple[str, list[str]]:
-    return message.type, _WORD.findall(message.text)[:1]
-
-
-class _Choice:
-    """The events that are chosen so far. There is room for so many rows and lanes only."""
-
-    def __init__(self, past: Past) -> None:
+    def __init__(self, past: PastEvents) -> None:
         self.past = past
-        self.rows: dict[int, EventRow] = {}
+        self.rows: set[int] = set()
         self.lanes: set[int] = set()
 
+    @property
+    def is_crowded(self) -> bool:
+        """Whether only the most important causes should still be added."""
+        return len(self.rows) >= _CROWDED_ROW_COUNT
+
     def add(self, event: EventRow) -> bool:
-        """Choose an event and the rest of its message, if there is room; return whether."""
-        rows = self.rows | {row.row: row for row in [*self.past.arrow(event), event]}
-        ends = (event.device, event.source, event.destination)
-        lanes = self.lanes | {end for end in ends if end is not None and self.past.has(end)}
-        if len(rows) > MOST_ROWS or len(lanes) > MOST_LANES:
+        """Select an event with the others of its message, and return whether they have fitted."""
+        rows = self.rows | {event.row}
+        rows.update(other.row for other in self.past.get_message_events(event))
+        lanes = set(self.lanes)
+        for device in (event.device, event.source, event.destination):
+            if device is not None and self.past.has_device(device):
+                lanes.add(device)
+        if len(rows) > MAX_ROWS or len(lanes) > MAX_LANES:
             return False
-        self.rows, self.lanes = rows, lanes
+        self.rows = rows
+        self.lanes = lanes
         return True
 
-    def add_causes(self, events: Iterable[EventRow], named: Collection[int]) -> list[EventRow]:
-        """Choose what was received before some events, in turns; return those receipts.
+    def add_all(self, events: Iterable[EventRow]) -> list[EventRow]:
+        """Select events in order, and return those that have fitted, each once."""
+        added_events = []
+        for event in events:
+            if self.add(event) and event not in added_events:
+                added_events.append(event)
+        return added_events
 
-        Of a crowd of messages, the last one is chosen, and those of devices that are `named`.
+    def add_causes(
+        self, events: Iterable[EventRow], named_devices: Collection[int]
+    ) -> list[EventRow]:
+        """Select the receipts that have led to some events, and return them.
+
+        Of many similar messages, only the last one and those from `named_devices` are selected.
         """
-        heard = [[*self.past.heard(event)] for event in events]
-        for rows in heard:
-            if len(rows) > _MOST_HEARD:
-                rows[1:] = [row for row in rows[1:] if row.source in named]
-        turns = (row for turn in range(_MOST_HEARD) for rows in heard for row in rows[turn:][:1])
-        return [receipt for receipt in turns if self.add(receipt)]
+        receipts_by_event = []
+        for event in events:
+            receipts = list(self.past.iter_recent_receipts(event))
+            if len(receipts) > _MAX_SIMILAR_RECEIPTS:
+                latest, *earlier = receipts
+                from_named = [receipt for receipt in earlier if receipt.source in named_devices]
+                receipts = [latest, *from_named]
+            receipts_by_event.append(receipts[:_MAX_SIMILAR_RECEIPTS])
+
+        # The events take turns, so that none of them uses up all the space.
+        candidates: list[EventRow] = []
+        for turn in zip_longest(*receipts_by_event):
+            candidates.extend(receipt for receipt in turn if receipt is not None)
+        return self.add_all(candidates)
 
     def add_triggers(self, receipts: Iterable[EventRow]) -> list[EventRow]:
-        """Choose the receipts that were answered at once with some messages; return them."""
-        sends = [self.past.arrow(receipt)[0] for receipt in receipts]
-        pairs = [(send, next(self.past.heard(send), None)) for send in sends if send.kind == "send"]
-        return [row for send, row in pairs if row and row.time == send.time and self.add(row)]
+        """Select the receipts to which some messages were immediate answers, and return them."""
+        triggers = []
+        for receipt in receipts:
+            send = self.past.get_message_events(receipt)[0]
+            if send.kind != "send":
+                continue
+            trigger = next(self.past.iter_recent_receipts(send), None)
+            if trigger is not None and trigger.time == send.time:
+                triggers.append(trigger)
+        return self.add_all(triggers)
 
-    def add_words_of(self, devices: Collection[int], event: EventRow) -> None:
-        """Choose what some devices have last said to that of an event."""
-        for device in islice(devices, MOST_LANES):
-            if receipt := self.past.last_from(device, event):
+    def add_last_messages_from(self, senders: Sequence[int], event: EventRow) -> None:
+        """Select the last message that the device of an event has received from each sender."""
+        for sender in senders[:MAX_LANES]:
+            receipt = self.past.find_last_receipt_from(sender, event)
+            if receipt is not None:
                 self.add(receipt)
 
-    def add_effects(self, devices: Collection[int], event: EventRow) -> None:
-        """Choose what the receiver of a message has sent to some devices on getting it."""
-        receipt = self.past.arrow(event)[-1]
-        lane = self.past.lanes[receipt.device] if receipt.kind == "receive" else []
-        for row in lane[_place(lane, receipt.row + 1) :]:
-            if row.kind == "receive" or row.time != receipt.time:
+    def add_reactions(self, destinations: Collection[int], event: EventRow) -> None:
+        """Select what the receiver of an event's message has at once sent to some devices."""
+        receipt = self.past.get_message_events(event)[-1]
+        if receipt.kind != "receive":
+            return
+        for later in self.past.list_after(receipt):
+            if later.kind == "receive" or later.time != receipt.time:
                 return
-            if row.kind == "send" and row.destination in devices:
-                self.add(row)
+            if later.kind == "send" and later.destination in destinations:
+                self.add(later)
 
-    def add_faults(self, kinds: tuple[str, ...], devices: set[int | None]) -> None:
-        """Choose the last faults that have hit some devices since the first chosen event."""
-        since = self.past.rows[min(self.rows, default=0) :]
-        hit = [row for row in since if row.kind in kinds and row.device in devices]
-        for row in reversed(hit[-_MOST_FAULTS:]):
-            self.add(row)
+    def add_faults(self, kinds: Collection[str], devices: Collection[int | None]) -> None:
+        """Select the last few faults that have hit some devices since the first selected event."""
+        first_row = min(self.rows, default=0)
+        faults = [
+            row for row in self.past.rows[first_row:] if row.kind in kinds and row.device in devices
+        ]
+        self.add_all(reversed(faults[-_MAX_FAULTS:]))
+
+    def add_lanes(self, devices: Iterable[int]) -> None:
+        """Give a lane to as many of some devices as there is space for."""
+        for device in devices:
+            if len(self.lanes) < MAX_LANES:
+                self.lanes.add(device)
 
 
-def focus_on(
-    past: Past,
+def build_focus(
+    past: PastEvents,
     guilty: Sequence[Clue],
     beside: Sequence[Clue] = (),
     named: Sequence[int] = (),
     is_missing: bool = False,
 ) -> Focus | None:
-    """Return what the diagram shows of a failure; None if nothing has happened.
+    """Return what the diagram of a failure shows, or None if there is no event to show.
 
-    The last of the `guilty` events completes it, unless something `is_missing`: then no receipt is
-    decisive. Those `beside` them are shown without blame.
-    Devices that are `named` have a lane, if there is room. Operations get no messages.
+    `guilty` are the offending events, of which the last completes the failure. `beside` are shown
+    without blame. The devices in `named` get a lane if there is space. `is_missing` says that the
+    failure is something that never happened, so that no receipt is decisive.
     """
-    choice = _Choice(past)
-    clues = [*guilty[-1:], *guilty[:1], *reversed(guilty), *beside]
-    decisive = _decisive(past, guilty[-1].row, is_missing) if guilty else None
-    events = [clue.row for clue in clues[:1]] + [decisive] + [clue.row for clue in clues[1:]]
-    chosen = [*{event.row: event for event in events if event and choice.add(event)}.values()]
-    if not chosen:
+    selection = _EventSelection(past)
+    decisive = _find_decisive_event(past, guilty[-1].row, is_missing) if guilty else None
+    events = selection.add_all(_order_by_importance(guilty, decisive, beside))
+    if not events:
         return None
-    choice.add_faults(("crash", "restart"), {*choice.lanes})
-    if chosen[0].kind != "respond":
-        # a guilty message without a note speaks for itself
-        noted = {row.row for row, note in guilty or beside if note or not (guilty and row.message)}
-        deeds = [event for event in chosen if event.kind not in CHANNEL_FAULT_KINDS]
-        unseen = [lane for lane in named if lane not in {event.device for event in chosen}]
-        choice.add_faults(("lose",), {event.device for event in chosen})
-        if is_missing:
-            for event in deeds:
-                choice.add_effects(unseen, event)
-        else:
-            senders = {event.source for event in chosen}
-            choice.add_words_of([lane for lane in unseen if lane not in senders], chosen[0])
-        caused = [event for event in deeds if event.row in noted and len(choice.rows) < _FEW_ROWS]
-        receipts = choice.add_causes(caused, named)
-        receipts = (receipts if len(choice.rows) < _FEW_ROWS else []) + [*filter(None, [decisive])]
-        for _ in range(0 if is_missing else _DEPTH - 1):
-            receipts = choice.add_triggers(receipts)
-    laneless = [lane for lane in named if lane not in choice.lanes]
-    choice.lanes.update(laneless[: MOST_LANES - len(choice.lanes)])
-    notes: defaultdict[int, dict[str, None]] = defaultdict(dict)
-    for row, note in [*guilty, *beside]:
-        if note and row.row in choice.rows:
-            notes[row.row][note] = None
+    selection.add_faults(("crash", "restart"), selection.lanes)
+
+    if events[0].kind != "respond":  # A failure of operations is shown without any messages.
+        selection.add_faults(("lose",), {event.device for event in events})
+        _connect_named_devices(selection, events, named, is_missing)
+        causes = _add_direct_causes(selection, events, _find_rows_to_explain(guilty, beside), named)
+        if not is_missing:
+            _add_indirect_causes(selection, causes, decisive)
+    selection.add_lanes(named)
+
+    offending_rows = {clue.row.row for clue in guilty} & selection.rows
+    decisive_row = -1
+    if decisive is not None and decisive.row in selection.rows:
+        decisive_row = decisive.row
     return Focus(
-        tuple(sorted(choice.rows)),
-        tuple(sorted(choice.lanes)),
-        tuple(sorted({clue.row.row for clue in guilty} & choice.rows.keys())),
-        decisive.row if decisive and decisive.row in choice.rows else -1,
-        _folded(past, choice),
-        tuple((row, ", ".join(notes[row])) for row in sorted(notes)),
+        rows=tuple(sorted(selection.rows)),
+        lanes=tuple(sorted(selection.lanes)),
+        guilty=tuple(sorted(offending_rows)),
+        decisive=decisive_row,
+        folded=_summarize_omitted(selection),
+        notes=_merge_notes([*guilty, *beside], selection.rows),
     )
 
 
-def _decisive(past: Past, last: EventRow, is_missing: bool) -> EventRow | None:
-    """Return the receipt that has led to the last guilty event, unless that is decisive itself.
+def _find_decisive_event(past: PastEvents, last: EventRow, is_missing: bool) -> EventRow | None:
+    """Return the message or the response that completes a failure, given its `last` event.
 
-    A device that acts long after its last receipt has missed a message, or needed none.
+    That is the event itself if possible, and otherwise the receipt that has led to it. A device
+    that acts long after its last receipt has missed a message, or needed none.
     """
     if last.kind == "lose":
         return last
@@ -236,29 +194,136 @@ def _decisive(past: Past, last: EventRow, is_missing: bool) -> EventRow | None:
         return None
     if last.message or last.kind == "respond":
         return last
-    receipt = next(past.heard(last), None)
+    receipt = next(past.iter_recent_receipts(last), None)
     if receipt is not None and last.time - receipt.time <= ROUND:
         return receipt
-    return past.missed(last.device, last.row)
+    return past.find_missed_message(last.device, last.row)
 
 
-def _folded(past: Past, choice: _Choice) -> str:
-    """Return in words what a focus leaves out: messages by class, operations, and devices."""
-    rest = [row for row in past.rows if row.row not in choice.rows]
-    classes = Counter(row.type for row in rest if row.kind in ("send", "undeliverable"))
-    counts = [
-        (count, name.removesuffix("Message") or name)
-        for name, count in classes.most_common(_MOST_CLASSES)
+def _order_by_importance(
+    offending: Sequence[Clue], decisive: EventRow | None, context: Sequence[Clue]
+) -> list[EventRow]:
+    """Return the events of some clues in the order in which they get space. Some occur twice.
+
+    The last offending event leads, followed by the decisive one and the first offending one.
+    """
+    events = []
+    if offending:
+        events.append(offending[-1].row)
+        if decisive is not None:
+            events.append(decisive)
+        events.append(offending[0].row)
+    events.extend(clue.row for clue in reversed(offending))
+    events.extend(clue.row for clue in context)
+    return events
+
+
+def _connect_named_devices(
+    selection: _EventSelection,
+    events: Sequence[EventRow],
+    named_devices: Sequence[int],
+    is_missing: bool,
+) -> None:
+    """Select messages that link the main `events` to devices which are only named in the failure.
+
+    If something `is_missing`, these are messages to those devices, and otherwise from them.
+    """
+    acting_devices = {event.device for event in events}
+    absent_devices = [device for device in named_devices if device not in acting_devices]
+    if is_missing:
+        for event in events:
+            if event.kind not in CHANNEL_FAULT_KINDS:
+                selection.add_reactions(absent_devices, event)
+    else:
+        senders = {event.source for event in events}
+        silent_devices = [device for device in absent_devices if device not in senders]
+        selection.add_last_messages_from(silent_devices, events[0])
+
+
+def _find_rows_to_explain(offending: Sequence[Clue], context: Sequence[Clue]) -> set[int]:
+    """Return the row numbers of the clues whose causes should be shown."""
+    if not offending:
+        return {clue.row.row for clue in context}
+    # An offending message without a note speaks for itself.
+    return {clue.row.row for clue in offending if clue.note or not clue.row.message}
+
+
+def _add_direct_causes(
+    selection: _EventSelection,
+    events: Sequence[EventRow],
+    rows_to_explain: Collection[int],
+    named_devices: Collection[int],
+) -> list[EventRow]:
+    """If there is space, select and return the receipts that led to the events to explain."""
+    if selection.is_crowded:
+        return []
+    events_to_explain = [
+        event
+        for event in events
+        if event.row in rows_to_explain and event.kind not in CHANNEL_FAULT_KINDS
     ]
-    if sum(len(name) for _, name in counts) > _MOST_LETTERS:
+    return selection.add_causes(events_to_explain, named_devices)
+
+
+def _add_indirect_causes(
+    selection: _EventSelection, direct_causes: Sequence[EventRow], decisive: EventRow | None
+) -> None:
+    """Follow the chains of messages backward from the direct causes and the decisive event."""
+    receipts = [] if selection.is_crowded else list(direct_causes)
+    if decisive is not None:
+        receipts.append(decisive)
+    for _ in range(_MAX_CHAIN_LENGTH - 1):
+        receipts = selection.add_triggers(receipts)
+
+
+def _merge_notes(clues: Iterable[Clue], shown_rows: Collection[int]) -> tuple[tuple[int, str], ...]:
+    """Return pairs of a row number and all its distinct notes, for the rows that are shown."""
+    notes_by_row: dict[int, list[str]] = {}
+    for event, note in clues:
+        if note and event.row in shown_rows:
+            notes = notes_by_row.setdefault(event.row, [])
+            if note not in notes:
+                notes.append(note)
+    return tuple((row, ", ".join(notes_by_row[row])) for row in sorted(notes_by_row))
+
+
+def _summarize_omitted(selection: _EventSelection) -> str:
+    """Say how many messages, operations and devices a diagram leaves out, if any."""
+    past = selection.past
+    omitted_rows = [row for row in past.rows if row.row not in selection.rows]
+    count_by_class = Counter(
+        row.type for row in omitted_rows if row.kind in ("send", "undeliverable")
+    )
+    operation_count = len([row for row in omitted_rows if row.kind == "invoke"])
+    device_count = past.device_count - len(selection.lanes)
+
+    phrases = []
+    if count_by_class:
+        classes_in_run = {row.type for row in past.rows if row.message}
+        if len(classes_in_run) == 1:
+            phrases.append(plural(count_by_class.total(), "message"))
+        else:
+            phrases.append(_format_message_counts(count_by_class))
+    if operation_count > 0:
+        phrases.append(plural(operation_count, "operation"))
+    if device_count > 0:
+        phrases.append(plural(device_count, "device"))
+    return f"Folded: {'; '.join(phrases)}" if phrases else ""
+
+
+def _format_message_counts(count_by_class: Counter[str]) -> str:
+    """Return a phrase such as "12 Request, 8 Grant, 3 other messages"."""
+    counts = []
+    for class_name, count in count_by_class.most_common(_MAX_NAMED_CLASSES):
+        short_name = class_name.removesuffix("Message") or class_name
+        counts.append((short_name, count))
+    if sum(len(name) for name, _ in counts) > _MAX_CLASS_NAMES_LENGTH:
         counts = counts[:1]
-    if others := classes.total() - sum(count for count, _ in counts):
-        counts.append((others, "other"))
-    messages = ", ".join(f"{count:,} {name}" for count, name in counts)
-    if len({row.type for row in past.rows if row.message}) == 1:
-        messages = f"{classes.total():,}"
-    parts = [f"{messages} message{'s' * (counts[-1][0] > 1)}"] if counts else []
-    operations = sum(row.kind == "invoke" for row in rest)
-    for count, noun in ((operations, "operation"), (past.devices - len(choice.lanes), "device")):
-        parts += [f"{count:,} {noun}{'s' * (count > 1)}"] if count > 0 else []
-    return f"Folded: {'; '.join(parts)}" if parts else ""
+    other_count = count_by_class.total() - sum(count for _, count in counts)
+    if other_count > 0:
+        counts.append(("other", other_count))
+
+    listing = ", ".join(f"{count:,} {name}" for name, count in counts)
+    _, last_count = counts[-1]
+    noun = "message" if last_count == 1 else "messages"
+    return f"{listing} {noun}"

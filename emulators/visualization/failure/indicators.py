@@ -27,19 +27,23 @@ from emulators.base.outcomes import (
     outcome_name,
 )
 from emulators.visualization.description import ERROR, Failure, Light
-from emulators.visualization.failure.failures import DEADLOCK, NO_FAILURE, title_of
+from emulators.visualization.failure.failures import DEADLOCK, NO_FAILURE, format_property_title
 
 
 class Label(NamedTuple):
-    """What the indicator says, in a `tone`. For a violation it has the `step` of that."""
+    """One wording of the indicator. Pages store this class by its name and those of its fields."""
 
     text: str
     tone: str
     step: int = -1
+    """The step of the violation, if there is one."""
 
 
 def classify_light(light: Light, has_ended: bool) -> str:
-    """Return the tone of a light. Before the end, one that nothing speaks against is good."""
+    """Return the tone of a property's status: `GOOD`, `BAD`, `OPEN` or `NEUTRAL`.
+
+    While the run goes on, a property counts as good if nothing speaks against it.
+    """
     if light.holds is not None:
         return GOOD if light.holds else BAD
     if light.outcome == NOTHING_TO_JUDGE:
@@ -54,54 +58,71 @@ def list_indicator_labels(
 
     A `failure` that no property has noticed, such as an exception, makes the indicator red too.
     """
-    by_tone: dict[str, list[Light]] = {BAD: [], OPEN: [], GOOD: [], NEUTRAL: []}
+    lights_by_tone: dict[str, list[Light]] = {BAD: [], OPEN: [], GOOD: [], NEUTRAL: []}
     for light in lights:
-        by_tone[classify_light(light, has_ended)].append(light)
-    if violated := sorted(by_tone[BAD], key=lambda light: light.step):
-        return _labels(_describe_violations(violated), BAD, violated[0].step)
+        lights_by_tone[classify_light(light, has_ended)].append(light)
+
+    if lights_by_tone[BAD]:
+        red_lights = sorted(lights_by_tone[BAD], key=lambda light: light.step)
+        return _make_labels(_describe_violations(red_lights), BAD, red_lights[0].step)
     if failure is not None:
-        return _labels([failure.title], BAD, failure.step)
-    if by_tone[OPEN]:
-        return _labels(_describe_open(by_tone[OPEN]), OPEN)
-    if by_tone[GOOD] and not has_ended:
-        return _labels(["no violation so far"], GOOD)
-    if holding := len(by_tone[GOOD]):
-        is_all = holding == len(lights) > 1
-        text = describe_all_holding(holding) if is_all else describe_holding_count(holding)
-        return _labels([text, "no violation"], GOOD)
-    return _labels([NOTHING_TO_CHECK], NEUTRAL) if lights else []
+        return _make_labels([failure.title], BAD, failure.step)
+    if lights_by_tone[OPEN]:
+        return _make_labels(_describe_open(lights_by_tone[OPEN]), OPEN)
+    if lights_by_tone[GOOD]:
+        texts = _describe_holding(len(lights_by_tone[GOOD]), len(lights), has_ended)
+        return _make_labels(texts, GOOD)
+    if lights:
+        return _make_labels([NOTHING_TO_CHECK], NEUTRAL)
+    return []
 
 
 def list_indicator_lines(
     lights: Sequence[Light], has_ended: bool, failure: Failure | None = None
 ) -> list[list[Label]]:
-    """Return the wordings of the indicator as the page of a run takes them: each as a line."""
-    return [[label] for label in list_indicator_labels(lights, has_ended, failure)] or [[]]
+    """Return the wordings of the indicator in the form that the HTML player reads.
+
+    Each wording is a line with one label. A run without an indicator has one empty line.
+    """
+    labels = list_indicator_labels(lights, has_ended, failure)
+    if not labels:
+        return [[]]
+    return [[label] for label in labels]
 
 
-def _describe_violations(violated: Sequence[Light]) -> list[str]:
-    first = violated[0]
-    others = len(violated) - 1
-    if first.title == title_of(NO_FAILURE):  # "no failure is violated" would read as good news
+def _describe_violations(lights: Sequence[Light]) -> list[str]:
+    """Return a long and a short text for the violated properties, given the earliest first."""
+    title = lights[0].title
+    if title == format_property_title(NO_FAILURE):  # "no failure is violated" reads as good news.
         text = ERROR
-    elif first.title == DEADLOCK:
+    elif title == DEADLOCK:
         text = DEADLOCK
     else:
-        text = describe_violated(first.title)
-    if others:
-        text += f", and {others} more"
-    return [text, f"{len(violated)} {VIOLATED}"]
+        text = describe_violated(title)
+    if len(lights) > 1:
+        text += f", and {len(lights) - 1} more"
+    return [text, f"{len(lights)} {VIOLATED}"]
 
 
 def _describe_open(lights: Sequence[Light]) -> list[str]:
-    """Describe the properties that neither hold nor are violated. Blocked ones matter most."""
-    if blocked := [light for light in lights if light.outcome == BLOCKED]:
-        return [f"{blocked[0].title}: {BLOCKED}", BLOCKED]
-    counted = f"{count_properties(len(lights))} {NOT_CHECKED}"
+    """Return texts for properties that neither hold nor are violated. Blocked ones matter most."""
+    for light in lights:
+        if light.outcome == BLOCKED:
+            return [f"{light.title}: {BLOCKED}", BLOCKED]
+    count_text = f"{count_properties(len(lights))} {NOT_CHECKED}"
     if len(lights) == 1 and lights[0].outcome:
-        return [f"{lights[0].title}: {outcome_name(lights[0].outcome)}", counted]
-    return [counted]
+        return [f"{lights[0].title}: {outcome_name(lights[0].outcome)}", count_text]
+    return [count_text]
 
 
-def _labels(texts: Sequence[str], tone: str, step: int = -1) -> list[Label]:
+def _describe_holding(holding_count: int, property_count: int, has_ended: bool) -> list[str]:
+    """Return texts, the longest first, for a run in which some properties hold and none fails."""
+    if not has_ended:
+        return ["no violation so far"]
+    if holding_count == property_count and property_count > 1:
+        return [describe_all_holding(holding_count), "no violation"]
+    return [describe_holding_count(holding_count), "no violation"]
+
+
+def _make_labels(texts: Sequence[str], tone: str, step: int = -1) -> list[Label]:
     return [Label(f"{SIGNS[tone]} {text}", tone, step) for text in texts]

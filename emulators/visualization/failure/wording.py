@@ -1,4 +1,7 @@
-"""Wording of a failure where it is shown beside the headline and the lights, and is said once."""
+"""Words a failure for the views, so that its headline, aside and indicator say nothing twice.
+
+player/src/headline.ts has twins of some of these functions.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,7 @@ from emulators.visualization.description import (
     Sentence,
     Step,
 )
-from emulators.visualization.narration.headline import NOTE_SEPARATOR
+from emulators.visualization.narration.aside import NOTE_SEPARATOR, join_notes
 from emulators.visualization.sentences import (
     build_event_sentence,
     collect_device_names,
@@ -27,14 +30,18 @@ from emulators.visualization.sentences import (
 
 
 def format_failure_heading(step: Step, failure: Failure) -> str:
-    """Return what stands before the sentence of a failure: its name, unless one light is that."""
-    violated = [light.title for light in step.lights if light.holds is False]
-    is_named = violated == [failure.title] or failure.title == ERROR
-    return "✗ " if is_named else f"✗ {failure.heading or failure.title}: "
+    """Return the text before the sentence of a failure: a cross, and the failure's name.
+
+    The name is left out for an error, and if the step's only red light already shows it.
+    """
+    violated_titles = [light.title for light in step.lights if light.holds is False]
+    if violated_titles == [failure.title] or failure.title == ERROR:
+        return "✗ "
+    return f"✗ {failure.heading or failure.title}: "
 
 
 def is_failure_step(step: Step) -> bool:
-    """Return whether the failure of a run is the headline of a step: it is where it happens."""
+    """Return whether the run's failure happens at a step, and so is its headline."""
     return step.failure is not None and step.failure.step == step.number
 
 
@@ -45,44 +52,34 @@ def label_printed_lines(step: Step) -> list[tuple[Part, str]]:
     names = collect_device_names(step.devices)
     lines = []
     for line in step.failure.printed:
-        who = capitalize_first(device_name(line.device, names))
+        name = capitalize_first(device_name(line.device, names))
         verb = "prints" if line.step == step.number else f"printed in step {line.step}"
-        lines.append((Part(f"{who} {verb}: ", line.device), line.text))
+        lines.append((Part(f"{name} {verb}: ", line.device), line.text))
     return lines
 
 
 def find_raising_device(step: Step) -> int:
     """Return the device whose line has raised the exception that a step shows, or `NOBODY`."""
-    failure = step.failure if step.is_focused else None
-    devices = failure.devices if failure and failure.title == ERROR else ()
-    return next((index for index in devices if step.devices[index].place), NOBODY)
+    if not step.is_focused or step.failure is None or step.failure.title != ERROR:
+        return NOBODY
+    for index in step.failure.devices:
+        if step.devices[index].place is not None:
+            return index
+    return NOBODY
 
 
 def promote_failure_to_headline(step: Step, rows: Sequence[EventRow] = ()) -> Step:
-    """Return a step with its failure as the headline, if it happens there.
+    """Return a step with its failure as the headline, if the failure happens there.
 
-    The line above it then has what else the step has said, and the note on a person's actions.
-    What the acting device logs in `rows` is left out where the failure repeats what it does.
+    `rows` are the events of the run. They serve to drop log lines that would repeat the failure.
     """
     failure = step.failure
     if failure is None or not is_failure_step(step):
         return step
-    told = to_plain_text(step.sentence)
-    is_repeated = to_plain_text(failure.sentence).startswith(told.partition(": ")[0])
-    above: Sentence = () if step.is_rule else step.above
-    if step.is_end:
-        notes = [note for note in step.detail.split("; ") if note != failure.beyond]
-        above = (Part(_capitalized("; ".join(notes))),) if any(notes) else ()
-    elif step.key_moment is not None and step.key_moment.step == step.number:
-        above = ()  # a key moment explains a step as if the algorithm had worked
-    elif not is_repeated:
-        above = step.sentence
-    else:
-        above = _without_logs(above, step, rows)
     return replace(
         step,
         sentence=(Part(format_failure_heading(step, failure)), *failure.sentence),
-        above=above,
+        above=_choose_aside(step, failure, rows),
         detail=failure.beyond,
         is_rule=False,
         broadcast=None,
@@ -91,14 +88,32 @@ def promote_failure_to_headline(step: Step, rows: Sequence[EventRow] = ()) -> St
     )
 
 
-def _without_logs(line: Sentence, step: Step, rows: Sequence[EventRow]) -> Sentence:
-    own = (
-        row for row in rows if (row.step, row.kind, row.device) == (step.number, "log", step.actor)
-    )
-    logs = {build_event_sentence(row, collect_device_names(step.devices)) for row in own}
-    notes = (tuple(parts) for is_gap, parts in groupby(line, NOTE_SEPARATOR.__eq__) if not is_gap)
-    return tuple(part for note in notes if note not in logs for part in (NOTE_SEPARATOR, *note))[1:]
+def _choose_aside(step: Step, failure: Failure, rows: Sequence[EventRow]) -> Sentence:
+    """Return the line above a failure's headline: whatever else its step has to say."""
+    if step.is_end:
+        notes = [note for note in step.detail.split("; ") if note != failure.beyond]
+        if not any(notes):
+            return ()
+        return (Part(capitalize_first("; ".join(notes))),)
+    if step.key_moment is not None and step.key_moment.step == step.number:
+        return ()  # A key moment explains a step as if the algorithm had worked.
+
+    headline_without_reason, _, _ = to_plain_text(step.sentence).partition(": ")
+    if not to_plain_text(failure.sentence).startswith(headline_without_reason):
+        return step.sentence
+    if step.is_rule:
+        return ()
+    return _remove_log_notes(step, rows)
 
 
-def _capitalized(text: str) -> str:
-    return text[:1].upper() + text[1:]
+def _remove_log_notes(step: Step, rows: Sequence[EventRow]) -> Sentence:
+    """Return the aside of a step without the lines that the acting device has logged in it."""
+    names = collect_device_names(step.devices)
+    log_notes = {
+        build_event_sentence(row, names)
+        for row in rows
+        if row.step == step.number and row.kind == "log" and row.device == step.actor
+    }
+    groups = groupby(step.above, key=lambda part: part == NOTE_SEPARATOR)
+    notes = [tuple(parts) for is_separator, parts in groups if not is_separator]
+    return join_notes(note for note in notes if note not in log_notes)

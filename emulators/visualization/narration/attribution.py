@@ -1,131 +1,214 @@
-"""Attribution: which moment of a device's work each step of a batch shows.
+"""Decides which state of a device each step of a batch shows.
 
-A batch is messages that a device has received in a row, and what it does until it stops. Its steps
-are the receipts and then the sends, but the work on a message comes after all receipts. So the step
-of a message shows the device as it is when it has handled that message. A step never shows a state
-that the device has not had, nor an earlier one than the step before. Messages whose effects cannot
-be told apart in this way are one group, and the last step of the group shows what they have done.
+A batch is a series of messages that a device receives in a row, and whatever it does until it
+stops. Its steps are the receipts and then the sends, but the device works on the messages only
+after it has received them all. So the step of a message shows the device as it is once it has
+handled that message. A step never shows a state that the device did not have, nor an earlier one
+than the step before. Messages whose effects cannot be told apart in this way form a group, and the
+last step of the group shows their combined effect.
 
-An error, an entry into the critical section and a violation stay at their own step, which is
-grouped with the messages that may have caused them. Work that continues after a wait, or in another
-thread, appears at the next step.
+The device's work is divided by checkpoints (see `receive_batch`), and segment `i` lies between
+checkpoints `i` and `i + 1`. Segment 0 is what the device does before its first receipt. This module
+only computes with the indices of messages, checkpoints and segments.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from itertools import zip_longest
 from typing import NamedTuple
 
-Messages = frozenset[int]
-"""Messages of a batch, by their places in it."""
-NONE: Messages = frozenset()
+MessageIndices = frozenset[int]
+"""Some messages of a batch, given by their positions in it."""
+NO_MESSAGES: MessageIndices = frozenset()
+
+FIRST_RECEIPT = 1
+"""The index of the checkpoint at the first receipt, and of the segment that begins there."""
 
 
-class Stretch(NamedTuple):
-    """What a device does from one moment to the next, with the messages that it has `in_hand`.
+class WorkSegment(NamedTuple):
+    """What a device does from one checkpoint to the next."""
 
-    It has `received` so many. It `changes` something, or only `queues` messages. Those that it
-    `keeps` have come into a collection. It begins with a send if it `follows_send`.
-    """
+    in_hand: MessageIndices
+    """The messages that it is working on."""
+    received_count: int
+    """How many messages of the batch it has received so far."""
+    has_changes: bool = False
+    only_queues: bool = False
+    """Whether it changes nothing but collections of messages."""
+    newly_stored: MessageIndices = NO_MESSAGES
+    """The messages that it puts into a collection."""
+    begins_with_send: bool = False
 
-    in_hand: Messages
-    received: int
-    changes: bool = False
-    queues: bool = False
-    keeps: Messages = NONE
-    follows_send: bool = False
 
+class StepPlan(NamedTuple):
+    """Which part of a device's work a step shows."""
 
-class Shown(NamedTuple):
-    """What a step shows: the state at a `moment`, and the events up to the moment `heard`.
-
-    That is the work on `messages`. A step `is_inner` if a later one shows that work.
-    """
-
-    moment: int
-    heard: int
+    state_checkpoint: int
+    """The checkpoint whose state the step shows."""
+    event_checkpoint: int
+    """The checkpoint up to which the device's events, such as log lines, have been described."""
     messages: Sequence[int] = ()
+    """The messages whose handling the step shows."""
     is_inner: bool = False
+    """Whether a later step of the same group shows the effect."""
 
 
-def owners_of(
-    stretches: Sequence[Stretch], stored: Collection[int], dropped: Collection[int]
-) -> list[Messages]:
-    """Return for each stretch the messages that its changes may come from; none if it has none.
+def find_causes_of_changes(
+    segments: Sequence[WorkSegment], stored: Collection[int], dropped: Collection[int]
+) -> list[MessageIndices]:
+    """Return, for each segment, the messages that may have caused its changes.
 
-    What follows the work on all messages comes from none of them. `stored` are those that the
-    device has in its attributes at the end, `dropped` those before which it has left its loop.
+    A segment has no causes if it changes nothing, or if it follows the work on all messages.
+    `stored` are the messages that are still in a collection at the end. `dropped` are those that
+    the device never got to, because it left its loop early.
     """
-    found: list[Messages] = []
-    unseen, aside, last, received, count = NONE, NONE, NONE, 0, stretches[-1].received
-    for at, stretch in enumerate(stretches):
-        if stretch.received > received:
-            unseen |= frozenset(range(received, stretch.received)).difference(dropped)
-            last, received = NONE, stretch.received
-        later = NONE.union(*(one.in_hand for one in stretches[at + 1 :]))
-        owners = stretch.in_hand
-        if owners:
-            unseen, aside, last = unseen - owners, aside - owners | owners & stretch.keeps, owners
-        elif unseen or aside.difference(stored):
-            owners = unseen | aside | last
-            if stretch.changes and not stretch.queues and stretch.received < count:
-                unseen, aside = NONE, aside | stretch.keeps  # it handles one before the next
-        elif later:
-            owners = frozenset(range(received))
-        is_preparation = stretch.queues and later and stretch.in_hand <= later
-        found.append(owners if stretch.changes and not is_preparation else NONE)
-    return found
+    message_count = segments[-1].received_count
+    received_count = 0
+    untouched = NO_MESSAGES  # received, but not yet seen in hand
+    set_aside = NO_MESSAGES  # put into a collection, perhaps to be handled later
+    last_in_hand = NO_MESSAGES
+
+    causes_by_segment = []
+    for index, segment in enumerate(segments):
+        if segment.received_count > received_count:
+            arrivals = frozenset(range(received_count, segment.received_count))
+            untouched |= arrivals.difference(dropped)
+            last_in_hand = NO_MESSAGES
+            received_count = segment.received_count
+        handled_later = _collect_messages_in_hand(segments[index + 1 :])
+
+        if segment.in_hand:
+            causes = segment.in_hand
+            untouched -= causes
+            set_aside = (set_aside - causes) | (causes & segment.newly_stored)
+            last_in_hand = causes
+        elif untouched or set_aside.difference(stored):
+            # The device may be working on a message in a way that the tracer cannot see.
+            causes = untouched | set_aside | last_in_hand
+            if segment.has_changes and not segment.only_queues and received_count < message_count:
+                # It handles what it has before it receives the next message.
+                untouched = NO_MESSAGES
+                set_aside |= segment.newly_stored
+        elif handled_later:
+            causes = frozenset(range(received_count))
+        else:
+            causes = NO_MESSAGES
+
+        # Sorting messages into a queue is not their effect if the device handles them afterward.
+        is_preparation = segment.only_queues and handled_later and segment.in_hand <= handled_later
+        if segment.has_changes and not is_preparation:
+            causes_by_segment.append(causes)
+        else:
+            causes_by_segment.append(NO_MESSAGES)
+    return causes_by_segment
 
 
-def receipts_shown(
-    stretches: Sequence[Stretch], owners: Sequence[Messages], first: int, joined: int
-) -> list[Shown]:
-    """Return what the steps of the messages from the `first` on show; earlier ones are past.
+def _collect_messages_in_hand(segments: Sequence[WorkSegment]) -> MessageIndices:
+    messages = NO_MESSAGES
+    for segment in segments:
+        messages |= segment.in_hand
+    return messages
 
-    The messages from the place `joined` on are one group.
+
+def plan_receipt_steps(
+    segments: Sequence[WorkSegment],
+    causes_by_segment: Sequence[MessageIndices],
+    first_message: int,
+    last_group_start: int,
+) -> list[StepPlan]:
+    """Return a plan for the step of each message from `first_message` on.
+
+    `causes_by_segment` is the result of `find_causes_of_changes`. The messages from
+    `last_group_start` on stay in one group even if their effects could be told apart.
     """
-    count, sends = stretches[-1].received, _sends(stretches)
-    effects = [(at, own) for at, own in enumerate(owners) if own]
-    found: list[Shown] = []
-    before, unshown = Shown(1, 1), first
-    for place in range(first, count):
-        done = max((at for at, own in effects if min(own) <= place), default=0)
-        is_mixed = any(at <= done for at, own in effects if max(own) > place)
-        if place < count - 1 and (is_mixed or place >= joined):
-            continue
-        work = [at for at, _ in effects if before.moment <= at <= done]
-        start = min([unshown, *(min(owners[at]) for at in work)])
-        moment = max(before.moment, done + 1)
-        if start == count - 1 and work:  # its own sends come next, and show the rest
-            begin = _turn_around(stretches, work[0]).start
-            moment = min([moment, *(at for at in sends if at > begin)])
-        is_known = all(stretches[at].in_hand for at in work)
-        heard = max(before.heard, moment if is_known else min([moment, *sends]))
-        group = range(start, place + 1)
-        found += [before._replace(messages=group, is_inner=True)] * (place - unshown)
-        before, unshown = Shown(moment, heard, group), place + 1
-        found.append(before)
-    return found
+    last_message = segments[-1].received_count - 1
+    effects = {index: causes for index, causes in enumerate(causes_by_segment) if causes}
+    plans: list[StepPlan] = []
+    previous = StepPlan(FIRST_RECEIPT, FIRST_RECEIPT)
+    first_unplanned = first_message
+    for message in range(first_message, last_message + 1):
+        # Find the segments that have to be over for this message and all earlier ones to be done.
+        last_segment = max(
+            (index for index, causes in effects.items() if min(causes) <= message), default=0
+        )
+        finished = [index for index in effects if index <= last_segment]
+        involves_later_message = any(max(effects[index]) > message for index in finished)
+        if message < last_message and (involves_later_message or message >= last_group_start):
+            continue  # The group does not end here.
+
+        new_segments = [index for index in finished if index >= previous.state_checkpoint]
+        group_start = first_unplanned
+        for index in new_segments:
+            group_start = min(group_start, *effects[index])
+        group = range(group_start, message + 1)
+
+        # Until the last step of the group, the picture stays as it was.
+        inner_plan = previous._replace(messages=group, is_inner=True)
+        plans += [inner_plan] * (message - first_unplanned)
+        previous = _plan_end_of_group(segments, group, new_segments, previous)
+        plans.append(previous)
+        first_unplanned = message + 1
+    return plans
 
 
-def sends_shown(stretches: Sequence[Stretch], before: Shown) -> list[Shown]:
-    """Return what the steps of the sends show. What changes between two belongs to the second."""
-    sends = _sends(stretches)
-    found: list[Shown] = []
-    for at, following in zip(sends, [*sends[1:], None], strict=False):
-        end = _turn_around(stretches, at).stop if stretches[at].in_hand else len(stretches)
-        end = at if following is not None and following < end else end
-        before = Shown(max(before.moment, end), max(before.heard, end), [*stretches[at].in_hand])
-        found.append(before)
-    return found
+def _plan_end_of_group(
+    segments: Sequence[WorkSegment], group: range, work: Sequence[int], previous: StepPlan
+) -> StepPlan:
+    """Plan the last step of a group of messages, whose effects lie in the segments `work`."""
+    sends = _find_sends(segments)
+    state_checkpoint = previous.state_checkpoint
+    if work:
+        state_checkpoint = work[-1] + 1
+        last_message = segments[-1].received_count - 1
+        if group.start == last_message:
+            # The sends for the last message are the next steps, and they show the remaining work.
+            turn_start = _find_turn(segments, work[0]).start
+            own_sends = [send for send in sends if send > turn_start]
+            state_checkpoint = min([state_checkpoint, *own_sends])
+
+    event_checkpoint = state_checkpoint
+    is_attribution_certain = all(segments[index].in_hand for index in work)
+    if sends and not is_attribution_certain:
+        event_checkpoint = min(event_checkpoint, sends[0])
+    return StepPlan(state_checkpoint, max(previous.event_checkpoint, event_checkpoint), group)
 
 
-def _sends(stretches: Sequence[Stretch]) -> list[int]:
-    return [at for at, stretch in enumerate(stretches) if stretch.follows_send]
+def plan_send_steps(segments: Sequence[WorkSegment], last_receipt: StepPlan) -> list[StepPlan]:
+    """Return a plan for the step of each send, given the plan for the step before the first.
+
+    A send shows the rest of the work on its message. But what changes between two sends for the
+    same message belongs to the second.
+    """
+    sends = _find_sends(segments)
+    plans = []
+    previous = last_receipt
+    for send, next_send in zip_longest(sends, sends[1:]):
+        in_hand = segments[send].in_hand
+        end = _find_turn(segments, send).stop if in_hand else len(segments)
+        if next_send is not None and next_send < end:
+            end = send
+        previous = StepPlan(
+            state_checkpoint=max(previous.state_checkpoint, end),
+            event_checkpoint=max(previous.event_checkpoint, end),
+            messages=sorted(in_hand),
+        )
+        plans.append(previous)
+    return plans
 
 
-def _turn_around(stretches: Sequence[Stretch], at: int) -> range:
-    """Return the stretches around one in which the device has the same messages in hand."""
-    others = [end for end, one in enumerate(stretches) if one.in_hand != stretches[at].in_hand]
-    start = max((end + 1 for end in others if end < at), default=1)
-    return range(start, min((end for end in others if end > at), default=len(stretches)))
+def _find_sends(segments: Sequence[WorkSegment]) -> list[int]:
+    """Return the indices of the checkpoints at which the device sends."""
+    return [index for index, segment in enumerate(segments) if segment.begins_with_send]
+
+
+def _find_turn(segments: Sequence[WorkSegment], index: int) -> range:
+    """Return the adjacent segments around `index` that all have the same messages in hand."""
+    in_hand = segments[index].in_hand
+    start = index
+    while start > FIRST_RECEIPT and segments[start - 1].in_hand == in_hand:
+        start -= 1
+    stop = index + 1
+    while stop < len(segments) and segments[stop].in_hand == in_hand:
+        stop += 1
+    return range(start, stop)

@@ -1,272 +1,363 @@
-"""Narrates the steps of a batch again, so that each message is shown with its own effect."""
+"""Rewrites the steps of a finished batch, so that each message is shown with its own effect.
+
+The steps were first described as they happened: all receipts without any change, and then one
+with the effects of all messages. `batch_planning` says what each step should show instead.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import pairwise
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from emulators.MessageStub import MessageStub
 from emulators.visualization.description import DeviceView, EventRow, Mark, Step
-from emulators.visualization.narration import attribution
-from emulators.visualization.narration.attribution import Shown, Stretch
-from emulators.visualization.narration.device_inspection import UNSEEN, Look
-from emulators.visualization.narration.headline import OUTCOMES, Draft, outcome_of
-from emulators.visualization.narration.receive_batch import Batch, Moment
-from emulators.visualization.narration.scene import Scene, has_changed
-from emulators.visualization.narration.state import MESSAGE, Node, with_locals_of
-from emulators.visualization.narration.state_changes import changed_attributes, changed_variables
+from emulators.visualization.narration.attribution import FIRST_RECEIPT, StepPlan
+from emulators.visualization.narration.batch_planning import plan_batch, select_events_between
+from emulators.visualization.narration.device_inspection import EMPTY_SNAPSHOT, DeviceSnapshot
+from emulators.visualization.narration.device_views import has_visible_change
+from emulators.visualization.narration.event_sentences import describe_outcome
+from emulators.visualization.narration.headline import OUTCOME_KINDS
+from emulators.visualization.narration.headline_draft import HeadlineDraft
+from emulators.visualization.narration.receive_batch import BatchCheckpoint, ReceiveBatch
+from emulators.visualization.narration.scene import Scene
+from emulators.visualization.narration.state import replace_locals
+from emulators.visualization.narration.stored_messages import find_dequeued_messages
 from emulators.visualization.sentences import collect_device_names
 
-Told = tuple[Step, Draft]
-"""A step, and what its sentences are made from."""
-_DEEDS = ("log", "cut", "invoke", "respond", "ask", "leave")
-"""Events that are told with the message in whose handling they happen."""
-_STOPS = ("enter", "fail", "todo")
-_WISHES = frozenset({"waiting", "inside"})
+_ACTION_KINDS = frozenset({"log", "cut", "invoke", "respond", "ask", "leave"})
+"""Events that move to the step of the message in whose handling they happen."""
+_STOP_KINDS = frozenset({"enter", "fail", "todo"})
+"""Events that stay at the step in which they happen."""
+_FINAL_KINDS = _ACTION_KINDS | _STOP_KINDS | {"end"}
+"""Events that are worth a mention if they follow the work on all messages."""
+_CRITICAL_SECTION_FLAGS = frozenset({"waiting", "inside"})
 
 
-class Retelling:
-    """Tells anew the steps of a batch that has ended, which were `told` as they happened.
+class DraftedStep(NamedTuple):
+    """A step together with the draft from which its headline is composed."""
 
-    `row_of` returns a row for a message that was received earlier. `templates` are the sentences
-    of the lecture.
+    step: Step
+    draft: HeadlineDraft
+
+
+class BatchNarrator:
+    """Rewrites the steps of one finished batch, given in `original_steps` as first described.
+
+    `build_message_row` returns a row for a message that was received before the batch.
+    `templates` are the lecture's `Picture.sentences`.
     """
 
     def __init__(
         self,
-        batch: Batch,
-        told: Sequence[Told],
+        batch: ReceiveBatch,
+        original_steps: Sequence[DraftedStep],
         scene: Scene,
-        row_of: Callable[[MessageStub], EventRow],
+        build_message_row: Callable[[MessageStub], EventRow],
         templates: Mapping[str, str] | None,
     ) -> None:
-        self._batch, self._told, self._scene, self._row_of = batch, told, scene, row_of
-        self._templates, self._moments, self._actor = templates, batch.moments, told[0][0].actor
-        self._last_receipt = len(batch.receipts) - batch.first - 1
-        begin = batch.receipts[batch.first].row.row
-        events = (event for _, draft in told for event in draft.events if event.row > begin)
-        self._deeds = [one for one in events if one.kind in _DEEDS and one.device == self._actor]
+        self._batch = batch
+        self._checkpoints = batch.checkpoints
+        self._original_steps = original_steps
+        self._scene = scene
+        self._build_message_row = build_message_row
+        self._templates = templates
+        self._actor = original_steps[0].step.actor
+        self._receipt_step_count = len(batch.receipts) - batch.first_index
+        self._actions = self._collect_actions()
 
-    def steps(self, is_violated: bool) -> list[Told]:
-        """Return the steps. A property `is_violated` between the last receipt and the next step."""
-        if self._moments:
-            told = [*self._attributed(self._plan(is_violated))]
-        else:
-            (step, draft), *sends = self._told
-            resumed = self._earlier(self._batch.resumed())
-            told = [(step, draft._replace(resumed=resumed)), *sends]
-        views = [step.devices[self._actor] for step, _ in told]
-        events = [_message_of(*pair) for pair in told]
-        held = _held_until_sent(self._batch.former[self._actor], views, events)
-        return told if held == views and not self._moments else [*self._with_views(told, held)]
+    def _collect_actions(self) -> list[EventRow]:
+        """Return the device's events after its first receipt that can move to another step."""
+        first_receipt = self._batch.receipts[self._batch.first_index].row
+        actions = []
+        for _, draft in self._original_steps:
+            for event in draft.events:
+                is_own_action = event.kind in _ACTION_KINDS and event.device == self._actor
+                if is_own_action and event.row > first_receipt.row:
+                    actions.append(event)
+        return actions
 
-    def _earlier(self, places: Sequence[int]) -> list[EventRow]:
-        return [self._row_of(self._batch.earlier[place].message) for place in places]
+    def rewrite_steps(self, has_violation: bool) -> list[DraftedStep]:
+        """Return the new steps of the batch.
 
-    # -- which step shows which moment
-
-    def _plan(self, is_violated: bool) -> list[Shown]:
-        batch, moments = self._batch, self._moments
-        stretches = self._stretches()
-        owners = attribution.owners_of(stretches, moments[-1].kept, batch.dropped)
-        stop = next((at for at, one in enumerate(moments) if one.is_send), len(stretches))
-        count = joined = len(batch.receipts)
-        kinds = {event.kind for event in self._told[self._last_receipt][1].events}
-        if kinds.intersection(_STOPS):  # which the diagram has after the last receipt
-            hands = [stretch.in_hand for stretch in stretches[:stop] if stretch.in_hand]
-            joined = min(hands[-1]) if hands else 0
-        if is_violated:
-            joined = min([joined, *(min(own) for own in owners[:stop] if own)])
-        *plan, last = attribution.receipts_shown(stretches, owners, batch.first, joined)
-        later = self._deeds_between(last.heard, stop)
-        if is_violated or kinds.intersection(_STOPS) or any(one.kind in OUTCOMES for one in later):
-            is_own = all(one.in_hand or not one.changes for one in stretches[last.moment : stop])
-            is_own = is_own and (bool(stretches[stop - 1].in_hand) or not kinds & {*_STOPS})
-            messages = last.messages if is_own else range(count)
-            last = Shown(max(last.moment, stop), max(last.heard, stop), messages)
-        return [*plan, last, *attribution.sends_shown(stretches, last)]
-
-    def _stretches(self) -> list[Stretch]:
-        """Return what happens between the moments.
-
-        Local variables count only if no attribute changes and the messages do not come in turn.
+        `has_violation` says whether a property is violated at the step of the last receipt.
         """
-        pairs = [*pairwise(self._moments)]
-        found = [self._stretch(*pair) for pair in pairs]
-        turns = [min(one.in_hand) for one in found if one.in_hand]
-        if any(one.changes for one in found[1:]) or (turns and turns == sorted(turns)):
-            return found
-        trees = ([moment.sight.look.tree for moment in pair] for pair in pairs)
-        return [
-            one._replace(
-                changes=not all(map(_is_about_messages, changed_variables(*pair))), queues=False
-            )
-            for one, pair in zip(found, trees, strict=True)
+        if self._checkpoints:
+            steps = self._apply_plans(self._plan(has_violation))
+        else:
+            steps = self._rewrite_single_receipt()
+
+        views = [step.devices[self._actor] for step, _ in steps]
+        events = [_find_step_event(step, draft) for step, draft in steps]
+        view_before = self._batch.views_before[self._actor]
+        final_views = _keep_items_until_sent(view_before, views, events)
+        if not self._checkpoints and final_views == views:
+            return steps
+        return self._replace_actor_views(steps, final_views)
+
+    def _rewrite_single_receipt(self) -> list[DraftedStep]:
+        """Return the steps of a batch of one message, adding what the device has dequeued."""
+        receipt, *sends = self._original_steps
+        indices = find_dequeued_messages(self._batch.queued_messages)
+        draft = receipt.draft._replace(dequeued_messages=self._build_queued_rows(indices))
+        return [DraftedStep(receipt.step, draft), *sends]
+
+    def _build_queued_rows(self, indices: Iterable[int]) -> list[EventRow]:
+        """Return rows for some of the messages that were queued when the batch began."""
+        queued_messages = self._batch.queued_messages
+        return [self._build_message_row(queued_messages[index].message) for index in indices]
+
+    def _plan(self, has_violation: bool) -> list[StepPlan]:
+        """Return which part of the device's work each step of the batch shows."""
+        last_receipt = self._original_steps[self._receipt_step_count - 1]
+        has_stop_event = any(event.kind in _STOP_KINDS for event in last_receipt.draft.events)
+        return plan_batch(
+            self._batch, self._actions, has_stop_event=has_stop_event, has_violation=has_violation
+        )
+
+    def _apply_plans(self, plans: Sequence[StepPlan]) -> list[DraftedStep]:
+        """Return the steps of the batch, each with the state and the events of its plan."""
+        steps = []
+        previous_plan = StepPlan(state_checkpoint=0, event_checkpoint=0)
+        previous_snapshot = self._checkpoints[FIRST_RECEIPT].scene.device
+        baseline = EMPTY_SNAPSHOT  # the snapshot against which changes are highlighted
+        for index, (step, original_draft) in enumerate(self._original_steps):
+            is_receipt = index < self._receipt_step_count
+            plan = plans[index]
+            draft = original_draft
+            if index == len(plans) - 1:
+                plan, draft = self._include_remaining_work(step, draft, plan)
+            if index == 0:
+                earlier_work = self._draft_changes(step, draft, start=0, end=FIRST_RECEIPT)
+                draft = draft._replace(earlier_work=earlier_work)
+            draft = self._assign_events(draft, previous_plan, plan)
+            draft = self._assign_messages(draft, plan, is_receipt)
+
+            snapshot = self._compose_snapshot(step, plan, is_receipt)
+            if not step.broadcast:  # During a broadcast, its earlier changes stay highlighted.
+                baseline = previous_snapshot
+            if draft.cause is not None:
+                # The local variables of a send may be older than those of the step before.
+                baseline = baseline._replace(state=replace_locals(baseline.state, snapshot.state))
+
+            new_step = self._rebuild_step(step, plan, snapshot, baseline, draft.batch)
+            steps.append(DraftedStep(new_step, draft))
+            previous_plan = plan
+            previous_snapshot = snapshot
+        return steps
+
+    def _assign_events(
+        self, draft: HeadlineDraft, previous_plan: StepPlan, plan: StepPlan
+    ) -> HeadlineDraft:
+        """Return a draft with the actions and the dequeued messages since the previous step."""
+        checkpoints = self._checkpoints
+        events = [event for event in draft.events if event not in self._actions]
+        events += select_events_between(
+            self._actions,
+            checkpoints[previous_plan.event_checkpoint],
+            checkpoints[plan.event_checkpoint],
+        )
+        if draft.later_work is not None:
+            events = [event for event in events if event not in draft.later_work.events]
+
+        dequeued_before = set(checkpoints[previous_plan.state_checkpoint].dequeued)
+        dequeued_now = set(checkpoints[plan.state_checkpoint].dequeued)
+        dequeued_messages = self._build_queued_rows(sorted(dequeued_now - dequeued_before))
+        return draft._replace(events=events, dequeued_messages=dequeued_messages)
+
+    def _assign_messages(
+        self, draft: HeadlineDraft, plan: StepPlan, is_receipt: bool
+    ) -> HeadlineDraft:
+        """Return a draft that names the group of a receipt, or the message that a send answers."""
+        receipts = self._batch.receipts
+        messages = [receipts[index].row for index in plan.messages]
+        if is_receipt and len(messages) > 1:
+            return draft._replace(batch=messages)
+        if not is_receipt and len(messages) == 1 and len(receipts) > 1:
+            return draft._replace(cause=messages[0])
+        return draft
+
+    def _include_remaining_work(
+        self, step: Step, draft: HeadlineDraft, plan: StepPlan
+    ) -> tuple[StepPlan, HeadlineDraft]:
+        """Change the plan and the draft of the last step so that it shows the device's final state.
+
+        Whatever follows the step's own work goes into an aside. But if it deserves the headline,
+        the step is no longer about any single message.
+        """
+        end = len(self._checkpoints) - 1
+        if plan.event_checkpoint == end:
+            return plan, draft
+
+        first_row = max(step.event, self._checkpoints[plan.event_checkpoint].scene.row_count)
+        later_events = [
+            event
+            for event in draft.events
+            if event.device == self._actor and event.row >= first_row and event.kind in _FINAL_KINDS
         ]
+        later_work = self._draft_changes(step, draft, plan.state_checkpoint, end)
+        later_work = later_work._replace(events=later_events)
 
-    def _stretch(self, moment: Moment, following: Moment) -> Stretch:
-        before, after = moment.sight.look, following.sight.look
-        has_deeds = any(moment.sight.rows <= one.row < following.sight.rows for one in self._deeds)
-        is_seen = has_deeds or (before.marks, before.own) != (after.marks, after.own)
-        changed = changed_attributes(before.tree, after.tree)
-        changes = is_seen or bool(changed)
-        # To read a message in passing is not to handle it: what the device makes of it comes later.
-        has_effect = changes or moment.is_send or following.is_send
-        return Stretch(
-            moment.in_hand if has_effect or not moment.is_glance else attribution.NONE,
-            moment.received,
-            changes=changes,
-            queues=not is_seen and all(any(map(_has_message, pair)) for pair in changed),
-            keeps=following.kept - moment.kept,
-            follows_send=moment.is_send,
+        has_major_event = any(
+            event.kind in OUTCOME_KINDS or event.kind in _STOP_KINDS for event in later_events
+        )
+        if describe_outcome(later_work) or has_major_event:
+            messages = () if self._batch.send_count else range(len(self._batch.receipts))
+            return StepPlan(end, end, messages), draft
+        extended_plan = plan._replace(state_checkpoint=end, event_checkpoint=end)
+        return extended_plan, draft._replace(later_work=later_work)
+
+    def _draft_changes(
+        self, step: Step, draft: HeadlineDraft, start: int, end: int
+    ) -> HeadlineDraft:
+        """Return a draft of what the device changes between the checkpoints `start` and `end`."""
+        before = self._checkpoints[start].scene.device
+        after = self._checkpoints[end].scene.device
+        flags = step.devices[self._actor].flags
+        view = self._scene.build_view(self._actor, after, before, flags)
+        return HeadlineDraft(
+            events=(), names=draft.names, actor=view, mark_templates=self._templates
         )
 
-    def _deeds_between(self, moment: int, following: int) -> list[EventRow]:
-        rows = range(self._moments[moment].sight.rows, self._moments[following].sight.rows)
-        return [event for event in self._deeds if event.row in rows]
-
-    # -- the steps
-
-    def _attributed(self, plan: Sequence[Shown]) -> Iterator[Told]:
-        before, last, marked = Shown(0, 0), self._moments[1].sight.look, UNSEEN
-        for place, (step, told) in enumerate(self._told):
-            shown, draft, is_receipt = plan[place], told, place <= self._last_receipt
-            if place == len(plan) - 1:
-                shown, draft = self._with_the_rest(step, draft, shown)
-            draft = self._with_events(draft, before, shown)
-            if place == 0:
-                draft = draft._replace(beforehand=self._changes(step, draft, 0, 1))
-            own = [self._batch.receipts[at].row for at in shown.messages]
-            if is_receipt and len(own) > 1:
-                draft = draft._replace(batch=own)
-            elif not is_receipt and len(own) == 1 < len(self._batch.receipts):
-                draft = draft._replace(cause=own[0])
-            marked = marked if step.broadcast else last  # a broadcast keeps its changes marked
-            last = self._look(step, shown, is_receipt)
-            if draft.cause is not None:  # its variables are not newer than those of the step before
-                marked = marked._replace(tree=with_locals_of(marked.tree, last.tree))
-            yield self._at(step, shown, last, marked, draft.batch), draft
-            before = shown
-
-    def _with_events(self, draft: Draft, before: Shown, shown: Shown) -> Draft:
-        """Return a draft with what the device has done between two steps."""
-        later = draft.afterwards.events if draft.afterwards else ()
-        events = [event for event in draft.events if event not in self._deeds]
-        events += self._deeds_between(before.heard, shown.heard)
-        taken = {*self._moments[shown.moment].resumed} - {*self._moments[before.moment].resumed}
-        return draft._replace(
-            events=[event for event in events if event not in later],
-            resumed=self._earlier(sorted(taken)),
-        )
-
-    def _with_the_rest(self, step: Step, draft: Draft, shown: Shown) -> tuple[Shown, Draft]:
-        """Let the last step show the device as it has stopped, and say what is not its own work."""
-        end = len(self._moments) - 1
-        if shown.heard == end:
-            return shown, draft
-        start = max(step.event, self._moments[shown.heard].sight.rows)
-        own = (event for event in draft.events if event.device == self._actor)
-        events = [one for one in own if one.row >= start and one.kind in (*_DEEDS, *_STOPS, "end")]
-        rest = self._changes(step, draft, shown.moment, end)._replace(events=events)
-        if outcome_of(rest) or any(event.kind in (*OUTCOMES, *_STOPS) for event in events):
-            return Shown(
-                end, end, () if self._batch.sends else range(len(self._batch.receipts))
-            ), draft
-        return shown._replace(moment=end, heard=end), draft._replace(afterwards=rest)
-
-    def _changes(self, step: Step, draft: Draft, moment: int, following: int) -> Draft:
-        """Return a draft of what the device changes between two moments."""
-        before, after = (self._moments[at].sight.look for at in (moment, following))
-        view = self._scene.view(self._actor, after, before, step.devices[self._actor].flags)
-        return Draft((), draft.names, view, self._templates)
-
-    def _at(
-        self, step: Step, shown: Shown, look: Look, before: Look, batch: Sequence[EventRow]
+    def _rebuild_step(
+        self,
+        step: Step,
+        plan: StepPlan,
+        snapshot: DeviceSnapshot,
+        baseline: DeviceSnapshot,
+        group: Sequence[EventRow],
     ) -> Step:
-        """Return a step with the picture of a moment, in which the device has a `look`."""
-        sight, heard = (self._moments[at].sight for at in (shown.moment, shown.heard))
-        flags = {*step.devices[self._actor].flags} - _WISHES | heard.flags & _WISHES
+        """Return a step that shows the device as in `snapshot`, with its changes since `baseline`.
+
+        `group` has the receipts that are shown as one, if there are several.
+        """
+        # These flags follow the device's events, which may have moved to another step.
+        planned_flags = self._checkpoints[plan.event_checkpoint].scene.flags
+        flags = set(step.devices[self._actor].flags) - _CRITICAL_SECTION_FLAGS
+        flags |= planned_flags & _CRITICAL_SECTION_FLAGS
+        view = self._scene.build_view(self._actor, snapshot, baseline, flags)
+
+        surroundings = self._checkpoints[plan.state_checkpoint].scene.surroundings
         return replace(
-            _with_view(step, self._scene.view(self._actor, look, before, flags)),
-            network=replace(sight.network, splits=step.network.splits),
-            blocks=sight.blocks,
-            score=sight.score,
-            batch=tuple(event.row for event in batch if event.row <= step.event),
-            is_inner=step.is_inner or shown.is_inner,
+            step,
+            devices=_replace_view(step.devices, view),
+            network=replace(surroundings.network, splits=step.network.splits),
+            blocks=surroundings.blocks,
+            score=surroundings.score,
+            batch=tuple(receipt.row for receipt in group if receipt.row <= step.event),
+            is_inner=step.is_inner or plan.is_inner,
         )
 
-    def _look(self, step: Step, shown: Shown, is_receipt: bool) -> Look:
-        look = self._moments[shown.moment].sight.look
-        own = self._with_own_variables(step, shown, is_receipt)
-        tree = look.tree if own is None else with_locals_of(look.tree, own.sight.look.tree)
-        return look._replace(place=step.devices[self._actor].place, tree=tree)
+    def _compose_snapshot(self, step: Step, plan: StepPlan, is_receipt: bool) -> DeviceSnapshot:
+        """Return the device at the planned checkpoint, with the step's own line and variables."""
+        snapshot = self._checkpoints[plan.state_checkpoint].scene.device
+        if is_receipt:
+            own_checkpoint = self._find_end_of_handling(plan)
+        else:
+            own_checkpoint = self._find_send_checkpoint(step)
 
-    def _with_own_variables(self, step: Step, shown: Shown, is_receipt: bool) -> Moment | None:
-        """Return the moment whose local variables a step shows: of its send, or of its message."""
-        if not is_receipt:
-            return next(
-                one for one in self._moments if one.is_send and one.sight.rows == step.event
-            )
-        if shown.moment == len(self._moments) - 1:
+        state = snapshot.state
+        if own_checkpoint is not None:
+            state = replace_locals(state, own_checkpoint.scene.device.state)
+        return snapshot._replace(place=step.devices[self._actor].place, state=state)
+
+    def _find_send_checkpoint(self, step: Step) -> BatchCheckpoint | None:
+        """Return the checkpoint that was taken when the message of a step was sent."""
+        for checkpoint in self._checkpoints:
+            if checkpoint.is_send and checkpoint.scene.row_count == step.event:
+                return checkpoint
+        return None
+
+    def _find_end_of_handling(self, plan: StepPlan) -> BatchCheckpoint | None:
+        """Return the checkpoint at which the device first answers a plan's messages, or is done.
+
+        The result is None if the plan shows the final state, whose variables stay as they are.
+        """
+        if plan.state_checkpoint == len(self._checkpoints) - 1:
             return None
-        own = frozenset(shown.messages)
-        ends = [end for one, end in pairwise(self._moments) if one.in_hand == own]
-        return next((end for end in ends if end.is_send), ends[-1] if ends else None)
+        messages = frozenset(plan.messages)
+        last_end = None
+        for start, end in pairwise(self._checkpoints):
+            if start.in_hand == messages:
+                if end.is_send:
+                    return end
+                last_end = end
+        return last_end
 
-    def _with_views(self, told: Sequence[Told], views: Sequence[DeviceView]) -> Iterator[Told]:
-        former, indices = self._batch.former, range(len(self._batch.former))
-        for (step, draft), view in zip(told, views, strict=True):
-            devices = _with_view(step, view).devices
-            changes_mark = has_changed(former, devices, indices)
-            templates = self._templates if changes_mark else None
-            yield (
-                replace(step, devices=devices, changes_mark=changes_mark),
-                draft._replace(
-                    actor=view, templates=templates, names=collect_device_names(devices)
-                ),
+    def _replace_actor_views(
+        self, steps: Sequence[DraftedStep], views: Sequence[DeviceView]
+    ) -> list[DraftedStep]:
+        """Give each step its new view of the device, and work out again whether a mark changes."""
+        previous_devices = self._batch.views_before
+        # Only at the first step can any other device have changed as well.
+        indices_to_compare: Sequence[int] = range(len(previous_devices))
+        new_steps = []
+        for (step, draft), view in zip(steps, views, strict=True):
+            devices = _replace_view(step.devices, view)
+            changes_mark = has_visible_change(previous_devices, devices, indices_to_compare)
+            new_step = replace(step, devices=devices, changes_mark=changes_mark)
+            new_draft = draft._replace(
+                actor=view,
+                mark_templates=self._templates if changes_mark else None,
+                names=collect_device_names(devices),
             )
-            former, indices = devices, range(view.index, view.index + 1)
+            new_steps.append(DraftedStep(new_step, new_draft))
+            previous_devices = devices
+            indices_to_compare = [view.index]
+        return new_steps
 
 
-def _message_of(step: Step, draft: Draft) -> EventRow:
+def _find_step_event(step: Step, draft: HeadlineDraft) -> EventRow:
+    """Return the send or the receipt that a step is about."""
     return next(event for event in draft.events if event.row == step.event)
 
 
-def _with_view(step: Step, view: DeviceView) -> Step:
-    views = step.devices
-    return replace(step, devices=(*views[: view.index], view, *views[view.index + 1 :]))
+def _replace_view(views: Sequence[DeviceView], new_view: DeviceView) -> tuple[DeviceView, ...]:
+    """Return the views of all devices, with `new_view` in place of that device's old one."""
+    new_views = list(views)
+    new_views[new_view.index] = new_view
+    return tuple(new_views)
 
 
-def _is_about_messages(change: tuple[Node, Node]) -> bool:
-    return any(node.form == MESSAGE or _has_message(node) for node in change)
-
-
-def _has_message(node: Node) -> bool:
-    """Return whether a value has a message among its parts."""
-    return any(part.form == MESSAGE or _has_message(part) for part in node.parts.values())
-
-
-def _held_until_sent(
-    former: DeviceView, views: Sequence[DeviceView], events: Sequence[EventRow]
+def _keep_items_until_sent(
+    view_before: DeviceView, views: Sequence[DeviceView], events: Sequence[EventRow]
 ) -> list[DeviceView]:
-    """Return the views of a device that keeps a thing until the step of the message that has it."""
-    found = [*views]
-    for end, send in enumerate(events):
-        for thing in _things(send.marks) if send.kind == "send" else ():
-            for at in range(end, -1, -1):
-                event = events[at - 1] if at else None
-                has_it = thing in _things((views[at - 1] if at else former).marks)
-                is_carried = event is not None and thing in _things(event.marks)
-                if has_it or (event is not None and is_carried and event.kind == "receive"):
-                    found[at:end] = [
-                        replace(one, marks=(thing, *one.marks)) for one in found[at:end]
-                    ]
-                if has_it or is_carried:
-                    break
-    return found
+    """Return a device's views, changed so that it holds an item until the step that sends it on.
+
+    Otherwise a token would vanish from the picture between its receipt and its send. `views` and
+    `events` have one entry for each step of a batch, and `view_before` precedes them.
+    """
+    new_views = list(views)
+    for send_index, event in enumerate(events):
+        if event.kind != "send":
+            continue
+        for item in _list_held_items(event.marks):
+            gap_start = _find_gap_start(item, view_before, views[:send_index], events[:send_index])
+            for index in range(gap_start, send_index):
+                view = new_views[index]
+                new_views[index] = replace(view, marks=(item, *view.marks))
+    return new_views
 
 
-def _things(marks: Sequence[Mark]) -> list[Mark]:
+def _find_gap_start(
+    item: Mark, view_before: DeviceView, views: Sequence[DeviceView], events: Sequence[EventRow]
+) -> int:
+    """Return the index of the first step after which a device last held or received an item.
+
+    `views` and `events` are those of the steps before the one that sends the item. If the device
+    never had the item or has already sent it away, the result is the number of these steps.
+    """
+    step_count = len(views)
+    for index in reversed(range(step_count)):
+        if item in _list_held_items(views[index].marks):
+            return index + 1
+        if item in _list_held_items(events[index].marks):
+            return index + 1 if events[index].kind == "receive" else step_count
+    return 0 if item in _list_held_items(view_before.marks) else step_count
+
+
+def _list_held_items(marks: Sequence[Mark]) -> list[Mark]:
+    """Return the marks of things such as tokens, without highlights so that they compare equal."""
     return [replace(mark, changed=False) for mark in marks if mark.kind == "holds"]

@@ -1,8 +1,7 @@
-"""Tracks the current batch of received messages, and has it narrated again when it ends."""
+"""Tracks the current batch of received messages, and has its steps rewritten when it ends."""
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from types import FrameType
@@ -14,129 +13,165 @@ from emulators.Medium import Medium
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import EventRow, Step
-from emulators.visualization.narration.batch_narration import Retelling, Told
-from emulators.visualization.narration.device_inspection import Look
-from emulators.visualization.narration.guarded_calls import call_of, of_program, stack
-from emulators.visualization.narration.receive_batch import Batch, Receipt, Sight
-from emulators.visualization.narration.rows import EventRows
+from emulators.visualization.narration.batch_narration import BatchNarrator, DraftedStep
+from emulators.visualization.narration.device_inspection import DeviceSnapshot
+from emulators.visualization.narration.receive_batch import (
+    BatchReceipt,
+    ReceiveBatch,
+    SceneSnapshot,
+)
+from emulators.visualization.narration.rows import EventRowBuilder
 from emulators.visualization.narration.scene import Scene
-from emulators.visualization.narration.state_changes import changed_attributes
+from emulators.visualization.narration.stack_frames import find_running_call, get_program_frames
+from emulators.visualization.narration.state_changes import find_changed_attributes
 from emulators.visualization.narration.step_tracer import StepTracer
 
 
-class Batches:
-    """Follows the batches of a run; `present` is the one whose device has not stopped yet."""
+class BatchTracker:
+    """Begins, extends and finishes the batches of a run. At most one is open at a time."""
 
     def __init__(
         self,
         run: Simulation,
         scene: Scene,
-        rows: EventRows,
+        row_builder: EventRowBuilder,
         layout: LectureLayout,
         tracer: StepTracer,
     ) -> None:
-        self.present: Batch | None = None
+        self.current: ReceiveBatch | None = None
+        """The batch whose device has not stopped yet."""
         self._run = run
         self._scene = scene
-        self._rows = rows
+        self._row_builder = row_builder
         self._layout = layout
         self._tracer = tracer
-        self._received_at = 0
-        """The number of executions at the last receipt."""
-        self._unfinished: dict[int, list[Receipt]] = {}
-        """The receipts of a `receive_all` that has not returned, because its device is paused."""
-        tracer.on_message_change = self._on_turn
-        tracer.on_exhausted = self._on_exhausted
+        self._executions_before_receipt = 0
+        """The number of traced executions at the last receipt."""
+        self._unfinished_receipts: dict[int, list[BatchReceipt]] = {}
+        """By device, the receipts of a `receive_all` that may not have returned yet."""
+        tracer.on_message_change = self._on_message_switch
+        tracer.on_exhausted = self._on_tracer_exhausted
 
-    def goes_on(self, event: RawEvent) -> bool:
-        """Return whether the step of an event belongs to the present batch."""
+    def is_continued_by(self, event: RawEvent) -> bool:
+        """Return whether a send or a receipt belongs to the current batch."""
         kind, _, device, _ = event
-        batch = self.present
+        batch = self.current
         if batch is None or batch.is_full or device != batch.receipts[0].row.device:
             return False
         if kind != "receive":
             return True
-        frames = of_program(stack(sys._getframe()))
-        return batch.may_go_on(frames, self._has_had_effect(batch, device))
+        has_handled_last = self._has_handled_last_message(batch, device)
+        return batch.accepts_receipt(get_program_frames(), has_handled_last)
 
-    def _has_had_effect(self, batch: Batch, device: int) -> bool:
+    def _has_handled_last_message(self, batch: ReceiveBatch, device: int) -> bool:
         """Return whether the device has used its last message, or has changed since it came."""
-        if self._tracer.functions:
-            since = self._tracer.executions[self._received_at :]
-            has_written = any(
-                write.is_attribute or write.has_changed
-                for execution in since
-                for write in execution.writes
-            )
-            return has_written or batch.receipts[-1].cause.is_used
-        # Only an exercise file can be traced, and not, for example, the cell of a notebook.
-        before, now = batch.start.look, self._scene.seen(device)
-        return before.marks != now.marks or bool(changed_attributes(before.tree, now.tree))
+        if not self._tracer.functions:
+            # Only an exercise file can be traced, and not, for example, the cell of a notebook.
+            before = batch.start.device
+            now = self._scene.get_last_snapshot(device)
+            if before.marks != now.marks:
+                return True
+            return bool(find_changed_attributes(before.state, now.state))
 
-    def receives(self, row: EventRow, cause: Cause, frames: list[FrameType]) -> None:
-        """Note that the program's `frames` are about to get a message."""
-        receipt = Receipt(row, cause, frames, call_of(Medium.receive_all, stack(sys._getframe())))
-        if self.present is None:
-            self.present = self._new_batch(receipt)
-        self.present.receives(receipt)
-        self._received_at = len(self._tracer.executions)
+        for execution in self._tracer.executions[self._executions_before_receipt :]:
+            if any(write.is_attribute or write.has_changed for write in execution.writes):
+                return True
+        return batch.receipts[-1].cause.is_used
 
-    def _new_batch(self, receipt: Receipt) -> Batch:
-        scene, device = self._scene, receipt.row.device
+    def add_receipt(self, row: EventRow, cause: Cause, frames: list[FrameType]) -> None:
+        """Record that the program's `frames` are about to get a message. This may begin a batch."""
+        receipt = BatchReceipt(row, cause, frames, find_running_call(Medium.receive_all))
+        if self.current is None:
+            self.current = self._create_batch(receipt)
+        self.current.add_receipt(receipt)
+        self._executions_before_receipt = len(self._tracer.executions)
+
+    def _create_batch(self, first_receipt: BatchReceipt) -> ReceiveBatch:
+        """Return a new batch, which includes what the same `receive_all` has taken before."""
+        device = first_receipt.row.device
         assert device is not None
-        previous = [
-            earlier
-            for earlier in self._unfinished.pop(device, ())
-            if earlier.receive_all is receipt.receive_all
+        earlier_receipts = [
+            receipt
+            for receipt in self._unfinished_receipts.pop(device, ())
+            if receipt.receive_all_frame is first_receipt.receive_all_frame
         ]
-        start = self._as_shown(device, scene.flags[device], receipt.row.row)
-        see = partial(self._present_sight, device)
-        return Batch(self._run.ports[device].device, start, scene.devices, see, previous)
+        start = self._get_last_scene(device, self._scene.flags[device], first_receipt.row.row)
+        return ReceiveBatch(
+            device=self._run.ports[device].device,
+            start=start,
+            views_before=self._scene.devices,
+            take_snapshot=partial(self._inspect_running_device, device),
+            earlier_receipts=earlier_receipts,
+        )
 
-    def sends(
-        self, row: EventRow, execution: Execution | None, frames: list[FrameType], look: Look
+    def add_send(
+        self,
+        row: EventRow,
+        execution: Execution | None,
+        frames: list[FrameType],
+        snapshot: DeviceSnapshot,
     ) -> None:
-        """Note a send of the device, at which it was seen with a `look`."""
-        if self.present is not None and row.device is not None:
-            self.present.sent(frames, execution, partial(self._sight, row.device, look, row.row))
+        """Add a send to the current batch, if there is one. `snapshot` is the sending device."""
+        if self.current is not None and row.device is not None:
+            take_snapshot = partial(self._complete_snapshot, row.device, snapshot, row.row)
+            self.current.add_send(frames, execution, take_snapshot)
 
-    def end(self, steps: Mapping[int, Step], is_violated: Callable[[int], bool]) -> list[Told]:
-        """End the present batch, and return those of its `steps` that are told anew."""
-        batch, self.present = self.present, None
-        if batch is None or len(batch.drafts) < batch.length:  # nobody wants them any more
+    def finish(
+        self, steps: Mapping[int, Step], has_violation_at: Callable[[int], bool]
+    ) -> list[DraftedStep]:
+        """End the current batch, and return new versions of those `steps` that belong to it."""
+        batch = self.current
+        self.current = None
+        if batch is None:
             return []
-        told = [(steps[number], draft) for number, draft in batch.drafts.items()]
-        last, _ = told[-1]
-        if batch.receipts[-1].receive_all is not None:
-            self._unfinished[last.actor] = batch.receipts
-        if batch.moments:
-            batch.end(self._as_shown(last.actor, last.devices[last.actor].flags, last.rows))
+        if len(batch.drafts) < batch.step_count:  # A jump has left some of its steps undescribed.
+            return []
+
+        originals = [DraftedStep(steps[number], draft) for number, draft in batch.drafts.items()]
+        last_step = originals[-1].step
+        last_receipt = batch.receipts[-1]
+        device = last_step.actor
+        if last_receipt.receive_all_frame is not None:
+            self._unfinished_receipts[device] = batch.receipts
+        if batch.checkpoints:
+            flags = last_step.devices[device].flags
+            batch.finish(self._get_last_scene(device, flags, last_step.rows))
+
         templates = self._layout.picture.sentences
+        narrator = BatchNarrator(
+            batch, originals, self._scene, self._row_builder.build_stored_message_row, templates
+        )
         with beside_run(self._run.scheduler):
-            retelling = Retelling(batch, told, self._scene, self._rows.of_kept, templates)
-            return retelling.steps(is_violated(batch.receipts[-1].row.step))
+            return narrator.rewrite_steps(has_violation_at(last_receipt.row.step))
 
-    def _on_turn(self, cause: Cause | None, execution: Execution | None) -> None:
-        if self.present is not None:
+    def _on_message_switch(self, cause: Cause | None, execution: Execution | None) -> None:
+        """Tell the current batch that the tracer has seen its device turn to another message."""
+        if self.current is not None:
             with self._tracer.paused():
-                self.present.on_turn(cause, execution, len(self._tracer.executions))
+                self.current.switch_message(cause, execution, len(self._tracer.executions))
 
-    def _on_exhausted(self) -> None:
-        if self.present is not None:
-            self.present.lose_track()
+    def _on_tracer_exhausted(self) -> None:
+        if self.current is not None:
+            self.current.lose_track()
 
-    def _as_shown(self, device: int, flags: Iterable[str], rows: int) -> Sight:
-        scene = self._scene
-        look = scene.seen(device)
-        return Sight(look, frozenset(flags), rows, scene.network, scene.blocks, scene.score)
+    def _get_last_scene(self, device: int, flags: Iterable[str], row_count: int) -> SceneSnapshot:
+        """Return a device and its surroundings as they were last shown."""
+        snapshot = self._scene.get_last_snapshot(device)
+        return SceneSnapshot(snapshot, frozenset(flags), row_count, self._scene.surroundings)
 
-    def _present_sight(self, device: int) -> Sight:
-        """Look at the running device between two of its lines."""
-        frames = of_program(stack(sys._getframe()))
+    def _inspect_running_device(self, device: int) -> SceneSnapshot:
+        """Take a snapshot of the running device between two of its lines."""
+        frames = get_program_frames()
         with beside_run(self._run.scheduler):
-            return self._sight(device, self._scene.look(device, frames), len(self._rows.rows))
+            snapshot = self._scene.take_snapshot(device, frames)
+            return self._complete_snapshot(device, snapshot, len(self._row_builder.rows))
 
-    def _sight(self, device: int, look: Look, rows: int) -> Sight:
+    def _complete_snapshot(
+        self, device: int, snapshot: DeviceSnapshot, row_count: int
+    ) -> SceneSnapshot:
+        """Combine the snapshot of a device with its current flags and surroundings."""
         flags = frozenset(self._scene.flags[device])
-        surroundings = self._scene.surroundings(self._rows.miners, self._rows.sent_blocks)
-        return Sight(look, flags, rows, *surroundings)
+        surroundings = self._scene.read_surroundings(
+            self._row_builder.miners, self._row_builder.sent_blocks
+        )
+        return SceneSnapshot(snapshot, flags, row_count, surroundings)

@@ -3,22 +3,21 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from typing import NamedTuple
 
 from emulators.visualization.description import EventRow
-from emulators.visualization.narration.reason_text import NO_REASON, Reason
+from emulators.visualization.narration.reason_text import NO_REASON, ReasonText
 
 _FIRST_WORD = re.compile(r"\W*\w*")
 
 
-class Sending(NamedTuple):
+class SendSeries(NamedTuple):
     """The sends of a broadcast so far, or the single send that may begin one."""
 
     sends: tuple[EventRow, ...] = ()
-    reason: Reason = NO_REASON
+    last_reason: ReasonText = NO_REASON
     """Why the last message is sent."""
-    shared_reason: Reason = NO_REASON
+    shared_reason: ReasonText = NO_REASON
     """Why all of them are sent. Answers to several messages may each have their own reason."""
 
     @property
@@ -26,32 +25,36 @@ class Sending(NamedTuple):
         """Whether more than one message has been sent."""
         return len(self.sends) > 1
 
-    def followed_by(self, event: EventRow) -> Sending:
-        """Return what is being sent after the event of the next step."""
-        if self.sends and continues_broadcast(self.sends, event):
-            return Sending((*self.sends, event), self.reason, self.shared_reason)
-        return Sending((event,)) if event.kind == "send" else _NOTHING_SENT
+    def advance(self, event: EventRow) -> SendSeries:
+        """Return the series after the next step, whose event continues, restarts or ends it."""
+        if event.kind != "send":
+            return _NO_SENDS
+        if self._is_continued_by(event):
+            return SendSeries((*self.sends, event), self.last_reason, self.shared_reason)
+        return SendSeries((event,))
 
-    def because(self, reason: Reason) -> Sending:
-        """Return the same sends, of which the last is the first answer to a message."""
+    def add_reason(self, reason: ReasonText) -> SendSeries:
+        """Return the same series with a reason for its last send."""
         is_shared = not self.is_broadcast or reason == self.shared_reason
-        return Sending(self.sends, reason, reason if is_shared else NO_REASON)
+        shared_reason = reason if is_shared else NO_REASON
+        return SendSeries(self.sends, reason, shared_reason)
+
+    def _is_continued_by(self, send: EventRow) -> bool:
+        """Return whether a send takes the same kind of message to a further device at once."""
+        if not self.sends:
+            return False
+        last = self.sends[-1]
+        if send.device != last.device or send.time != last.time:
+            return False
+        # One class may stand for several kinds of message. Its text then begins with the kind.
+        if send.type != last.type or _get_first_word(send.text) != _get_first_word(last.text):
+            return False
+        return all(earlier.destination != send.destination for earlier in self.sends)
 
 
-_NOTHING_SENT = Sending()
+_NO_SENDS = SendSeries()
 
 
-def continues_broadcast(sends: Sequence[EventRow], event: EventRow) -> bool:
-    """Return whether an event belongs to the broadcast whose `sends` came just before it."""
-    last = sends[-1]
-    if event.kind != "send" or event.device != last.device or event.time != last.time:
-        return False
-    # One class may stand for several kinds of message, which its label then names first.
-    if event.type != last.type or _first_word(event.text) != _first_word(last.text):
-        return False
-    return all(send.destination != event.destination for send in sends)
-
-
-def _first_word(text: str) -> str:
+def _get_first_word(text: str) -> str:
     match = _FIRST_WORD.match(text)
-    return match[0] if match else ""
+    return match.group() if match else ""

@@ -1,107 +1,102 @@
-"""Inspects the devices of a run: the status of each, what it shows, and what has changed."""
+"""Takes a snapshot of a device: its style, its marks, its state and the line at which it stands.
+
+This calls code of the student and of the lecture, which may fail or hang. A failure is shown in
+the picture and never ends the run.
+"""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from types import FrameType
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from emulators.base.device_names import choose_name
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.course.layout import LectureLayout
 from emulators.events.event_text import shorten
 from emulators.simulation.read_only import only_reading
-from emulators.visualization.description import DeviceView, Mark, Place
-from emulators.visualization.marks import (
-    STYLE_KEYS,
-    flag_changes,
-    format_mark_value,
-    merge_marks,
-    parse_marks,
-)
-from emulators.visualization.narration import state
-from emulators.visualization.narration.guarded_calls import StudentCalls
-from emulators.visualization.narration.state_changes import changed_lines, in_short
-
-FLAGS: dict[str, tuple[tuple[str, bool], ...]] = {
-    "ask": (("waiting", True),),
-    "enter": (("waiting", False), ("inside", True)),
-    "leave": (("inside", False),),
-    "crash": (("crashed", True), ("inside", False), ("waiting", False)),
-    "restart": (("crashed", False), ("failed", False), ("ended", False)),
-    "fail": (("failed", True),),
-    "end": (("waiting", False), ("ended", True)),
-    "pause": (("paused", True),),
-    "resume": (("paused", False),),
-}
-"""By kind of event: the flags of its device that it sets or clears."""
-_CONDITIONS = {
-    "crashed": "crashed",
-    "failed": "failed",
-    "inside": "inside",
-    "waiting": "waits to enter",
-    "paused": "paused",
-    "ended": "finished",
-    "liar": "",
-}
+from emulators.visualization.description import Mark, Place
+from emulators.visualization.marks import STYLE_KEYS, format_mark_value, merge_marks, parse_marks
+from emulators.visualization.narration.guarded_calls import StudentCallGuard
+from emulators.visualization.narration.state import EMPTY_STATE, StateNode, make_unreadable_state
+from emulators.visualization.narration.state_reader import DeviceStateReader, FramesByTask
 
 
-class Look(NamedTuple):
-    """What was seen of a device at one moment. `own` are the `LOOKS` that it has chosen."""
+class DeviceSnapshot(NamedTuple):
+    """What can be seen of a device at one point of a run."""
 
-    own: Mapping[str, str]
+    style: Mapping[str, str]
+    """The name, text, color and shape, as far as the device or its lecture has chosen them."""
     marks: tuple[Mark, ...]
-    tree: state.Node
+    state: StateNode
     place: Place | None
-    related: tuple[int, ...]
+    partners: tuple[int, ...]
+    """The devices that it deals with."""
     legend: str
+    """What the text in `style` means."""
 
 
-UNSEEN = Look({}, (), state.UNSEEN, None, (), "")
-_Appearance = tuple[Mapping[str, str], tuple[Mark, ...]]
+EMPTY_SNAPSHOT = DeviceSnapshot(
+    style={}, marks=(), state=EMPTY_STATE, place=None, partners=(), legend=""
+)
 
 
-class Looks:
-    """Looks at devices. `files` has the path of each file that a place names.
+class _Appearance(NamedTuple):
+    """The result of an ``appearance()`` method, divided into the style and the marks."""
 
-    Lines and local variables are seen only of a file that `is_shown`.
-    """
+    style: Mapping[str, str]
+    marks: tuple[Mark, ...]
 
-    def __init__(self, layout: LectureLayout, student_calls: StudentCalls) -> None:
+
+_NO_APPEARANCE = _Appearance(style={}, marks=())
+
+
+class DeviceInspector:
+    """Takes snapshots of the devices of one run. `layout` has the declarations of its lecture."""
+
+    def __init__(self, layout: LectureLayout, student_calls: StudentCallGuard) -> None:
         self.files: dict[str, str] = {}
+        """The full path for each file name that a `Place` has used."""
         self.main_folder = ""
+        """The folder of the program. A file in any other folder is named with that folder."""
         self.is_shown: Callable[[str], bool] = lambda file: True
-        self._layout, self._student_calls = layout, student_calls
-        self._legends: dict[type, str] = {}
-        self.state_reader = state.States()
+        """Says whether the lines and the local variables of a file may be shown."""
+        self.state_reader = DeviceStateReader()
+        self._layout = layout
+        self._student_calls = student_calls
+        self._legend_by_class: dict[type, str] = {}
 
-    def at(self, device: Any, frames: Sequence[FrameType], stacks: state.Stacks | None) -> Look:
-        """Return what is seen of a device; its state only with the `stacks` of its tasks."""
+    def take_snapshot(
+        self, device: Any, frames: Sequence[FrameType], stacks: FramesByTask | None
+    ) -> DeviceSnapshot:
+        """Return a snapshot of a device that stands at the innermost of the program's `frames`.
+
+        `stacks` has the frames of all its tasks. If that is None, the state is not read.
+        """
         if device is None:
-            return UNSEEN
-        kind = type(device)
-        own, marks = self._appearance(device)
-        if kind not in self._legends:
-            self._legends[kind] = _legend(kind)
-        return Look(
-            own,
-            marks,
-            state.UNSEEN if stacks is None else self._tree(device, stacks),
-            self.place_of(frames),
-            self._layout.partners(device) or (),
-            self._legends[kind] if "text" in own else "",
+            return EMPTY_SNAPSHOT
+        style, marks = self._read_appearance(device)
+        return DeviceSnapshot(
+            style=style,
+            marks=marks,
+            state=EMPTY_STATE if stacks is None else self._read_state(device, stacks),
+            place=self.find_place(frames),
+            partners=self._layout.partners(device) or (),
+            legend=self._get_legend(type(device)) if "text" in style else "",
         )
 
-    def place_of(self, frames: Sequence[FrameType]) -> Place | None:
-        """Return the line at which the innermost frame of a program stands."""
-        places = (self.place(frame.f_code.co_filename, frame.f_lineno) for frame in frames)
-        return next(filter(None, places), None)
+    def find_place(self, frames: Sequence[FrameType]) -> Place | None:
+        """Return the line of the first frame whose file is shown, or None."""
+        for frame in frames:
+            place = self.make_place(frame.f_code.co_filename, frame.f_lineno)
+            if place is not None:
+                return place
+        return None
 
-    def place(self, file: str, line: int) -> Place | None:
-        """Return a line of a file as a place, if the file is shown."""
+    def make_place(self, file: str, line: int) -> Place | None:
+        """Return a line of a file as a `Place`, and add the file to `files`. None if not shown."""
         if not self.is_shown(file):
             return None
         folder, name = os.path.split(file)
@@ -110,104 +105,88 @@ class Looks:
         self.files[name] = file
         return Place(name, line)
 
-    def marks_of_message(self, message: Any) -> tuple[Mark, ...]:
-        """Return the marks of a message: the declared ones and those of its ``appearance()``."""
-        _, declared = self._declared("message_marks", message)
-        return merge_marks(
-            declared, self._own(message)[1] if hasattr(message, "appearance") else ()
-        )
+    def read_message_marks(self, message: Any) -> tuple[Mark, ...]:
+        """Return the marks that the lecture declares for a message, and those of its own."""
+        declared = self._read_declared_appearance("message_marks", message)
+        custom = _NO_APPEARANCE
+        if hasattr(message, "appearance"):
+            custom = self._read_custom_appearance(message)
+        return merge_marks(declared.marks, custom.marks)
 
-    def _appearance(self, device: Any) -> _Appearance:
-        own, marks = self._own(device)
-        declared_looks, declared_marks = self._declared("marks", device)
-        final = format_mark_value(self._layout.picture.final)
-        return {**declared_looks, **own}, tuple(
-            replace(mark, final=final) if mark.kind == "cells" else mark
-            for mark in merge_marks(declared_marks, marks)
+    def _read_appearance(self, device: Any) -> _Appearance:
+        """Return what the lecture declares for a device, overridden by its ``appearance()``."""
+        custom = self._read_custom_appearance(device)
+        declared = self._read_declared_appearance("marks", device)
+        word_for_final = format_mark_value(self._layout.picture.final)  # such as "committed"
+        marks = tuple(
+            replace(mark, final=word_for_final) if mark.kind == "cells" else mark
+            for mark in merge_marks(declared.marks, custom.marks)
         )
+        return _Appearance({**declared.style, **custom.style}, marks)
 
-    def _declared(self, name: str, holder: Any) -> _Appearance:
-        declared = getattr(self._layout.picture, name)
-        if declared is None:
-            return {}, ()
+    def _read_declared_appearance(self, field_name: str, subject: Any) -> _Appearance:
+        """Apply the function in a field of the lecture's `Picture` to a device or a message."""
+        declared_function = getattr(self._layout.picture, field_name)
+        if declared_function is None:
+            return _NO_APPEARANCE
 
         def read() -> _Appearance:
-            return self._layout.call_or_warn(name, lambda: _split(declared(holder) or {})) or (
-                {},
-                (),
+            return _parse_appearance(declared_function(subject) or {})
+
+        try:
+            appearance = self._student_calls.call(
+                type(subject), field_name, lambda: self._layout.call_or_warn(field_name, read)
             )
-
-        try:
-            return self._student_calls.call(type(holder), name, read)
         except Unresponsive:
-            return {}, ()
+            return _NO_APPEARANCE
+        return _NO_APPEARANCE if appearance is None else appearance
 
-    def _own(self, holder: Any) -> _Appearance:
+    def _read_custom_appearance(self, subject: Any) -> _Appearance:
+        """Call ``appearance()`` of a device or a message. If that fails, the error is its text."""
+
         def read() -> _Appearance:
-            with only_reading(holder):
-                said = holder.appearance()
-            return _split(said, getattr(holder, "_number_of_devices", None))
+            with only_reading(subject):
+                result = subject.appearance()
+            return _parse_appearance(result, getattr(subject, "_number_of_devices", None))
 
         try:
-            return self._student_calls.call(type(holder), "appearance", read)
+            return self._student_calls.call(type(subject), "appearance", read)
         except (Exception, Unresponsive, SystemExit) as error:
-            return {"text": shorten(f"appearance(): {safe_str(error) or type(error).__name__}")}, ()
+            problem = safe_str(error) or type(error).__name__
+            return _Appearance(style={"text": shorten(f"appearance(): {problem}")}, marks=())
 
-    def _tree(self, device: Any, stacks: state.Stacks) -> state.Node:
-        visible = {
-            task: [frame for frame in frames if self.is_shown(frame.f_code.co_filename)]
-            for task, frames in stacks.items()
-        }
+    def _read_state(self, device: Any, stacks: FramesByTask) -> StateNode:
+        """Return the state of a device, with the local variables of the files that are shown."""
+        shown_stacks = {}
+        for task, frames in stacks.items():
+            shown_stacks[task] = [
+                frame for frame in frames if self.is_shown(frame.f_code.co_filename)
+            ]
         try:
             return self._student_calls.call(
-                type(device), "state", lambda: self.state_reader.of(device, visible)
+                type(device), "state", lambda: self.state_reader.read(device, shown_stacks)
             )
         except (Exception, Unresponsive) as error:
-            return state.unreadable(safe_str(error))
+            return make_unreadable_state(safe_str(error))
+
+    def _get_legend(self, device_class: type) -> str:
+        if device_class not in self._legend_by_class:
+            self._legend_by_class[device_class] = _read_legend(device_class)
+        return self._legend_by_class[device_class]
 
 
-def _split(said: Any, number_of_devices: int | None = None) -> _Appearance:
-    """Return the looks and the marks in what an ``appearance()`` returns."""
-    marks = parse_marks(said, number_of_devices)
-    return {key: format_mark_value(said[key]) for key in STYLE_KEYS if said.get(key)}, marks
+def _parse_appearance(result: Any, device_count: int | None = None) -> _Appearance:
+    """Divide the dictionary that an ``appearance()`` has returned into the style and the marks."""
+    marks = parse_marks(result, device_count)
+    style = {key: format_mark_value(result[key]) for key in STYLE_KEYS if result.get(key)}
+    return _Appearance(style, marks)
 
 
-def view_of(index: int, look: Look, before: Look, flags: Collection[str], role: str) -> DeviceView:
-    """Return a device as it is shown, with what has changed since the look `before`."""
-    own = look.own
-    text = " ".join(own.get("text", "").split())
-    name = choose_name(index, own.get("name", ""), role)
-    number = name.rpartition(" ")[2]
-    marks = look.marks if before.marks == look.marks else flag_changes(before.marks, look.marks)
-    is_same = before.tree is look.tree or before.tree.form == state.VALUE
-    return DeviceView(
-        index,
-        label=number if number.isdecimal() else name[:1].upper() or str(index),
-        name=name,
-        flags=tuple(flag for flag in _CONDITIONS if flag in flags),
-        condition=_condition(flags, look.place),
-        marks=marks,
-        state=look.tree.lines,
-        place=look.place,
-        changed=() if is_same else changed_lines(before.tree, look.tree),
-        changes=() if is_same or marks else in_short(before.tree, look.tree),
-        related=look.related,
-        text=(role if not role[-1:].isdecimal() else "") if text in ("", str(index)) else text,
-        color=own.get("color", ""),
-        shape=own.get("shape", ""),
-        legend=look.legend,
-    )
-
-
-def _condition(flags: Iterable[str], place: Place | None) -> str:
-    if "failed" in flags and place is not None:
-        return f"failed at line {place.line}"
-    return next((words for flag, words in _CONDITIONS.items() if flag in flags), "")
-
-
-def _legend(kind: type) -> str:
-    """Return how an exercise explains the text beside its devices, or an empty text."""
-    own = getattr(kind, "appearance", None)
-    if getattr(own, "__module__", "emulators.").startswith(("emulators.", "lectures.")):
+def _read_legend(device_class: type) -> str:
+    """Return the docstring of an exercise's own ``appearance()`` in one line, or an empty text."""
+    method = getattr(device_class, "appearance", None)
+    module = getattr(method, "__module__", None)
+    if module is None or module.startswith(("emulators.", "lectures.")):
         return ""
-    return " ".join((own.__doc__ or "").split())
+    docstring = method.__doc__ or ""
+    return " ".join(docstring.split())

@@ -1,73 +1,40 @@
-"""Guards calls of student code, so that they leave the run alone and none hangs twice."""
+"""Guards the calls of student code that the visualization makes, so that none hangs twice.
+
+The watchdog ends a call that does not return, but only after some time. The visualization calls
+methods such as `appearance` at every step, and cannot afford to wait for it each time.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
-from functools import lru_cache
-from types import FrameType
+from collections.abc import Callable
 from typing import TypeVar
 
 from emulators.base.errors import Unresponsive
-from emulators.base.source_locations import is_program_file
-from emulators.kernel.scheduler import Scheduler
 
-_Value = TypeVar("_Value")
+_Result = TypeVar("_Result")
 
 
-class StudentCalls:
-    """Calls methods of student classes, but never again one that did not return."""
+class StudentCallGuard:
+    """Calls methods of student classes, but never again one that has failed to return."""
 
     def __init__(self) -> None:
-        self._endless: set[tuple[str, str, str]] = set()
+        self._hanging_calls: set[tuple[str, str, str]] = set()
 
-    def call(self, kind: type, what: str, call: Callable[[], _Value]) -> _Value:
-        """Call student code and return its result.
+    def call(self, kind: type, what: str, call: Callable[[], _Result]) -> _Result:
+        """Return the result of `call`, which runs student code.
 
-        Raises `Unresponsive` where the watchdog had to end it, now or before.
+        The class `kind` and a name `what`, such as that of the method, identify the code. Raises
+        `Unresponsive` if the watchdog ends the call, or has ended an earlier call of that code.
         """
-        name = (kind.__module__, kind.__qualname__, what)
-        if name in self._endless:
+        key = (kind.__module__, kind.__qualname__, what)
+        if key in self._hanging_calls:
             raise Unresponsive
         try:
             return call()
         except Unresponsive:
-            self._endless.add(name)
+            self._hanging_calls.add(key)
             raise
 
     def reset(self) -> None:
-        """Allow all calls again, because the exercise file was loaded anew."""
-        self._endless.clear()
-
-
-def stack(frame: FrameType | None) -> Iterator[FrameType]:
-    """Return a frame and those that have called it."""
-    while frame is not None:
-        yield frame
-        frame = frame.f_back
-
-
-def call_of(function: Callable[..., object], frames: Iterable[FrameType]) -> FrameType | None:
-    """Return the frame in which a function runs, if it is among some."""
-    code = function.__code__
-    for frame in frames:
-        if frame.f_code is code:
-            return frame
-    return None
-
-
-is_of_program = lru_cache(maxsize=1024)(is_program_file)
-"""The same with a cache, because tracing asks at each call."""
-
-
-def of_program(frames: Iterable[FrameType]) -> list[FrameType]:
-    """Return the frames of a task that belong to its program, without those that began the run."""
-    found: list[FrameType] = []
-    for frame in frames:
-        if frame.f_code is _BODY_OF_TASK:
-            return found
-        if is_of_program(frame.f_code.co_filename):
-            found.append(frame)
-    return []
-
-
-_BODY_OF_TASK = Scheduler._body.__code__
+        """Allow all calls again, because the exercise file has been reloaded."""
+        self._hanging_calls.clear()

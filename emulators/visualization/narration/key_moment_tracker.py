@@ -1,5 +1,7 @@
 """Divides a run into turns, asks the lecture for their key moments, and adds those to the steps.
 
+A turn is all that one device does between two waits.
+
 The tracker sees every turn of the run, including those that a jump passes without describing them,
 and it does not use the tracer. That is why a key moment does not depend on how a step was reached.
 """
@@ -23,8 +25,8 @@ from emulators.events.model import Event, RawEvent, as_event
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import EventRow, KeyMoment, Step
-from emulators.visualization.narration.guarded_calls import StudentCalls
-from emulators.visualization.narration.headline import describe_bare_events
+from emulators.visualization.narration.guarded_calls import StudentCallGuard
+from emulators.visualization.narration.headline import compose_key_moment_aside
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.sentences import collect_device_names, highlight_devices
 
@@ -40,10 +42,11 @@ class _OpenTurn:
         self.is_suspended = False
         """Whether the device was stopped in the middle of the turn, and will go on with it."""
 
-    def step_of(self, event: Event) -> int:
+    def find_step(self, event: Event) -> int:
+        """Return the step of one of the turn's events."""
         # Two events can be equal, such as two lines of a log, so identity decides.
-        for own_event, step in zip(self.events, self.steps, strict=True):
-            if own_event is event:
+        for turn_event, step in zip(self.events, self.steps, strict=True):
+            if turn_event is event:
                 return step
         raise ValueError("a key moment must be at one of turn.events")
 
@@ -52,59 +55,64 @@ class KeyMomentTracker:
     """Finds the key moments of one run. Before `watch`, or if none are declared, it is inactive."""
 
     def __init__(
-        self, layout: LectureLayout, student_calls: StudentCalls, rows: Sequence[EventRow]
+        self, layout: LectureLayout, student_calls: StudentCallGuard, rows: Sequence[EventRow]
     ) -> None:
         self._rows = rows
         self._layout = layout
         self._student_calls = student_calls
         self._finder: KeyMoments | None = None
         self._open_turns: dict[int, _OpenTurn] = {}  # by device, the oldest first
-        self._states: dict[int, Any] = {}
-        self._crashed: frozenset[int] = frozenset()
-        self._steps: list[int] = []  # of the key moments, ascending
-        self._texts: dict[int, str] = {}
+        self._state_by_device: dict[int, Any] = {}
+        """What the lecture has read from each device at the end of its last turn."""
+        self._crashed_devices: frozenset[int] = frozenset()
+        self._key_steps: list[int] = []
+        """The steps that have a key moment, in ascending order."""
+        self._text_by_step: dict[int, str] = {}
 
     def watch(self, run: Simulation) -> None:
         """Begin to follow a run whose devices are constructed."""
         self._run = run
         create_finder = self._layout.picture.key_moments
         if create_finder is not None:
-            self._finder = self._call_lecture(partial(self._start, create_finder))
+            self._finder = self._call_lecture(partial(self._start_finder, create_finder))
 
-    def _start(self, create_finder: Callable[[], KeyMoments]) -> KeyMoments:
+    def _start_finder(self, create_finder: Callable[[], KeyMoments]) -> KeyMoments:
+        """Create the lecture's finder, and let it read the initial state of each device."""
         finder = create_finder()
         for index, port in self._run.ports.items():
-            self._states[index] = finder.read(port.device)
+            self._state_by_device[index] = finder.read(port.device)
         return finder
 
     @property
     def first_open_step(self) -> int:
-        """The first step that may still turn out to be a key moment."""
-        for turn in self._open_turns.values():
-            return turn.steps[0]
-        return sys.maxsize
+        """The first step that may still turn out to be a key moment, or else `sys.maxsize`."""
+        if not self._open_turns:
+            return sys.maxsize
+        oldest_turn = next(iter(self._open_turns.values()))
+        return oldest_turn.steps[0]
 
     def has_open_turn(self, device: int) -> bool:
         """Return whether a device has had an event since its last turn ended."""
         return device in self._open_turns
 
-    def note(self, event: RawEvent, step: int) -> None:
+    def note_event(self, event: RawEvent, step: int) -> None:
         """Add an event of a step to the turn of its device."""
         kind, _, device, _ = event
         if self._finder is None or type(device) is not int:
             return
-        if step - self.first_open_step > MAX_BATCH_STEPS:  # a device may never wait
+        if step - self.first_open_step > MAX_BATCH_STEPS:  # A device may never wait.
             self.end_all_turns()
         turn = self._open_turns.get(device)
         if turn is None:
-            turn = self._open_turns[device] = _OpenTurn()
+            turn = _OpenTurn()
+            self._open_turns[device] = turn
         turn.events.append(as_event(event))
         turn.steps.append(step)
         if kind == "crash":
-            self._crashed |= {device}
+            self._crashed_devices |= {device}
             turn.is_suspended = False
         elif kind == "restart":
-            self._crashed -= {device}
+            self._crashed_devices -= {device}
 
     def set_suspended(self, device: int, is_suspended: bool) -> None:
         """Note whether a device that has stopped running is still in the middle of its turn."""
@@ -123,45 +131,54 @@ class KeyMomentTracker:
             self._end_turn(device)
 
     def _end_turn(self, device: int) -> None:
+        """Close the open turn of a device, and record its key moments."""
         turn = self._open_turns.pop(device)
-        self._call_lecture(partial(self._find_in_turn, device, turn))
+        self._call_lecture(partial(self._record_key_moments, device, turn))
 
-    def _find_in_turn(self, index: int, turn: _OpenTurn) -> None:
+    def _record_key_moments(self, index: int, turn: _OpenTurn) -> None:
+        """Ask the lecture for the key moments in a device's finished turn, and store them."""
         assert self._finder is not None
         device = self._run.ports[index].device
-        before = self._states[index]
-        after = self._states[index] = self._finder.read(device)
-        finished = Turn(device, turn.events, before, after, self._run.devices, self._crashed)
-        for event, text in self._finder.describe(finished):
-            step = turn.step_of(event)
+        before = self._state_by_device[index]
+        after = self._finder.read(device)
+        self._state_by_device[index] = after
+        finished_turn = Turn(
+            device, turn.events, before, after, self._run.devices, self._crashed_devices
+        )
+        for event, text in self._finder.describe(finished_turn):
+            step = turn.find_step(event)
             sentence = shorten(text)
-            if step not in self._texts:
-                insort(self._steps, step)
-            self._texts[step] = sentence
+            if step not in self._text_by_step:
+                insort(self._key_steps, step)
+            self._text_by_step[step] = sentence
 
     def _call_lecture(self, call: Callable[[], _Result]) -> _Result | None:
         """Call code of the lecture, which may call a student's. Return None if it fails."""
-        guarded = partial(self._layout.call_or_warn, "key_moments", call)
+        call_or_warn = partial(self._layout.call_or_warn, "key_moments", call)
         with contextlib.suppress(Unresponsive), beside_run(self._run.scheduler):
-            return self._student_calls.call(KeyMoments, "describe", guarded)
+            return self._student_calls.call(KeyMoments, "describe", call_or_warn)
         return None
 
     def add_to(self, step: Step) -> Step:
         """Return a step with the latest key moment, which is its headline if it happens there."""
-        count = bisect_right(self._steps, step.number)
-        if count == 0:
+        count_so_far = bisect_right(self._key_steps, step.number)
+        if count_so_far == 0:
             return step
-        number = self._steps[count - 1]
-        sentence = highlight_devices(self._texts[number], collect_device_names(step.devices))
-        step = replace(step, key_moment=KeyMoment(sentence, number))
-        if number != step.number:
+        key_step = self._key_steps[count_so_far - 1]
+        sentence = highlight_devices(
+            self._text_by_step[key_step], collect_device_names(step.devices)
+        )
+        step = replace(step, key_moment=KeyMoment(sentence, key_step))
+        if key_step != step.number:
             return step
+
+        if step.broadcast is not None:
+            step = replace(step, broadcast=replace(step.broadcast, sentence=sentence))
         return replace(
             step,
             sentence=sentence,
-            above=describe_bare_events(step, self._rows),
+            above=compose_key_moment_aside(step, self._rows),
             is_rule=False,
             changes_mark=True,
             is_inner=False,
-            broadcast=step.broadcast and replace(step.broadcast, sentence=sentence),
         )

@@ -1,4 +1,8 @@
-"""Fills in the sentence that a lecture declares for a step that changes a mark."""
+"""Fills in the sentence that a lecture declares for a step that changes a mark.
+
+The keys of `Picture.sentences` are patterns for the names of marks. For a log, a key may end in
+``:final`` or ``:replaced``, and is then about the entries that have become final or were replaced.
+"""
 
 from __future__ import annotations
 
@@ -12,63 +16,71 @@ from emulators.visualization.description import DeviceView, Mark, Part, Sentence
 from emulators.visualization.marks import NO_VALUE
 from emulators.visualization.sentences import fill_template, name_device
 
-_INDICES = re.compile(r"\d{1,9}((, | and )\d{1,9})*")
+_LIST_OF_NUMBERS = re.compile(r"\d{1,9}((, | and )\d{1,9})*")
 
 
 def describe_changed_mark(view: DeviceView, templates: Mapping[str, str], names: Names) -> Sentence:
-    """Return the first of a lecture's `Picture.sentences` that fits a changed mark of a device."""
+    """Fill in the first template whose key fits a changed mark of a device, if there is one."""
+    changed_marks = [mark for mark in view.marks if mark.changed]
     for key, template in templates.items():
-        for mark in view.marks:
-            value = _new_value(key, mark, names) if mark.changed else None
-            if value is not None:
-                parts = {
-                    "device": name_device(view.index, names),
-                    "name": Part(mark.name),
-                    "value": value,
-                    "devices": _as_devices(value, view.index, names),
-                }
-                return fill_template(template, parts)
+        for mark in changed_marks:
+            value = _describe_new_value(key, mark, names)
+            if value is None:
+                continue
+            parts = {
+                "device": name_device(view.index, names),
+                "name": Part(mark.name),
+                "value": value,
+                "devices": _reword_as_devices(value, view.index, names),
+            }
+            return fill_template(template, parts)
     return ()
 
 
-def _new_value(key: str, mark: Mark, names: Names) -> Part | None:
-    """Return what is new in a mark. None if the key is about something else, or nothing is new."""
-    name, _, aspect = key.rpartition(":")
+def _describe_new_value(key: str, mark: Mark, names: Names) -> Part | None:
+    """Return what is new in a mark, or None if nothing is or a template's `key` does not fit."""
+    pattern, _, aspect = key.rpartition(":")
     if mark.kind == "cells" and aspect in ("final", "replaced"):
-        text = _newly_final_cells(mark) if aspect == "final" else mark.replaced
-        return Part(text) if text and _matches(name, mark) else None
-    if not _matches(key, mark):
+        text = _list_newly_final_cells(mark) if aspect == "final" else mark.replaced
+        return Part(text) if text and _matches_mark(pattern, mark) else None
+    if not _matches_mark(key, mark):
         return None
-    if mark.kind == "points":
+    if mark.kind == "points":  # The mark points at devices.
         return name_device(mark.new[0], names) if mark.new else None
-    text = _gained_text(mark)
+    text = _describe_gain(mark)
     return None if text in ("", NO_VALUE) else Part(text)
 
 
-def _matches(pattern: str, mark: Mark) -> bool:
-    """Return whether a pattern names a mark. A role is also named by its text."""
+def _matches_mark(pattern: str, mark: Mark) -> bool:
+    """Return whether a pattern fits the name of a mark, or is the text of a role."""
     return fnmatchcase(mark.name, pattern) or (mark.kind == "role" and mark.text == pattern)
 
 
-def _newly_final_cells(mark: Mark) -> str:
-    end = max(0, sum(mark.numbers) - mark.skipped)
+def _list_newly_final_cells(mark: Mark) -> str:
+    """List the entries of a log that have become final in this step."""
+    final_count = sum(mark.numbers)  # It holds just that count, or nothing.
+    end = max(0, final_count - mark.skipped)
     start = max(0, end - mark.newly_final)
     return listed(cell.text for cell in mark.cells[start:end] if cell.text)
 
 
-def _gained_text(mark: Mark) -> str:
+def _describe_gain(mark: Mark) -> str:
     """Return what a mark has gained, or an empty string if it has only lost something."""
     if mark.kind == "pips":
         count, total = mark.numbers
         return f"{count} of {total}" if count else ""
     if mark.kind in ("dots", "cells"):
-        return listed(mark.cells[index].text if mark.cells else index for index in mark.new)
-    return mark.name if mark.kind == "holds" else mark.text
+        if mark.cells:
+            return listed(mark.cells[index].text for index in mark.new)
+        return listed(mark.new)
+    if mark.kind == "holds":
+        return mark.name
+    return mark.text
 
 
-def _as_devices(value: Part, actor: int, names: Names) -> Part:
-    """Return a value such as "1 and 3" as "devices 1 and 3", and any other value as it is."""
-    if not _INDICES.fullmatch(value.text):
+def _reword_as_devices(value: Part, actor: int, names: Names) -> Part:
+    """Turn a value such as "1 and 3" into "devices 1 and 3". Any other value stays as it is."""
+    if not _LIST_OF_NUMBERS.fullmatch(value.text):
         return value
     indices = [int(number) for number in re.findall(r"\d+", value.text)]
     if indices == [actor]:

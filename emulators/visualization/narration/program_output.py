@@ -1,4 +1,4 @@
-"""What the devices of a described run have printed, and in which steps."""
+"""Keeps what the devices of a run print, so that a failure can show the last few lines."""
 
 from __future__ import annotations
 
@@ -10,42 +10,49 @@ from typing import NamedTuple
 from emulators.explanation.tracing.printed_lines import MAX_RAW_LENGTH, format_printed
 from emulators.visualization.description import Printed
 
-_MAX_PIECES = 100_000
-"""Beyond this many pieces of text, the earliest ones are dropped."""
-_MAX_SHOWN = 3
+_MAX_CHUNKS = 100_000
+"""Beyond this many chunks, the earliest ones are dropped."""
+_MAX_SHOWN_LINES = 3
 
 
-class _Piece(NamedTuple):
+class _OutputChunk(NamedTuple):
+    """The text of one write. A single call of `print` makes several."""
+
     step: int
     device: int
     text: str
 
 
 class ProgramOutput:
-    """The text that devices have written. One call of `print` writes several pieces."""
+    """The text that the devices have written, with the steps in which they did."""
 
     def __init__(self) -> None:
-        self._pieces: deque[_Piece] = deque(maxlen=_MAX_PIECES)
+        self._chunks: deque[_OutputChunk] = deque(maxlen=_MAX_CHUNKS)
 
     @property
     def is_empty(self) -> bool:
         """Whether nothing has been written."""
-        return not self._pieces
+        return not self._chunks
 
     def add(self, step: int, device: int, text: str) -> None:
         """Keep a text that a device writes in a step."""
-        self._pieces.append(_Piece(step, device, text[:MAX_RAW_LENGTH]))
+        self._chunks.append(_OutputChunk(step, device, text[:MAX_RAW_LENGTH]))
 
-    def last_lines(self, step: int, devices: Collection[int]) -> tuple[Printed, ...]:
-        """Return the last few lines among those of a step, and those of some devices before it."""
-        lines = list(islice(self._lines_backward(step, devices), _MAX_SHOWN))
+    def find_last_lines(self, step: int, devices: Collection[int]) -> tuple[Printed, ...]:
+        """Return the last few lines that anyone printed in a step, or some `devices` before it."""
+        lines = list(islice(self._iter_lines_backward(step, devices), _MAX_SHOWN_LINES))
         return tuple(reversed(lines))
 
-    def _lines_backward(self, last_step: int, devices: Collection[int]) -> Iterator[Printed]:
-        groups = groupby(reversed(self._pieces), lambda piece: (piece.step, piece.device))
-        for (step, device), pieces in groups:
-            if step == last_step or (step < last_step and device in devices):
-                text = "".join(piece.text for piece in reversed(list(pieces)))
-                for line in map(format_printed, reversed(text.split("\n"))):
-                    if line:
-                        yield Printed(step, device, line)
+    def _iter_lines_backward(self, last_step: int, devices: Collection[int]) -> Iterator[Printed]:
+        """Yield the nonempty lines of a step and those of some devices before it, latest first."""
+        groups = groupby(reversed(self._chunks), key=lambda chunk: (chunk.step, chunk.device))
+        for (step, device), chunks in groups:
+            is_relevant = step == last_step or (step < last_step and device in devices)
+            if not is_relevant:
+                continue
+            texts = [chunk.text for chunk in chunks]
+            raw_lines = "".join(reversed(texts)).split("\n")
+            for raw_line in reversed(raw_lines):
+                line = format_printed(raw_line)
+                if line:
+                    yield Printed(step, device, line)

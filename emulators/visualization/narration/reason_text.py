@@ -1,4 +1,8 @@
-"""Puts a reason into words: a sentence that the lecture declares, or the program's own facts."""
+"""Puts a reason into words: a sentence that the lecture declares, or the program's own facts.
+
+A fact is a part of a condition with its values, such as ``self.votes < 3``. The keys of a
+lecture's `Picture.reasons` are patterns for facts.
+"""
 
 from __future__ import annotations
 
@@ -19,44 +23,50 @@ _MAX_FACTS = 3
 _LEADING_UNDERSCORES = re.compile(r"\b_+")
 
 
-class Reason(NamedTuple):
-    """Why a device acts as it does, as the end of a sentence."""
+class ReasonText(NamedTuple):
+    """Why a device acts as it does, worded as the end of a sentence."""
 
     text: str = ""
     quotes_code: bool = False
-    """Whether the text has a condition of the program, for which the lecture has no words."""
+    """Whether the text quotes a condition of the program, as the lecture has no wording for it."""
 
 
-NO_REASON = Reason()
+NO_REASON = ReasonText()
 
 
-def format_reason(facts: Sequence[Fact], device: int, layout: LectureLayout) -> Reason:
-    """Return the facts that decided a condition of a device.
+def format_reason(facts: Sequence[Fact], device: int, layout: LectureLayout) -> ReasonText:
+    """Put the facts that decided a condition into words.
 
-    The last fact had the last word. If the lecture declares a sentence for it, that is all.
+    The last fact was the decisive one. If the lecture has a sentence for it, that is the whole
+    reason. The lecture can hide a fact by declaring an empty sentence for it.
     """
-    declared = [_declared_sentence(fact, device, layout) for fact in facts]
-    telling = [sentence for sentence in declared if sentence != ""]
-    if telling and telling[-1] is not None:
-        return Reason(telling[-1])
-    texts = [
-        sentence or str(fact)
-        for fact, sentence in zip(facts, declared, strict=True)
-        if sentence != ""
-    ]
-    return Reason(" and ".join(texts[-_MAX_FACTS:]), quotes_code=bool(texts))
-
-
-def _declared_sentence(fact: Fact, device: int, layout: LectureLayout) -> str | None:
-    """Return the lecture's sentence for a fact, or None. An empty one leaves the fact out."""
-    claim = _LEADING_UNDERSCORES.sub("", fact.claim)
-    for pattern, reason in layout.picture.reasons.items():
-        if not _compiled(pattern).fullmatch(claim):
+    texts = []
+    is_last_declared = False
+    for fact in facts:
+        sentence = _find_declared_sentence(fact, device, layout)
+        if sentence == "":
             continue
-        if isinstance(reason, str):
+        is_last_declared = sentence is not None
+        texts.append(str(fact) if sentence is None else sentence)
+
+    if not texts:
+        return NO_REASON
+    if is_last_declared:
+        return ReasonText(texts[-1])
+    return ReasonText(" and ".join(texts[-_MAX_FACTS:]), quotes_code=True)
+
+
+def _find_declared_sentence(fact: Fact, device: int, layout: LectureLayout) -> str | None:
+    """Return the lecture's sentence for a fact, or None if it has none."""
+    claim = _LEADING_UNDERSCORES.sub("", fact.claim)
+    for pattern, wording in layout.picture.reasons.items():
+        if not _compile_pattern(pattern).fullmatch(claim):
+            continue
+        if isinstance(wording, str):
             left, right = format_pair(fact.left, fact.right)
-            return reason.format(left=left, right=right)
-        call = partial(reason, device, _as_argument(fact.left), _as_argument(fact.right))
+            return wording.format(left=left, right=right)
+        # The wording is a function, which may decline by returning None.
+        call = partial(wording, device, _to_argument(fact.left), _to_argument(fact.right))
         sentence = layout.call_or_warn("reasons", call)
         if isinstance(sentence, str):
             return sentence
@@ -64,16 +74,16 @@ def _declared_sentence(fact: Fact, device: int, layout: LectureLayout) -> str | 
 
 
 @lru_cache(maxsize=256)
-def _compiled(pattern: str) -> re.Pattern[str]:
+def _compile_pattern(pattern: str) -> re.Pattern[str]:
     """Compile a key of `Picture.reasons`. Only ``*`` is special, since code has brackets."""
     literals = _LEADING_UNDERSCORES.sub("", pattern).split("*")
-    return re.compile(".*".join(map(re.escape, literals)))
+    return re.compile(".*".join(re.escape(literal) for literal in literals))
 
 
-def _as_argument(snapshot: Any) -> Any:
-    """Return a value for a lecture's function: scalars and tuples as they are, others as text."""
+def _to_argument(snapshot: Any) -> Any:
+    """Convert a snapshot for a lecture's function: scalars and tuples stay, others become text."""
     if type(snapshot) in IMMUTABLE_TYPES:
         return snapshot
     if isinstance(snapshot, Collection) and snapshot.kind is tuple and is_whole(snapshot):
-        return tuple(map(_as_argument, snapshot.items))
+        return tuple(_to_argument(item) for item in snapshot.items)
     return format_value(snapshot)

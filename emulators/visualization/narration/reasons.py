@@ -1,41 +1,47 @@
-"""Finds in the history why a device answers a message, or why it does not.
+"""Finds in the traced history why a device answers a message, or why it does not.
 
 Nothing is guessed. A condition is a reason only if it depends on the state of the device, and if
 it decided whether something is sent or found that a count is not yet complete.
+
+A `Cause` stands for the receipt of a message, and a *test* is one execution of a condition.
 """
 
 from __future__ import annotations
 
-import ast
-from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import islice
+from collections.abc import Callable, Sequence
 from types import FrameType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from emulators.course.layout import LectureLayout
-from emulators.events.envelopes import SENDER
-from emulators.events.outlines import Collection
-from emulators.events.snapshots import ABSENT
 from emulators.explanation.effects import EffectAnalysis
-from emulators.explanation.facts import Fact, find_facts
-from emulators.explanation.tracing.executions import Cause, Execution, Write
+from emulators.explanation.facts import find_facts
+from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.explanation.tracing.history import TraceHistory
-from emulators.explanation.tracing.statements import SourceFunction, Statement, StatementKind
-from emulators.inspection.syntax_trees import called_name
-from emulators.visualization.narration.reason_text import NO_REASON, Reason, format_reason
+from emulators.explanation.tracing.statements import SourceFunction, Statement
+from emulators.visualization.narration.conditions import (
+    find_assigned_variables,
+    find_writes_read_by,
+    get_sender,
+    has_queued_message,
+    includes_attribute_change,
+    is_count_too_low,
+    is_destination_filter,
+    is_if_condition,
+    is_null_check,
+    iter_enclosing_conditions,
+)
+from emulators.visualization.narration.reason_text import NO_REASON, ReasonText, format_reason
 
 NO_ANSWER = "{device} does not answer {message}"
 _WAITS_FOR_MORE = "{device} receives {message} and waits"
 _DEFERS = "{device} defers {message} from {from}"
 _DEFERS_OWN = "{device} defers its own {message}"
-_SENDS = frozenset({"send()", "broadcast()"})
-_MAX_QUEUE_ENTRIES = 256
-"""How many entries at the end of a list are searched for a deferred message."""
+
+_SEND_EFFECTS = frozenset({"send()", "broadcast()"})
 
 
 class Silence(NamedTuple):
-    """What a device does instead of answering a message, as a template, and why."""
+    """What a device does instead of answering a message, as a template for a sentence, and why."""
 
     template: str
     reason: str
@@ -44,8 +50,8 @@ class Silence(NamedTuple):
 class ReasonFinder:
     """Finds the reasons for the messages that one device receives, from the first until it waits.
 
-    Only conditions in a file that `is_shown` are used. Unless it `may_quote_code`, a condition is
-    no reason if the lecture has no words for it.
+    Only conditions in a file that `is_shown` are used. Unless `may_quote_code` is set, a condition
+    is no reason if the lecture has no wording for it.
     """
 
     def __init__(
@@ -61,319 +67,258 @@ class ReasonFinder:
         self._layout = layout
         self._is_shown = is_shown
         self._may_quote_code = may_quote_code
-        self._start = len(history.executions)
-        self._traced_since = self._start
+        self._first_execution = len(history.executions)
+        """The number of the first execution that may concern these messages."""
+        self._gapless_since = self._first_execution
         """The first execution since the tracer last woke up. Between earlier ones are gaps."""
-        self._receipts: dict[int, Cause] = {}
+        self._cause_by_step: dict[int, Cause] = {}
         self._receiving_lines: set[tuple[str, int]] = set()
         """The files and lines at which the program has received, including those of callers."""
-        self._answered: set[Cause] = set()
-        self._followed_by_send: set[Cause] = set()
-        self._followed_by_reply: set[Cause] = set()
+        self._answered_messages: set[Cause] = set()
+        self._messages_before_send: set[Cause] = set()
+        """Messages followed by a send that may or may not be an answer to them."""
+        self._messages_before_reply: set[Cause] = set()
         """Messages to whose sender the device has sent something after its work on them."""
 
-    def receives(self, step: int, cause: Cause, frames: Sequence[FrameType]) -> None:
-        """Note that the program's `frames` receive a message in a step."""
-        if cause.taken_by is None:
-            self._traced_since = len(self._history.executions)
-        elif not self._receipts and cause.taken_by in self._history.executions[-1:]:
-            # The statement that takes the message may be a condition itself.
-            self._start = self._traced_since = cause.taken_by.number
-        self._receipts[step] = cause
-        self._receiving_lines.update((frame.f_code.co_filename, frame.f_lineno) for frame in frames)
+    def add_receipt(self, step: int, cause: Cause, frames: Sequence[FrameType]) -> None:
+        """Record that the program's `frames` receive a message in a step."""
+        executions = self._history.executions
+        if cause.taken_by is None:  # The statement that receives it began while the tracer slept.
+            self._gapless_since = len(executions)
+        elif not self._cause_by_step and executions and executions[-1] is cause.taken_by:
+            # The statement that receives the first message may be a condition itself.
+            self._first_execution = cause.taken_by.number
+            self._gapless_since = cause.taken_by.number
+        self._cause_by_step[step] = cause
+        for frame in frames:
+            self._receiving_lines.add((frame.f_code.co_filename, frame.f_lineno))
 
-    def sends(self, device: int, execution: Execution | None, destination: object) -> None:
-        """Note that a device sends a message in an execution, which is None in untraced code."""
+    def add_send(self, device: int, execution: Execution | None, destination: object) -> None:
+        """Record which messages a send may answer. `execution` is None in untraced code."""
         if execution is not None and execution.current_message is not None:
-            self._answered.add(execution.current_message)
+            self._answered_messages.add(execution.current_message)
             return
-        causes = [cause for cause in self._receipts.values() if cause.device == device]
+        causes = [cause for cause in self._cause_by_step.values() if cause.device == device]
         if not causes:
             return
-        if execution is None:  # it may be for any of the messages
-            self._traced_since = len(self._history.executions)
-            self._followed_by_send.update(causes)
-        self._followed_by_reply.update(cause for cause in causes if _sender(cause) == destination)
-        last = causes[-1]
-        if _sender(last) == destination:
-            self._answered.add(last)
+        if execution is None:  # The send may be for any of the messages.
+            self._gapless_since = len(self._history.executions)
+            self._messages_before_send.update(causes)
+        for cause in causes:
+            if get_sender(cause) == destination:
+                self._messages_before_reply.add(cause)
+
+        last_cause = causes[-1]
+        if get_sender(last_cause) == destination:
+            self._answered_messages.add(last_cause)
         else:
-            self._followed_by_send.add(last)
+            self._messages_before_send.add(last_cause)
 
-    # -- why it sends
+    # -- why the device sends
 
-    def reason_for(self, send: Execution | None) -> Reason:
-        """Return why the program has come to a send, or `NO_REASON` if nothing says why."""
-        for execution in send.iter_call_stack() if send else ():
-            for statement in _enclosing_conditions(execution.statement):
-                if _is_null_check(statement) or _chooses_destination(statement):
+    def explain_send(self, send: Execution | None) -> ReasonText:
+        """Return the innermost meaningful condition around a send as a reason, or `NO_REASON`."""
+        if send is None:
+            return NO_REASON
+        for execution in send.iter_call_stack():
+            for condition in iter_enclosing_conditions(execution.statement):
+                if is_null_check(condition) or is_destination_filter(condition):
                     continue
-                test = self._last_execution(statement, execution)
+                test = self._find_last_test(condition, execution)
                 if test is None or not self._depends_on_state(test):
                     return NO_REASON
-                return self._format(test)
+                return self._format_test(test)
         return NO_REASON
 
-    def _last_execution(self, statement: Statement, later: Execution) -> Execution | None:
-        """Return the last execution of a statement before another, if none can be missing."""
+    def _find_last_test(self, condition: Statement, later: Execution) -> Execution | None:
+        """Return the last execution of a condition before a `later` statement of the same call.
+
+        The result is None if that execution may lie in a gap of the trace.
+        """
         for execution in reversed(later.call.executions):
-            if execution.number < self._traced_since:
+            if execution.number < self._gapless_since:
                 break
-            if execution.statement is statement and execution.number < later.number:
+            if execution.statement is condition and execution.number < later.number:
                 return execution
         return None
 
     # -- why it does not
 
-    def silences(self) -> dict[int, Silence]:
+    def explain_silences(self) -> dict[int, Silence]:
         """Return what the device does instead of answering a message, by the message's step."""
-        silences = {
-            step: self._silence(cause)
-            for step, cause in self._receipts.items()
-            if cause not in self._answered
-        }
-        return {step: silence for step, silence in silences.items() if silence is not None}
+        silences = {}
+        for step, cause in self._cause_by_step.items():
+            if cause in self._answered_messages:
+                continue
+            silence = self._explain_silence(cause)
+            if silence is not None:
+                silences[step] = silence
+        return silences
 
-    def _silence(self, cause: Cause) -> Silence | None:
-        executions = self._history.executions[self._start :]
-        work = [execution for execution in executions if execution.current_message is cause]
-        writes = [write for execution in work for write in execution.writes]
-        is_queued = any(_has_queued(write, cause) for write in writes)
-        test = self._refusal(cause, work)
-        if test is None and cause is next(reversed(self._receipts.values())):
-            # What follows the work on the last message counts only if it is tied to that message.
-            is_untouched = all(execution is cause.taken_by for execution in work)
-            related = [
-                execution
-                for execution in _after_work_on(cause, executions)
-                if is_queued or is_untouched or _writes_read_by(execution, cause)
-            ]
-            test = self._refusal(cause, related)
-        if test is None or not self._is_telling(test, cause):
+    def _explain_silence(self, cause: Cause) -> Silence | None:
+        """Return why the device has not answered a message, or None if that is not certain."""
+        executions = self._history.executions[self._first_execution :]
+        handling = [execution for execution in executions if execution.current_message is cause]
+        writes = [write for execution in handling for write in execution.writes]
+        is_queued = any(has_queued_message(write, cause) for write in writes)
+
+        test = self._find_blocking_test(cause, handling)
+        last_cause = next(reversed(self._cause_by_step.values()))
+        if test is None and cause is last_cause:
+            # A condition after the handling counts only if it is tied to this message.
+            later_executions = _select_executions_after_handling(cause, executions)
+            was_only_received = all(execution is cause.taken_by for execution in handling)
+            if not is_queued and not was_only_received:
+                later_executions = [
+                    execution
+                    for execution in later_executions
+                    if find_writes_read_by(execution, cause)
+                ]
+            test = self._find_blocking_test(cause, later_executions)
+        if test is None or not self._is_reason_for_silence(test, cause):
             return None
-        reason = self._format(test).text
-        if not reason:
+
+        reason = self._format_test(test).text
+        template = self._choose_template(test, cause, is_queued=is_queued, has_written=bool(writes))
+        if not reason or template is None:
             return None
+        return Silence(template, reason)
+
+    def _choose_template(
+        self, test: Execution, cause: Cause, *, is_queued: bool, has_written: bool
+    ) -> str | None:
+        """Return the wording for an unanswered message, or None if a later send may answer it."""
         if self._waits_for_count(test, cause):
-            return Silence(_WAITS_FOR_MORE, reason)
+            return _WAITS_FOR_MORE
         if is_queued:
-            return Silence(_DEFERS_OWN if _sender(cause) == cause.device else _DEFERS, reason)
-        # If the work on a message has left nothing behind, a later send cannot be its answer.
-        may_be_answered = bool(writes) and cause in self._followed_by_reply
-        if may_be_answered or cause in self._followed_by_send:
+            return _DEFERS_OWN if get_sender(cause) == cause.device else _DEFERS
+        # If handling a message has left nothing behind, a later reply cannot be its answer.
+        may_be_answered = has_written and cause in self._messages_before_reply
+        if may_be_answered or cause in self._messages_before_send:
             return None
-        return Silence(NO_ANSWER, reason)
+        return NO_ANSWER
 
-    def _refusal(self, cause: Cause, executions: Sequence[Execution]) -> Execution | None:
-        """Return the last condition that has skipped a send, in the innermost handler with one."""
-        refusals = [
-            execution
-            for execution in executions
-            if _is_if(execution.statement)
-            and execution.outcome is not None
-            and not _chooses_destination(execution.statement)
-            and (self._skips_send(execution) or self._waits_for_count(execution, cause))
-        ]
-        return max(
-            refusals, key=lambda test: (_handler_depth(test, cause), test.number), default=None
-        )
+    def _find_blocking_test(
+        self, cause: Cause, executions: Sequence[Execution]
+    ) -> Execution | None:
+        """Return the last test that has held an answer back, in the innermost handler with one."""
+        tests = [execution for execution in executions if self._is_blocking_test(execution, cause)]
+        if not tests:
+            return None
+        return max(tests, key=lambda test: (_count_handlers(test, cause), test.number))
 
-    def _is_telling(self, test: Execution, cause: Cause) -> bool:
-        """Return whether a refusal is the reason, and not a choice between two kinds of work."""
+    def _is_blocking_test(self, execution: Execution, cause: Cause) -> bool:
+        """Return whether an execution is an ``if`` that skips a send or waits for more messages."""
+        statement = execution.statement
+        if not is_if_condition(statement) or execution.outcome is None:
+            return False
+        if is_destination_filter(statement):
+            return False
+        return self._skips_send(execution) or self._waits_for_count(execution, cause)
+
+    def _is_reason_for_silence(self, test: Execution, cause: Cause) -> bool:
+        """Return whether a test really refuses to answer, rather than choosing how to answer."""
         if self._waits_for_count(test, cause):
             return True
-        may_send_anyway = not _SENDS.isdisjoint(self._effects_of_chosen_code(test))
+        may_send_anyway = not _SEND_EFFECTS.isdisjoint(self._get_effects_of_chosen_code(test))
         return not may_send_anyway and self._depends_on_state(test)
 
     def _waits_for_count(self, test: Execution, cause: Cause) -> bool:
-        """Return whether a condition puts something off, because a count is still too low."""
-        if not _is_short_of_count(test, cause):
+        """Return whether a test puts something off because a count is still too low."""
+        if not is_count_too_low(test, cause):
             return False
         if self._skips_send(test):
             return True
         # A clock that is behind that of a message is too low as well, but the device acts on that.
-        acts = any(map(_changes_attribute, self._effects_of_chosen_code(test)))
-        return bool(self._effects_of_skipped_code(test)) and not acts
+        acts_now = includes_attribute_change(self._get_effects_of_chosen_code(test))
+        return bool(self._get_effects_of_skipped_code(test)) and not acts_now
 
     def _skips_send(self, test: Execution) -> bool:
-        return not _SENDS.isdisjoint(self._effects_of_skipped_code(test))
+        """Return whether the branch that a test has not taken could have sent a message."""
+        return not _SEND_EFFECTS.isdisjoint(self._get_effects_of_skipped_code(test))
 
-    def _effects_of_skipped_code(self, test: Execution) -> frozenset[str]:
+    def _get_effects_of_skipped_code(self, test: Execution) -> frozenset[str]:
         return self._effects.find_skipped(test.statement, bool(test.outcome))
 
-    def _effects_of_chosen_code(self, test: Execution) -> frozenset[str]:
+    def _get_effects_of_chosen_code(self, test: Execution) -> frozenset[str]:
+        # The chosen code is what the opposite outcome would have skipped.
         return self._effects.find_skipped(test.statement, not test.outcome)
 
+    # -- for both
+
     def _depends_on_state(self, test: Execution) -> bool:
-        """Return whether a condition reads the device, or a variable older than the messages."""
+        """Return whether a test reads the device, or a variable that is older than the messages."""
         if "self" in test.statement.read_names:
             return True
         function = test.statement.function
         variables = function.variables.intersection(test.statement.read_names)
-        reads_message = any(cause in test.messages for cause in self._receipts.values())
-        if reads_message and len(variables) == 1:  # that is the message itself
+        reads_message = any(cause in test.messages for cause in self._cause_by_step.values())
+        if reads_message and len(variables) == 1:  # The only variable is the message itself.
             return False
-        executions = self._history.executions[self._start : test.number]
-        recent = {execution.statement for execution in executions if execution.call is test.call}
-        for statement in (*recent, *self._receiving_statements(function), test.statement):
-            variables -= _bound_by(statement)
+
+        recent_statements = {test.statement, *self._find_receiving_statements(function)}
+        for execution in self._history.executions[self._first_execution : test.number]:
+            if execution.call is test.call:
+                recent_statements.add(execution.statement)
+        for statement in recent_statements:
+            variables -= find_assigned_variables(statement)
         return not variables.issubset(function.parameters)
 
-    def _receiving_statements(self, function: SourceFunction) -> Iterator[Statement]:
-        """Yield the statements of a function that took the messages, traced or not."""
+    def _find_receiving_statements(self, function: SourceFunction) -> list[Statement]:
+        """Return the statements of a function that received the messages, traced or not."""
         lines = {line for file, line in self._receiving_lines if file == function.file}
-        for statement in function.statements:
-            if statement.function is function and not lines.isdisjoint(statement.lines):
-                yield statement
+        return [
+            statement
+            for statement in function.statements
+            if statement.function is function and not lines.isdisjoint(statement.lines)
+        ]
 
-    def _format(self, test: Execution) -> Reason:
-        if test.cause.device is None or not self._is_shown(test.statement.function.file):
+    def _format_test(self, test: Execution) -> ReasonText:
+        """Put a test into words, unless that would reveal code that must stay hidden."""
+        device = test.cause.device
+        if device is None or not self._is_shown(test.statement.function.file):
             return NO_REASON
-        reason = format_reason(find_facts(test), test.cause.device, self._layout)
+        reason = format_reason(find_facts(test), device, self._layout)
         if reason.quotes_code and not self._may_quote_code:
             return NO_REASON
         return reason
 
 
-def _sender(cause: Cause) -> int:
-    assert cause.event is not None
-    return int(cause.event[3][SENDER])
+def _select_executions_after_handling(
+    cause: Cause, executions: Sequence[Execution]
+) -> list[Execution]:
+    """Return what a device does after handling a message, with no other message in hand.
 
-
-def _bound_by(statement: Statement) -> set[str]:
-    """Return the variables that a statement assigns, also with ``:=``."""
-    parts = (part for node in statement.nodes for part in ast.walk(node))
-    return {
-        *statement.bound_names,
-        *(part.target.id for part in parts if isinstance(part, ast.NamedExpr)),
-    }
-
-
-def _after_work_on(cause: Cause, executions: Sequence[Execution]) -> Iterator[Execution]:
-    """Yield what follows the work on a message in the function that took it, as after its loop."""
-    touching = (execution for execution in executions if cause in execution.messages)
-    first = next(touching, cause.taken_by)
-    for execution in executions:
-        if execution.current_message is not None or execution.cause.device != cause.device:
-            continue
-        if first is None:
-            yield execution
-            continue
-        if first is cause.taken_by:  # its number may be from a history that is discarded
-            is_later = execution is not first and execution.cause.number >= cause.number
-        else:
-            is_later = execution.number > first.number
-        if is_later and any(caller.call is first.call for caller in execution.iter_call_stack()):
-            yield execution
-
-
-def _writes_read_by(execution: Execution, cause: Cause) -> list[Write]:
-    """Return the writes of the work on a message that an execution has read."""
-    return [
-        write for _, write in execution.reads if write and write.execution.current_message is cause
+    Only the function that first used the message counts, with the functions that it calls.
+    Typically, this is the code after its loop over the messages.
+    """
+    candidates = [
+        execution
+        for execution in executions
+        if execution.current_message is None and execution.cause.device == cause.device
     ]
+    uses = (execution for execution in executions if cause in execution.messages)
+    first_use = next(uses, cause.taken_by)
+    if first_use is None:
+        return candidates
+
+    selection = []
+    for execution in candidates:
+        if first_use is cause.taken_by:  # Its number may be from a discarded part of the history.
+            is_later = execution is not first_use and execution.cause.number >= cause.number
+        else:
+            is_later = execution.number > first_use.number
+        if is_later and any(
+            caller.call is first_use.call for caller in execution.iter_call_stack()
+        ):
+            selection.append(execution)
+    return selection
 
 
-def _handler_depth(execution: Execution, cause: Cause) -> int:
-    """Return through how many functions a message was passed on the way to an execution."""
-    calls = (caller.call for caller in execution.iter_call_stack())
-    return sum(any(argument is cause.message for argument in call.arguments) for call in calls)
-
-
-# -- kinds of conditions
-
-
-def _is_if(statement: Statement) -> bool:
-    """Return whether a statement is the head of an ``if``, or the guard of a ``case``."""
-    return statement.kind is StatementKind.TEST and not statement.is_while
-
-
-def _enclosing_conditions(statement: Statement) -> Iterator[Statement]:
-    """Yield the ``if`` statements around a statement, the innermost first."""
-    line = statement.lines[0]
-    while statement.controls:
-        statement = statement.controls[0]
-        if _is_if(statement) and line in _lines_governed_by(statement):
-            yield statement
-
-
-def _lines_governed_by(condition: Statement) -> range:
-    if condition.block:
-        return condition.block
-    body = condition.branches[False]  # of a ``case``
-    return range(body[0].lineno, (body[-1].end_lineno or 0) + 1)
-
-
-def _is_null_check(statement: Statement) -> bool:
-    """Return whether a condition only asks whether a variable has a value."""
-    return ast.unparse(statement.nodes[0]).removesuffix(" is not None").isidentifier()
-
-
-def _chooses_destination(statement: Statement) -> bool:
-    """Return whether a condition only compares with the device's index, as a broadcast does."""
-    test = statement.nodes[0]
-    if not isinstance(test, ast.Compare) or not isinstance(test.ops[0], (ast.Eq, ast.NotEq)):
-        return False
-    sides = [ast.unparse(test.left), ast.unparse(test.comparators[0])]
-    is_index = any(side in ("self.index", "self.index()") for side in sides)
-    return is_index and not all(side.startswith("self.") for side in sides)
-
-
-def _is_short_of_count(test: Execution, cause: Cause) -> bool:
-    """Return whether a message has raised a count, which a condition then finds too low."""
-    writes = _writes_read_by(test, cause)
-    if not writes:
-        return False
-    facts = find_facts(test)
-    return bool(facts) and any(_is_raised_count(facts[-1], write) for write in writes)
-
-
-def _is_raised_count(fact: Fact, write: Write) -> bool:
-    if type(fact.left) is not int or type(fact.right) is not int:
-        return False
-    if fact.sign not in ("<", "<=", "!=") or fact.left > fact.right:
-        return False
-    assert isinstance(fact.node, ast.Compare)
-    if called_name(fact.node.left) == "len":
-        has_removed = write.new is ABSENT or _growth(write) < 0
-        return not write.is_attribute and write.has_changed and not has_removed
-    is_increment = isinstance(write.execution.statement.nodes[0], ast.AugAssign)
-    return is_increment and write.old == fact.left - 1 and write.new == fact.left
-
-
-def _growth(write: Write) -> int:
-    """Return by how many entries a write has lengthened a collection."""
-    if isinstance(write.old, Collection) and isinstance(write.new, Collection):
-        return write.new.length - write.old.length
-    return 0
-
-
-def _changes_attribute(effect: str) -> bool:
-    return effect.startswith(".")
-
-
-def _has_queued(write: Write, cause: Cause) -> bool:
-    """Return whether a write has added a message, or its sender, to a list of the device."""
-    if type(write.owner) not in (list, deque) or write.is_attribute:
-        return False
-    execution = write.execution
-    if _growth(write) <= 0 or not any(map(_changes_attribute, execution.statement.effects)):
-        return False
-    entries = list(islice(reversed(write.owner), _MAX_QUEUE_ENTRIES))
-    if any(_last_part(entry) is cause.message for entry in entries):
-        return True
-    # A list of numbers may contain the sender's by chance, so the statement has to use it too.
-    sender = _sender(cause)
-    used = (value for _, value in execution.values)
-    return _has_number(entries, sender) and _has_number(used, sender)
-
-
-def _has_number(entries: Iterable[Any], number: int) -> bool:
-    return any(type(part) is int and part == number for part in map(_last_part, entries))
-
-
-def _last_part(entry: Any) -> Any:
-    """Return what an entry of a queue stands for, as the sender does in ``(time, sender)``."""
-    if type(entry) is Collection and entry.kind is tuple:  # a snapshot
-        entry = tuple(entry.items)
-    return entry[-1] if type(entry) is tuple and entry else entry
+def _count_handlers(execution: Execution, cause: Cause) -> int:
+    """Return how many of the calls that lead to an execution have got a message as an argument."""
+    count = 0
+    for caller in execution.iter_call_stack():
+        if any(argument is cause.message for argument in caller.call.arguments):
+            count += 1
+    return count

@@ -1,7 +1,8 @@
-"""A batch of messages that a device receives in a row, and the stages of its work on them.
+"""Records a batch of messages that a device receives in a row, and its work on them.
 
-The history says which message is in hand. Whenever that changes, the batch takes a look at the
-device, so that each step can later show the device as it was after the step's own message.
+The tracer reports which message the device has *in hand*, that is, which one it is working on.
+Whenever that changes, the batch takes a checkpoint with a snapshot of the device. Each step can
+later show the device as it was after handling the step's own message.
 """
 
 from __future__ import annotations
@@ -10,219 +11,254 @@ from collections.abc import Callable, Iterable, Sequence
 from types import FrameType
 from typing import Any, NamedTuple
 
-from emulators.course.declaration import Score
 from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.explanation.tracing.statements import StatementKind
 from emulators.explanation.tracing.threads import find_message_scope
 from emulators.inspection.attributes import variables_of
 from emulators.inspection.frames import local_variables
-from emulators.visualization.block_tree import Block
-from emulators.visualization.description import DeviceView, EventRow, Network
-from emulators.visualization.narration.attribution import NONE, Messages
-from emulators.visualization.narration.device_inspection import Look
-from emulators.visualization.narration.headline import Draft
-from emulators.visualization.narration.stored_messages import StoredMessage, stored_in, taken_out
+from emulators.visualization.description import DeviceView, EventRow
+from emulators.visualization.narration.attribution import NO_MESSAGES, MessageIndices
+from emulators.visualization.narration.device_inspection import DeviceSnapshot
+from emulators.visualization.narration.headline_draft import HeadlineDraft
+from emulators.visualization.narration.stored_messages import (
+    StoredMessage,
+    find_dequeued_messages,
+    find_stored_messages,
+)
+from emulators.visualization.narration.surroundings import Surroundings
 
 MAX_BATCH_STEPS = 200
-"""Steps up to which a batch is followed."""
-_MAX_MOMENTS = 4 * MAX_BATCH_STEPS
+"""A batch is tracked for at most this many steps."""
+_MAX_CHECKPOINTS = 4 * MAX_BATCH_STEPS
 
 
-class Sight(NamedTuple):
-    """What the picture would show of a device at some time, when the run has so many `rows`."""
+class SceneSnapshot(NamedTuple):
+    """What the picture would show of a device and its surroundings at some point of a run."""
 
-    look: Look
+    device: DeviceSnapshot
     flags: frozenset[str]
-    rows: int
-    network: Network
-    blocks: tuple[Block, ...]
-    score: Score | None
+    row_count: int
+    """The number of events in the run so far."""
+    surroundings: Surroundings
 
 
-class Moment(NamedTuple):
-    """A sight of the device, which from then on has some of the `received` messages `in_hand`.
+class BatchCheckpoint(NamedTuple):
+    """A point in a batch at which the device receives, sends, or turns to another message."""
 
-    `kept` are those in its collections, and `resumed` the earlier ones that have left a queue.
-    `execution` is running. It `is_glance` if it has a message in hand only for a single statement,
-    as a comprehension does.
-    """
-
-    sight: Sight
-    received: int
-    in_hand: Messages = NONE
-    kept: Messages = NONE
-    resumed: Sequence[int] = ()
+    scene: SceneSnapshot
+    received_count: int
+    in_hand: MessageIndices = NO_MESSAGES
+    """The messages that the device works on from here on."""
+    stored: MessageIndices = NO_MESSAGES
+    """The messages that are in a collection of the device."""
+    dequeued: Sequence[int] = ()
+    """The indices of those `ReceiveBatch.queued_messages` that have left their queues."""
     is_send: bool = False
     execution: Execution | None = None
+    """The statement that is running."""
     is_glance: bool = False
+    """Whether the message is in hand for a single statement only, as in a comprehension."""
 
 
-class Receipt(NamedTuple):
-    """The receipt of a message: its row, its entry in the history, and where the program stands.
-
-    `receive_all` is the frame of that method, if it takes the message.
-    """
+class BatchReceipt(NamedTuple):
+    """The receipt of one message of a batch."""
 
     row: EventRow
     cause: Cause
+    """The receipt as the tracer has recorded it."""
     frames: Sequence[FrameType]
-    receive_all: FrameType | None
+    """The frames of the program that receives the message."""
+    receive_all_frame: FrameType | None
+    """The frame of `Medium.receive_all`, if that method takes the message."""
 
 
-class Batch:
-    """Messages that a device has received in a row, and its sends until it stops or receives again.
+class ReceiveBatch:
+    """Messages that a device receives in a row, and its sends until it stops or receives again.
 
-    Its steps begin with the receipt at the index `first`. The `previous` ones were taken by the
-    same call of `receive_all`, but other devices have acted since. `former` are the devices before
-    the first step, and `start` is the sight of this one then. `see` returns its present sight.
-    A single message from `receive` has no `moments`, because there is nothing to tell apart.
+    `start` is the scene before the first step, and `take_snapshot` returns the current one.
+    `earlier_receipts` were taken by the same call of `receive_all`, but have no step in this batch,
+    because other devices have acted since.
     """
 
     def __init__(
         self,
         device: Any,
-        start: Sight,
-        former: tuple[DeviceView, ...],
-        see: Callable[[], Sight],
-        previous: Sequence[Receipt] = (),
+        start: SceneSnapshot,
+        views_before: tuple[DeviceView, ...],
+        take_snapshot: Callable[[], SceneSnapshot],
+        earlier_receipts: Sequence[BatchReceipt] = (),
     ) -> None:
-        self.former = former
-        self.first = len(previous)
-        self.receipts = list(previous)
-        self.drafts: dict[int, Draft] = {}
-        self.moments: list[Moment] = []
-        self.earlier: list[StoredMessage] = []
-        """The messages from other devices that were in its queues when the batch began."""
-        self.in_hand = NONE
-        self.sends = 0
-        self._device = device
         self.start = start
-        self._see = see
-        self._indices = {receipt.cause: index for index, receipt in enumerate(previous)}
+        self.views_before = views_before
+        """All devices as they are shown before the first step."""
+        self.receipts = list(earlier_receipts)
+        self.first_index = len(earlier_receipts)
+        """The index in `receipts` of the batch's first step."""
+        self.send_count = 0
+        self.drafts: dict[int, HeadlineDraft] = {}
+        """The drafts of the steps that have been described so far, by step number."""
+        self.checkpoints: list[BatchCheckpoint] = []
+        """Empty for a single message from `receive`, because there is nothing to tell apart."""
+        self.queued_messages: list[StoredMessage] = []
+        """The messages from other devices that were in the device's queues at the start."""
+
+        self._device = device
+        self._take_snapshot = take_snapshot
+        self._index_by_cause = {receipt.cause: index for index, receipt in enumerate(self.receipts)}
         self._frames: Sequence[FrameType] = ()
+        self._in_hand = NO_MESSAGES
         self._is_glance = False
         self._is_traced = True
-        self._turn_ended_at = -1
+        self._execution_after_turn: int | None = None
+        """The number of the next execution, if the device has just finished with a message."""
 
     @property
-    def step(self) -> int:
-        """The number of its first step."""
-        return self.receipts[self.first].row.step
+    def first_step(self) -> int:
+        """The number of the batch's first step."""
+        return self.receipts[self.first_index].row.step
 
     @property
-    def length(self) -> int:
-        """The number of its steps."""
-        return len(self.receipts) - self.first + self.sends
+    def step_count(self) -> int:
+        """The number of steps in the batch so far."""
+        return len(self.receipts) - self.first_index + self.send_count
 
     @property
     def is_full(self) -> bool:
-        """Whether it has as many steps as are followed."""
-        return self.length >= MAX_BATCH_STEPS
+        """Whether the batch has as many steps as are tracked."""
+        return self.step_count >= MAX_BATCH_STEPS
 
     @property
-    def begins_turn(self) -> bool:
-        """Whether the last send is the first for the message in hand."""
-        return bool(self.in_hand) and len(self.moments) > 1 and not self.moments[-2].is_send
+    def is_first_answer(self) -> bool:
+        """Whether the send that was just added is the first for the message in hand."""
+        if not self._in_hand or len(self.checkpoints) < 2:
+            return False
+        before_send = self.checkpoints[-2]
+        return not before_send.is_send
 
-    @property
-    def dropped(self) -> set[int]:
-        """The messages that a ``for`` loop has taken, but has left before it came to them."""
-        if not self._is_traced:
+    def find_dropped_messages(self) -> set[int]:
+        """Return the messages that a ``for`` loop received but never reached, as it was left."""
+        handled: set[int] = set()
+        for checkpoint in self.checkpoints:
+            handled |= checkpoint.in_hand
+        if not self._is_traced or not handled:
             return set()
-        handled = NONE.union(*(moment.in_hand for moment in self.moments))
-        takers = (receipt.cause.taken_by for receipt in self.receipts)
-        return {
-            index
-            for index, taker in enumerate(takers)
-            if handled
-            and index not in handled
-            and taker
-            and taker.statement.kind is StatementKind.LOOP
-        }
+
+        dropped = set()
+        for index, receipt in enumerate(self.receipts):
+            receiver = receipt.cause.taken_by
+            is_taken_by_loop = (
+                receiver is not None and receiver.statement.kind is StatementKind.LOOP
+            )
+            if is_taken_by_loop and index not in handled:
+                dropped.add(index)
+        return dropped
 
     # -- steps
 
-    def may_go_on(self, frames: Sequence[FrameType], has_had_effect: bool) -> bool:
-        """Return whether a further message belongs to it, as the last one is not yet handled.
+    def accepts_receipt(self, frames: Sequence[FrameType], has_handled_last: bool) -> bool:
+        """Return whether another message, which the program's `frames` receive, joins the batch.
 
-        The program's `frames` receive it. `has_had_effect` is about the last message.
+        A single message is joined by a second only if the device has not dealt with it yet: it has
+        either not handled that message, or has put it into a collection.
         """
-        if self.sends:
+        if self.send_count > 0:
             return False
-        if self.moments:
+        if self.checkpoints:
             return True
         self._frames = frames
-        return not has_had_effect or bool(self._kept())
+        return not has_handled_last or bool(self._find_stored_indices())
 
-    def receives(self, receipt: Receipt) -> None:
-        """Note that the program is about to get a message."""
-        is_first = len(self.receipts) == self.first
-        is_same_call = not is_first and receipt.receive_all is self.receipts[-1].receive_all
+    def add_receipt(self, receipt: BatchReceipt) -> None:
+        """Record that the program is about to get a message."""
         self._frames = receipt.frames
+        is_first = len(self.receipts) == self.first_index
+        is_from_receive_all = receipt.receive_all_frame is not None
+        continues_receive_all = (
+            is_from_receive_all
+            and not is_first
+            and receipt.receive_all_frame is self.receipts[-1].receive_all_frame
+        )
         if is_first:
-            self.earlier = self._queued_messages(receipt.row.device)
-        if not self.moments and (receipt.receive_all is not None or not is_first):
-            self.moments.append(Moment(self.start, 0))
-            if not is_first:  # only now is there something to tell apart from the first message
-                self.moments.append(Moment(self.start, 1, self.in_hand or self._kept()))
+            self.queued_messages = self._find_queued_messages(receipt.row.device)
+            if is_from_receive_all:
+                self.checkpoints.append(BatchCheckpoint(self.start, received_count=0))
+        elif not self.checkpoints:
+            # Only with a second message is there something to tell apart, so catch up on the first.
+            in_hand = self._in_hand or self._find_stored_indices()
+            self.checkpoints.append(BatchCheckpoint(self.start, received_count=0))
+            self.checkpoints.append(BatchCheckpoint(self.start, received_count=1, in_hand=in_hand))
 
         cause = receipt.cause
-        self._indices[cause] = len(self.receipts)
+        self._index_by_cause[cause] = len(self.receipts)
         self.receipts.append(receipt)
         is_in_hand = cause.taken_by is not None and cause.taken_by.current_message is cause
-        self._hold(cause if is_in_hand else None, cause.taken_by)
-        if is_same_call and receipt.receive_all is not None:  # no line of the program has run
-            self.moments[-1] = self.moments[-1]._replace(received=len(self.receipts), in_hand=NONE)
-        elif self.moments:
-            self._note(self._see())
+        self._set_in_hand(cause if is_in_hand else None, cause.taken_by)
 
-    def sent(
-        self, frames: Sequence[FrameType], execution: Execution | None, see: Callable[[], Sight]
+        if continues_receive_all:
+            # No line of the program has run since the last checkpoint.
+            self.checkpoints[-1] = self.checkpoints[-1]._replace(
+                received_count=len(self.receipts), in_hand=NO_MESSAGES
+            )
+        elif self.checkpoints:
+            self._add_checkpoint(self._take_snapshot())
+
+    def add_send(
+        self,
+        frames: Sequence[FrameType],
+        execution: Execution | None,
+        take_snapshot: Callable[[], SceneSnapshot],
     ) -> None:
-        """Note that the device sends a message, at the sight that `see` returns."""
-        self.sends += 1
+        """Record that the device sends a message. The snapshot is taken only if it is needed."""
+        self.send_count += 1
         self._frames = frames
-        if self.moments:
-            self._note(see(), execution, is_send=True)
+        if self.checkpoints:
+            self._add_checkpoint(take_snapshot(), execution, is_send=True)
 
-    def end(self, sight: Sight) -> None:
-        """Note the sight of the device when it has stopped."""
+    def finish(self, final_scene: SceneSnapshot) -> None:
+        """Add the last checkpoint, when the device has stopped."""
         self._frames = ()
-        self._note(sight)
+        self._add_checkpoint(final_scene)
         self._share_joint_work()
-
-    def resumed(self) -> list[int]:
-        """Return the indices of those among the `earlier` messages that have left their queues."""
-        return taken_out(self.earlier) if self.earlier else []
 
     # -- the message in hand
 
-    def on_turn(self, cause: Cause | None, execution: Execution | None, clock: int) -> None:
-        """Note that the device turns to another message or to none, after `clock` executions."""
-        if not self.moments or not self._is_traced:
+    def switch_message(
+        self, cause: Cause | None, execution: Execution | None, execution_count: int
+    ) -> None:
+        """Record that the device turns to the message of `cause`, or to none.
+
+        `execution` is the running statement, and `execution_count` the number traced so far.
+        """
+        if not self.checkpoints or not self._is_traced:
             return
-        if len(self.moments) >= _MAX_MOMENTS:
+        if len(self.checkpoints) >= _MAX_CHECKPOINTS:
             self.lose_track()
             return
-        self._hold(cause, execution)
-        # Nothing happens between the end of one turn of a loop and the start of the next.
-        is_next_turn = (
+        self._set_in_hand(cause, execution)
+
+        # Nothing happens between the end of one iteration of a loop and the start of the next.
+        is_next_iteration = (
             execution is not None
             and execution.statement.kind is StatementKind.ITEM
-            and execution.number == self._turn_ended_at
+            and execution.number == self._execution_after_turn
         )
-        self._note(self.moments[-1].sight if is_next_turn else self._see(), execution)
-        self._turn_ended_at = clock if cause is None else -1
+        scene = self.checkpoints[-1].scene if is_next_iteration else self._take_snapshot()
+        self._add_checkpoint(scene, execution)
+        self._execution_after_turn = execution_count if cause is None else None
 
     def lose_track(self) -> None:
-        """Note that from now on the device may be working on any of its messages."""
+        """Record that from now on the device may be working on any of its messages."""
         self._is_traced = False
-        self.in_hand = NONE
-        if self.moments:
-            self.moments[-1] = self.moments[-1]._replace(in_hand=NONE)
+        self._in_hand = NO_MESSAGES
+        if self.checkpoints:
+            self.checkpoints[-1] = self.checkpoints[-1]._replace(in_hand=NO_MESSAGES)
 
-    def _hold(self, cause: Cause | None, execution: Execution | None) -> None:
-        self.in_hand = self._indices_of([cause] if cause and self._is_traced else [])
+    def _set_in_hand(self, cause: Cause | None, execution: Execution | None) -> None:
+        """Note which message the device works on, and whether it does so only in passing."""
+        if cause is not None and self._is_traced:
+            self._in_hand = self._get_indices([cause])
+        else:
+            self._in_hand = NO_MESSAGES
         self._is_glance = (
             cause is not None
             and execution is not None
@@ -231,56 +267,63 @@ class Batch:
         )
 
     def _share_joint_work(self) -> None:
-        """Let a statement that combines several messages, such as a sum, belong to all of them.
+        """Attribute a statement that combines several messages, such as a sum, to all of them.
 
-        It writes or sends its result at its end, which is in the last moment that it has begun.
+        Such a statement writes or sends its result at its end, so after its last checkpoint.
         """
-        last_moments = {
-            execution: index
-            for index, moment in enumerate(self.moments)
-            if moment.execution is not None
-            for execution in moment.execution.iter_call_stack()
-        }
-        for execution, index in last_moments.items():
-            used = self._indices_of(execution.messages)
-            moment = self.moments[index]
-            if moment.is_glance and len(used) > 1 and (execution.writes or execution.events):
-                self.moments[index] = moment._replace(in_hand=moment.in_hand | used)
+        last_checkpoints: dict[Execution, int] = {}
+        for index, checkpoint in enumerate(self.checkpoints):
+            if checkpoint.execution is not None:
+                for execution in checkpoint.execution.iter_call_stack():
+                    last_checkpoints[execution] = index
 
-    def _note(
-        self, sight: Sight, execution: Execution | None = None, is_send: bool = False
+        for execution, index in last_checkpoints.items():
+            checkpoint = self.checkpoints[index]
+            messages = self._get_indices(execution.messages)
+            has_result = bool(execution.writes or execution.events)
+            if checkpoint.is_glance and len(messages) > 1 and has_result:
+                self.checkpoints[index] = checkpoint._replace(in_hand=checkpoint.in_hand | messages)
+
+    def _add_checkpoint(
+        self, scene: SceneSnapshot, execution: Execution | None = None, *, is_send: bool = False
     ) -> None:
-        moment = Moment(
-            sight,
-            len(self.receipts),
-            self.in_hand,
-            self._kept(),
-            self.resumed(),
-            is_send,
-            execution,
-            self._is_glance,
+        checkpoint = BatchCheckpoint(
+            scene=scene,
+            received_count=len(self.receipts),
+            in_hand=self._in_hand,
+            stored=self._find_stored_indices(),
+            dequeued=find_dequeued_messages(self.queued_messages),
+            is_send=is_send,
+            execution=execution,
+            is_glance=self._is_glance,
         )
-        self.moments.append(moment)
+        self.checkpoints.append(checkpoint)
 
-    def _indices_of(self, causes: Iterable[Cause]) -> Messages:
-        return frozenset(self._indices[cause] for cause in causes if cause in self._indices)
+    def _get_indices(self, causes: Iterable[Cause]) -> MessageIndices:
+        """Return the positions of some messages in the batch, ignoring those that are not in it."""
+        indices = self._index_by_cause
+        return frozenset(indices[cause] for cause in causes if cause in indices)
 
     # -- stored messages
 
-    def _stored(self) -> dict[int, StoredMessage]:
+    def _search_collections(self) -> dict[int, StoredMessage]:
         """Return the messages in the collections of the device and of its running functions."""
         values = list(variables_of(self._device).values())
         for frame in self._frames:
-            values += local_variables(frame).values()
-        return stored_in(values)
+            values.extend(local_variables(frame).values())
+        return find_stored_messages(values)
 
-    def _kept(self) -> Messages:
-        stored = self._stored()
-        return self._indices_of(cause for cause in self._indices if id(cause.message) in stored)
+    def _find_stored_indices(self) -> MessageIndices:
+        """Return the messages of this batch that are in a collection now."""
+        stored = self._search_collections()
+        return frozenset(
+            index for cause, index in self._index_by_cause.items() if id(cause.message) in stored
+        )
 
-    def _queued_messages(self, device: int | None) -> list[StoredMessage]:
+    def _find_queued_messages(self, own_index: int | None) -> list[StoredMessage]:
+        """Return the messages in the device's lists and deques, except those it has sent itself."""
         return [
             stored
-            for stored in self._stored().values()
-            if stored.queue is not None and vars(stored.message).get("_source") != device
+            for stored in self._search_collections().values()
+            if stored.queue is not None and vars(stored.message).get("_source") != own_index
         ]

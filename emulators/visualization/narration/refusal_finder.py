@@ -21,22 +21,28 @@ from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.description import DeviceView
-from emulators.visualization.narration.scene import MOST_INSPECTED
+from emulators.visualization.narration.scene import MAX_INSPECTED_DEVICES
 from emulators.visualization.refusal import Refusal
+
+_NOT_AT_START = "the run would start over as a live one, which cannot begin with this"
 
 
 class SuggestedRequest(NamedTuple):
-    """A request that a device takes, with the values that its menu suggests."""
+    """A request that a device accepts, with the values that its menu suggests."""
 
     name: str
     request: ClientRequest
     values: tuple[RequestValue, ...]
 
 
-Suggestions = Mapping[int, Sequence[SuggestedRequest]]
-"""The requests of each device, by its index."""
+SuggestionsByDevice = Mapping[int, Sequence[SuggestedRequest]]
 
-_NOT_AT_START = "the run would start over as a live one, which cannot begin with this"
+
+class _CachedRefusals(NamedTuple):
+    """The refused requests of a device. They hold as long as its view is the same object."""
+
+    view: DeviceView
+    refusals: list[Refusal]
 
 
 class RefusalFinder:
@@ -44,117 +50,150 @@ class RefusalFinder:
 
     def __init__(self, run: Simulation) -> None:
         self._run = run
-        self._suggestions: Suggestions = {}
-        self._by_device: dict[int, tuple[DeviceView, list[Refusal]]] = {}
-        self._at_message: list[Refusal] = []
-        self._last: tuple[Refusal, ...] = ()
-        self._refused_at_start: set[tuple[int, str]] = set()
+        self._suggestions: SuggestionsByDevice = {}
+        self._cache_by_device: dict[int, _CachedRefusals] = {}
+        self._refusals_at_message: list[Refusal] = []
+        self._last_refusals: tuple[Refusal, ...] = ()
+        self._requests_refused_at_start: set[tuple[int, str]] = set()
+        """Pairs of a device's index and the name of a request."""
 
     @cached_property
     def _workload(self) -> Workload:
         return self._run.workload()
 
-    def note_start(self, suggestions: Suggestions) -> None:
-        """Ask the devices before the run begins. A request that restarts it meets that state."""
+    def note_start(self, suggestions: SuggestionsByDevice) -> None:
+        """Record what the devices refuse before the run begins.
+
+        A request that restarts the run will meet them in that state.
+        """
         for index, requests in suggestions.items():
             device = self._run.ports[index].device
             for name, request, values in requests:
-                if request.refuses is not None and _ask(request.refuses, device, *values):
-                    self._refused_at_start.add((index, name))
+                if _ask_lecture(request.refuses, device, *values):
+                    self._requests_refused_at_start.add((index, name))
 
     def begin_step(self, device: int) -> None:
-        """Ask the acting device in the state in which the user can act on it."""
-        self._by_device.pop(device, None)
+        """Record what the acting device refuses in the state in which the user can act on it."""
+        self._cache_by_device.pop(device, None)
         if self._suggestions.get(device):
-            with beside_run(self._run.scheduler):
-                # The run counts a step only after it has reported the event.
-                self._at_message = list(self._of_requests(device, uncounted_steps=1))
+            # The run counts a step only after it has reported the event.
+            self._refusals_at_message = self._find_refused_requests(device, uncounted_steps=1)
 
-    def refusals(
-        self, views: Sequence[DeviceView], suggestions: Suggestions
+    def find_refusals(
+        self, views: Sequence[DeviceView], suggestions: SuggestionsByDevice
     ) -> tuple[Refusal, ...]:
-        """Return the refusals of the step that ends, whose devices are shown as `views`."""
-        refusals, self._at_message = self._at_message, []
+        """Return the refusals of the step that is ending, whose devices are shown as `views`."""
+        refusals = self._refusals_at_message
+        self._refusals_at_message = []
         if suggestions is not self._suggestions:
+            # Other values are suggested now, so what was found out about the old ones is void.
             self._suggestions = suggestions
-            self._by_device.clear()
+            self._cache_by_device.clear()
             refusals = [refusal for refusal in refusals if not refusal.about_values]
         for index in suggestions:
-            refusals += self._of_device(views[index])
+            refusals += self._get_refused_requests(views[index])
+
         has_ended = bool(self._run.scheduler.stop_reason)
         # A run that has ended may be closed already, and closing it ends the waits of its devices.
-        if len(views) <= MOST_INSPECTED and not has_ended:
-            refusals += self._of_timeouts()
-        refusals += self._of_pauses()
-        if has_ended:  # at the end, an action is taken at the step before
-            refusals += [refusal for refusal in self._last if refusal not in refusals]
-        if tuple(refusals) != self._last:  # equal steps share one object, which is stored once
-            self._last = tuple(refusals)
-        return self._last
+        if len(views) <= MAX_INSPECTED_DEVICES and not has_ended:
+            refusals += self._iter_refused_timeouts()
+        refusals += self._iter_refused_pauses()
+        if has_ended:  # An action at the end is carried out at the step before.
+            refusals += [refusal for refusal in self._last_refusals if refusal not in refusals]
 
-    def _of_device(self, view: DeviceView) -> list[Refusal]:
-        known_view, refusals = self._by_device.get(view.index, (None, []))
-        if view is not known_view:
-            with beside_run(self._run.scheduler):
-                refusals = list(self._of_requests(view.index, uncounted_steps=0))
-            self._by_device[view.index] = view, refusals
+        if tuple(refusals) != self._last_refusals:  # Equal steps share one object, stored once.
+            self._last_refusals = tuple(refusals)
+        return self._last_refusals
+
+    def _get_refused_requests(self, view: DeviceView) -> list[Refusal]:
+        """Return the requests that a device refuses, asking it only if its view has changed."""
+        cached = self._cache_by_device.get(view.index)
+        if cached is None or cached.view is not view:
+            refusals = self._find_refused_requests(view.index, uncounted_steps=0)
+            cached = _CachedRefusals(view, refusals)
+            self._cache_by_device[view.index] = cached
+        return cached.refusals
+
+    def _find_refused_requests(self, index: int, uncounted_steps: int) -> list[Refusal]:
+        """Ask a device about each of its requests. `uncounted_steps` adds to the run's count."""
+        port = self._run.ports[index]
+        refusals = []
+        with beside_run(self._run.scheduler):
+            for suggestion in self._suggestions[index]:
+                refusal = self._check_request(port, suggestion, uncounted_steps)
+                if refusal is not None:
+                    refusals.append(refusal)
         return refusals
 
-    def _of_requests(self, index: int, uncounted_steps: int) -> Iterator[Refusal]:
-        run = self._run
-        port = run.ports[index]
-        workload = self._workload
-        is_automatic = not run.critical_section.is_manual
-        for name, request, values in self._suggestions[index]:
-            action = f"request {name}"
-            goes_live = is_automatic and obstacles.needs_live_run(port, request, workload)
-            if goes_live and (reason := obstacles.missing_clock(run, "cannot be live")):
-                yield Refusal(index, action, reason)
-            elif goes_live and workload.needs_restart:
-                # The run starts over for it, so the present state does not matter.
-                if (index, name) in self._refused_at_start:
-                    yield Refusal(index, action, _NOT_AT_START, about_values=bool(values))
-            elif reason := self._obstacle(port, request, uncounted_steps):
-                yield Refusal(index, action, reason)
-            elif request.refuses and (reason := _ask(request.refuses, port.device, *values)):
-                yield Refusal(index, action, reason, about_values=bool(values))
+    def _check_request(
+        self, port: Port, suggestion: SuggestedRequest, uncounted_steps: int
+    ) -> Refusal | None:
+        """Return why a device would refuse a request now, or None if it would take it."""
+        name, request, values = suggestion
+        action = f"request {name}"
+        is_automatic = not self._run.critical_section.is_manual
+        if is_automatic and obstacles.needs_live_run(port, request, self._workload):
+            if reason := obstacles.missing_clock(self._run, "cannot be live"):
+                return Refusal(port.index, action, reason)
+            if self._workload.needs_restart:
+                # The run starts over for this request, so the present state does not matter.
+                if (port.index, name) in self._requests_refused_at_start:
+                    return Refusal(port.index, action, _NOT_AT_START, about_values=bool(values))
+                return None
 
-    def _obstacle(self, port: Port, request: ClientRequest, uncounted_steps: int) -> str:
-        """Return why a device would refuse a request with any values."""
-        run = self._run
-        workload = self._workload
-        reason = obstacles.missed_start(run, request)
-        reason = reason or obstacles.device_down(run, port, workload)
-        if not reason and isinstance(run, SteppingEmulator):
-            reason = run.busy_reason(port.index, request, run.steps + uncounted_steps)
-        if not reason and request.unavailable is not None:
-            reason = _ask(request.unavailable, port.device)
-        return reason
+        if reason := self._find_obstacle(port, request, uncounted_steps):
+            return Refusal(port.index, action, reason)
+        if reason := _ask_lecture(request.refuses, port.device, *values):
+            return Refusal(port.index, action, reason, about_values=bool(values))
+        return None
 
-    def _of_timeouts(self) -> Iterator[Refusal]:
+    def _find_obstacle(self, port: Port, request: ClientRequest, uncounted_steps: int) -> str:
+        """Return why a device would refuse a request whatever its values, or an empty string."""
         run = self._run
-        of_all = obstacles.missing_timers(run)
+        if reason := obstacles.missed_start(run, request):
+            return reason
+        if reason := obstacles.device_down(run, port, self._workload):
+            return reason
+        if isinstance(run, SteppingEmulator):
+            step = run.steps + uncounted_steps
+            if reason := run.busy_reason(port.index, request, step):
+                return reason
+        return _ask_lecture(request.unavailable, port.device)
+
+    def _iter_refused_timeouts(self) -> Iterator[Refusal]:
+        """Yield a refusal for each device whose timeout the user cannot trigger now."""
+        run = self._run
+        reason_for_all = obstacles.missing_timers(run)
         pending = run.pending_timeouts if isinstance(run, SteppingEmulator) else ()
-        task = run.scheduler.current_task()
         # A device that is about to make its next step is in no queue, and its wait is not known.
-        acting = task.owner if task is not None and task.alive and not task.wait_reason else None
+        task = run.scheduler.current_task()
+        acting_port = None
+        if task is not None and task.alive and not task.wait_reason:
+            acting_port = task.owner
+
         for index, port in run.ports.items():
-            if reason := of_all or timeout_refusal(run, port, pending, is_acting=port is acting):
+            is_acting = port is acting_port
+            reason = reason_for_all or timeout_refusal(run, port, pending, is_acting=is_acting)
+            if reason:
                 yield Refusal(index, "timeout", reason)
 
-    def _of_pauses(self) -> Iterator[Refusal]:
+    def _iter_refused_pauses(self) -> Iterator[Refusal]:
+        """Yield a refusal for each paused device: to pause it again, or to resume it."""
         injector = self._run.fault_injector
-        if injector is not None:
-            for index in sorted(injector.paused_until):
-                if index in injector.paused_by_user:
-                    yield Refusal(index, "pause", "it is already paused")
-                else:
-                    yield Refusal(index, "resume", "the scenario has paused it")
+        if injector is None:
+            return
+        for index in sorted(injector.paused_until):
+            if index in injector.paused_by_user:
+                yield Refusal(index, "pause", "it is already paused")
+            else:
+                yield Refusal(index, "resume", "the scenario has paused it")
 
 
-def _ask(function: Callable[..., str], *arguments: object) -> str:
-    """Return the reason that a function of the lecture gives, or why it cannot give one."""
+def _ask_lecture(function: Callable[..., str] | None, *arguments: object) -> str:
+    """Return the objection that a lecture's optional function has to a request, or ``""``."""
+    if function is None:
+        return ""
     try:
         return str(function(*arguments) or "")
-    except (Exception, Unresponsive) as error:  # a student's program may lack what it reads
+    except (Exception, Unresponsive) as error:  # A student's program may lack what it reads.
         return f"this program cannot take the request; {describe(error)}"

@@ -1,4 +1,4 @@
-"""Rows of events: turns each event of a run into the value that painters show."""
+"""Turns each event of a run into an `EventRow`, the immutable value that the views show."""
 
 from __future__ import annotations
 
@@ -13,7 +13,16 @@ from msgspec.structs import replace
 from emulators.base.errors import Unresponsive
 from emulators.course.layout import LectureLayout
 from emulators.events.copies import copy_message_fields
-from emulators.events.envelopes import RawEnvelope, open_envelope
+from emulators.events.envelopes import (
+    CLASS,
+    DESTINATION,
+    FIELDS,
+    SENDER,
+    SERIAL,
+    Envelope,
+    RawEnvelope,
+    open_envelope,
+)
 from emulators.events.event_text import (
     MAX_TEXT_LENGTH,
     EventDescriber,
@@ -29,74 +38,94 @@ from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.visualization.block_tree import Block
 from emulators.visualization.description import EventRow, Mark
-from emulators.visualization.narration.device_inspection import Looks
-from emulators.visualization.narration.guarded_calls import StudentCalls
+from emulators.visualization.narration.device_inspection import DeviceInspector
+from emulators.visualization.narration.guarded_calls import StudentCallGuard
 
-_REFUSED = WORDINGS["refuse"].label
-"""What stands in place of the result of an operation that was refused."""
+_REFUSED_RESULT = WORDINGS["refuse"].label
+"""The text in place of the result of an operation that was refused."""
+_NO_INVOCATION = Invocation("", "")
 
 
-class EventRows:
-    """The events of a run so far. Rounds in which nothing happens share a row.
+class EventRowBuilder:
+    """Collects the rows of a run's events. `looks` reads the marks of the messages."""
 
-    `sent_blocks` are the blocks of all chains that were sent, and `miners` says who was first to
-    send each.
-    """
-
-    def __init__(self, layout: LectureLayout, looks: Looks, student_calls: StudentCalls) -> None:
+    def __init__(
+        self, layout: LectureLayout, looks: DeviceInspector, student_calls: StudentCallGuard
+    ) -> None:
         self.rows: list[EventRow] = []
         self.sent_blocks: list[Block] = []
+        """The blocks of all chains that have been sent."""
         self.miners: dict[str, int] = {}
-        self._layout, self._looks, self._student_calls = layout, looks, student_calls
-        self._sent: dict[int, EventRow] = {}
-        self._texts = MessageTexts(MAX_TEXT_LENGTH)
-        self._first_round = 0
+        """The device that first sent each block, by the block's name."""
+        self._layout = layout
+        self._inspector = looks
+        self._student_calls = student_calls
+        self._message_texts = MessageTexts(MAX_TEXT_LENGTH)
         self._describer = EventDescriber()
-        self._calls: dict[int | None, Invocation] = {}
-        """The last operation of each client."""
+        self._row_by_serial: dict[int, EventRow] = {}
+        """A row of each message, whose text and marks its later events reuse."""
+        self._last_invocation_by_client: dict[int | None, Invocation] = {}
+        self._first_merged_round = 0
 
     def add(self, event: RawEvent, step: int, line: int, is_acting: bool = False) -> None:
-        """Add an event of a step, which has happened at a line, perhaps while a person acts."""
-        self._add(event, step, line)
-        is_sequel = event[0] == "lose" and hasattr(event[3], "reason")  # of a crash or a partition
-        is_asked = event[0] == "request" or (event[0] == "timeout" and event[3] is None)
-        if is_asked or (is_acting and not is_sequel):
+        """Add the row for an event of a step.
+
+        `line` is where the program's main file stands, or 0. `is_acting` says that an action of the
+        user is being carried out.
+        """
+        kind, time, raw_device, subject = event
+        device = raw_device if type(raw_device) is int else None
+        if kind in MESSAGE_KINDS:
+            self.rows.append(self._build_message_row(event, device, step, line))
+        elif kind in ("invoke", "respond", "refuse"):
+            self.rows.append(self._build_operation_row(event, device, step, line))
+        elif kind == "round":
+            self._add_round(subject, time, step)
+        else:
+            row = EventRow(
+                row=len(self.rows),
+                kind=kind,
+                time=time,
+                device=device,
+                step=step,
+                text=_format_subject(kind, subject),
+                line=line,
+                begins_step=is_step_event(event),
+            )
+            self.rows.append(row)
+        if _is_caused_by_user(kind, subject, is_acting):
             self.rows[-1] = replace(self.rows[-1], by_person=True)
 
-    def _add(self, event: RawEvent, step: int, line: int) -> None:
-        kind, time, device, subject = event
-        rows, device = self.rows, device if type(device) is int else None
-        if kind in MESSAGE_KINDS:
-            rows.append(self._of_message(event, device, step, line))
-        elif kind in ("invoke", "respond", "refuse"):
-            rows.append(self._of_operation(event, device, step, line))
-        elif kind != "round":
-            text = _row_text(kind, subject)
-            where = len(rows), kind, time, device, step
-            rows.append(EventRow(*where, text, line, begins_step=is_step_event(event)))
-        elif rows and rows[-1].kind == kind and rows[-1].step == step:
-            rows[-1] = replace(rows[-1], time=time, text=f"Rounds {self._first_round} to {subject}")
+    def _add_round(self, number: int, time: int, step: int) -> None:
+        """Add the start of a round. Rounds in which nothing happens share one row."""
+        rows = self.rows
+        if rows and rows[-1].kind == "round" and rows[-1].step == step:
+            text = f"Rounds {self._first_merged_round} to {number}"
+            rows[-1] = replace(rows[-1], time=time, text=text)
         else:
-            self._first_round = subject
-            rows.append(EventRow(len(rows), kind, time, None, step, f"Round {subject}"))
+            self._first_merged_round = number
+            text = f"Round {number}"
+            rows.append(EventRow(len(rows), "round", time, device=None, step=step, text=text))
 
-    def _of_operation(self, event: RawEvent, device: int | None, step: int, line: int) -> EventRow:
-        """Return the call of an operation, or its answer. Without an argument None is a result."""
+    def _build_operation_row(
+        self, event: RawEvent, device: int | None, step: int, line: int
+    ) -> EventRow:
+        """Return the row for the invocation of an operation, or for its response or refusal."""
         kind, time, _, subject = event
         if kind == "invoke":
-            self._calls[device] = subject
-        call = self._calls.get(device, Invocation("", ""))
-        _, argument, _ = call
-        # The layout gets its lecture's picture only after these rows have been created.
+            self._last_invocation_by_client[device] = subject
+        invocation = self._last_invocation_by_client.get(device, _NO_INVOCATION)
+        _, argument, _ = invocation
+        # The layout gets its lecture's picture only after this builder has been created.
         self._describer.declared = self._layout.picture.sentences or {}
         wording = self._describer.special_template(event)
-        text = _row_text(kind, subject)
-        if kind == "refuse":  # It is drawn as an answer.
+        text = _format_subject(kind, subject)
+        if kind == "refuse":  # A refusal is drawn as a response.
             wording = sentence_template(kind, device, text).replace("{text}", escape_braces(text))
             kind = "respond"
-            text = _REFUSED
+            text = _REFUSED_RESULT
         elif kind == "respond" and subject is None and argument is None:
-            text = "None"
+            text = "None"  # An operation without an argument is a read, so None is a real result.
         return EventRow(
             row=len(self.rows),
             kind=kind,
@@ -107,80 +136,149 @@ class EventRows:
             line=line,
             operation=self._describer.operation_text(device) if kind == "respond" else "",
             begins_step=is_step_event(event),
-            is_quiet=getattr(call, "is_quiet", False),
+            is_quiet=getattr(invocation, "is_quiet", False),
             wording=wording,
         )
 
-    def _of_message(self, event: RawEvent, device: int | None, step: int, line: int) -> EventRow:
+    def _build_message_row(
+        self, event: RawEvent, device: int | None, step: int, line: int
+    ) -> EventRow:
+        """Return the row for an event of a message, such as its send, its receipt or its loss."""
         kind, time, _, envelope = event
-        _, serial, sender, to, cls, *_ = envelope
-        before = None if kind == "corrupt" else self._sent.get(serial)
-        text, marks = self._content(envelope) if before is None else (before.text, before.marks)
-        to = int(to) if isinstance(to, int) or (isinstance(to, float) and to.is_integer()) else None
-        where = len(self.rows), kind, time, device, step
-        row = EventRow(*where, text, line, serial, sender, to, cls.__name__, marks)
-        if type(envelope) is not tuple and (wording := self._describer.special_template(event)):
-            row = replace(row, wording=wording)
-        if before is None:
-            self._sent[serial] = row
+        serial = envelope[SERIAL]
+        earlier_row = self._row_by_serial.get(serial)
+        if earlier_row is None or kind == "corrupt":
+            text, marks = self._describe_message(envelope)
+            is_new_content = True
+        else:
+            text = earlier_row.text
+            marks = earlier_row.marks
+            is_new_content = False
+
+        # Only an envelope that a fault has replaced by a subclass can need a wording of its own.
+        wording = "" if type(envelope) is tuple else self._describer.special_template(event)
+        row = EventRow(
+            row=len(self.rows),
+            kind=kind,
+            time=time,
+            device=device,
+            step=step,
+            text=text,
+            line=line,
+            message=serial,
+            source=envelope[SENDER],
+            destination=_to_device_index(envelope[DESTINATION]),
+            type=envelope[CLASS].__name__,
+            marks=marks,
+            wording=wording,
+        )
+        if is_new_content:
+            self._row_by_serial[serial] = row
             if self._layout.picture.chain is not None:
-                self._note_blocks(envelope)
+                self._record_blocks(envelope)
         return row
 
-    def of_kept(self, message: MessageStub) -> EventRow:
-        """Return a row that is none of the run, with the text and the sender of a message."""
-        fields = copy_message_fields(message)
-        source = fields.get("_source") if type(fields.get("_source")) is int else None
-        text, _ = self._content((0, 0, source or 0, None, type(message), fields, False, 0))
-        return EventRow(-1, "receive", 0, None, text=text, source=source)
+    def build_stored_message_row(self, message: MessageStub) -> EventRow:
+        """Return a row with the text and the sender of a message object, for use in a sentence.
 
-    def _content(self, envelope: RawEnvelope) -> tuple[str, tuple[Mark, ...]]:
+        The row is not added to the run.
+        """
+        fields = copy_message_fields(message)
+        raw_source = fields.get("_source")
+        source = raw_source if type(raw_source) is int else None
+        envelope = Envelope(
+            arrives=0,
+            serial=0,
+            sender=source or 0,
+            destination=None,
+            cls=type(message),
+            fields=fields,
+            plain=False,
+            sent=0,
+        )
+        text, _ = self._describe_message(envelope)
+        return EventRow(row=-1, kind="receive", time=0, device=None, text=text, source=source)
+
+    def _describe_message(self, envelope: RawEnvelope) -> tuple[str, tuple[Mark, ...]]:
         """Return a message as one line of text, and its marks."""
-        kind = envelope[4]
+        message_class = envelope[CLASS]
+        class_name = message_class.__name__
+        marks: tuple[Mark, ...] = ()
         try:
-            text = self._texts.text_of(envelope)
-            has_marks = self._layout.picture.message_marks or hasattr(kind, "appearance")
-            marks = self._looks.marks_of_message(open_envelope(envelope)) if has_marks else ()
+            text = self._message_texts.text_of(envelope)
+            if self._layout.picture.message_marks or hasattr(message_class, "appearance"):
+                marks = self._inspector.read_message_marks(open_envelope(envelope))
         except (Exception, Unresponsive) as error:
-            return f"<{kind.__name__}: {error}>", ()
-        if not any(map(str.isalpha, text)):  # "sends 0 to device 1" does not say what is sent
-            text = f"{kind.__name__.removesuffix('Message') or kind.__name__} {text}"
+            return f"<{class_name}: {error}>", ()
+        if not any(character.isalpha() for character in text):
+            # "sends 0 to device 1" would not say what is sent.
+            short_name = class_name.removesuffix("Message") or class_name
+            text = f"{short_name} {text}"
         return text, marks
 
-    def _note_blocks(self, envelope: RawEnvelope) -> None:
-        """Note the blocks of a chain. Whoever is the first to send a block has mined it."""
-        _, _, sender, _, message_class, fields, *_ = envelope
+    def _record_blocks(self, envelope: RawEnvelope) -> None:
+        """Record the blocks of a sent chain. Whoever is the first to send a block has mined it."""
+        sender = envelope[SENDER]
 
-        def note() -> None:
-            chain = self._layout.chain(SimpleNamespace(**fields))
+        def record() -> None:
+            chain = self._layout.chain(SimpleNamespace(**envelope[FIELDS]))
             for height, (name, parent) in enumerate(chain):
                 if name not in self.miners:
                     self.miners[name] = sender
                     self.sent_blocks.append(Block(name, parent, height, sender))
 
-        with contextlib.suppress(Exception, Unresponsive):
-            self._student_calls.call(message_class, "chain", note)
+        with contextlib.suppress(Exception, Unresponsive):  # The chain is a student's object.
+            self._student_calls.call(envelope[CLASS], "chain", record)
 
 
-def _row_text(kind: str, subject: Any) -> str:
+def _is_caused_by_user(kind: str, subject: Any, is_user_acting: bool) -> bool:
+    """Return whether an event is the user's own action, rather than a consequence of one."""
+    is_triggered_timeout = kind == "timeout" and subject is None
+    if kind == "request" or is_triggered_timeout:
+        return True
+    # A loss with a reason is the consequence of a crash or a partition.
+    is_consequence = kind == "lose" and hasattr(subject, "reason")
+    return is_user_acting and not is_consequence
+
+
+def _to_device_index(destination: object) -> int | None:
+    """Return the destination of a message as an integer, or None if it is no whole number."""
+    if isinstance(destination, int):
+        return int(destination)  # A `bool` or an `IntEnum` becomes a plain number.
+    if isinstance(destination, float) and destination.is_integer():
+        return int(destination)
+    return None
+
+
+def _format_subject(kind: str, subject: Any) -> str:
+    """Return the text of the row for an event that is not about a message."""
     if kind in ("partition", "heal"):
         return format_groups(subject)  # This is never shortened, because the groups are read back.
     return shorten(subject_text(kind, subject))
 
 
-def row_of(rows: Sequence[EventRow], event: RawEvent) -> EventRow | None:
-    """Return the row of an event, or of a copy of it; None if it has none."""
+def find_event_row(rows: Sequence[EventRow], event: RawEvent) -> EventRow | None:
+    """Return the row of an event, which may be a copy, or None if it has no row.
+
+    If no row has the event's text, the last one with its kind, time and device is taken.
+    """
     kind, time, device, subject = event
-    serial = subject[1] if kind in MESSAGE_KINDS else 0
-    text = "" if serial else _row_text(kind, subject)
-    kind, text = ("respond", _REFUSED) if kind == "refuse" else (kind, text)
-    found = None
-    for at in range(bisect_right(rows, time, key=lambda row: row.time) - 1, -1, -1):
-        row = rows[at]
+    serial = subject[SERIAL] if kind in MESSAGE_KINDS else 0
+    text = "" if serial else _format_subject(kind, subject)
+    if kind == "refuse":  # A refusal is drawn as a response.
+        kind = "respond"
+        text = _REFUSED_RESULT
+
+    similar_row = None
+    end = bisect_right(rows, time, key=lambda row: row.time)
+    for index in reversed(range(end)):
+        row = rows[index]
         if row.time < time:
             break
-        if (row.kind, row.device, row.message) == (kind, device, serial):
-            if serial or row.text == text:
-                return row
-            found = found or row
-    return found
+        if (row.kind, row.device, row.message) != (kind, device, serial):
+            continue
+        if serial or row.text == text:
+            return row
+        if similar_row is None:
+            similar_row = row
+    return similar_row

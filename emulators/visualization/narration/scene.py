@@ -1,271 +1,289 @@
-"""Scene of a run: its devices and its network as they were last seen, kept up step by step."""
+"""Keeps the picture of a run's devices and their surroundings up to date, step by step."""
 
 from __future__ import annotations
 
-import contextlib
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from types import FrameType
 
 from msgspec.structs import replace
 
-from emulators.base.errors import Unresponsive
-from emulators.course.declaration import Score
-from emulators.course.layout import MAX_DETAILED_DEVICES, LectureLayout, column
-from emulators.scenarios.topology import circle
+from emulators.course.layout import LectureLayout
 from emulators.simulation.port import Port
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
-from emulators.visualization.block_tree import Block, build_block_tree
-from emulators.visualization.description import NOBODY, DeviceView, Network
-from emulators.visualization.narration.device_inspection import FLAGS, UNSEEN, Look, Looks, view_of
-from emulators.visualization.narration.guarded_calls import StudentCalls, of_program
-from emulators.visualization.narration.state import Stacks
-from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
+from emulators.visualization.block_tree import Block
+from emulators.visualization.description import NOBODY, DeviceView
+from emulators.visualization.narration.device_inspection import (
+    EMPTY_SNAPSHOT,
+    DeviceInspector,
+    DeviceSnapshot,
+)
+from emulators.visualization.narration.device_views import (
+    FLAG_CHANGES,
+    build_device_view,
+    clear_highlights,
+    has_visible_change,
+    is_text_redundant,
+)
+from emulators.visualization.narration.guarded_calls import StudentCallGuard
+from emulators.visualization.narration.stack_frames import select_program_frames
+from emulators.visualization.narration.state_reader import FramesByTask
+from emulators.visualization.narration.surroundings import Surroundings, SurroundingsReader
 from emulators.visualization.partitions import combine_splits
 from emulators.visualization.sentences import collect_device_names, describe_partition
 
-MOST_INSPECTED = 64
-"""Up to so many devices the state of all is shown, beyond that of the acting and selected one."""
+MAX_INSPECTED_DEVICES = 64
+"""In a run with more devices, only the state of the acting and the selected one is read."""
 
 
 class Scene:
-    """The devices and the network of a run. Only those that have `stirred` are looked at again.
+    """The devices of a run and their surroundings, as of the last `update`.
 
-    `changes_mark` tells whether the last update has changed what the picture shows of a device.
+    `looks` takes the snapshots of the devices, and `calls` guards the calls of student code.
     """
 
     def __init__(
-        self, run: Simulation, layout: LectureLayout, looks: Looks, calls: StudentCalls
+        self,
+        run: Simulation,
+        layout: LectureLayout,
+        looks: DeviceInspector,
+        calls: StudentCallGuard,
     ) -> None:
-        self.stirred = set(run.ports)
-        self.flags: defaultdict[int, set[str]] = defaultdict(set)
-        self.selected_device = NOBODY
         self.devices: tuple[DeviceView, ...] = ()
         self.names: Mapping[int, str] = {}
-        self.network = Network()
-        self.blocks: tuple[Block, ...] = ()
-        self.score: Score | None = None
+        self.surroundings = Surroundings()
         self.changes_mark = False
-        self._run, self._layout, self._looks, self._student_calls = run, layout, looks, calls
-        self._seen: dict[int, Look] = {}
-        self._before: dict[int, Look] = {}
-        self._kept: dict[int, Look] = {}
+        """Whether the last update has changed what the picture shows of a device."""
+        self.dirty_devices = set(run.ports)
+        """The devices that may have changed. Only these are inspected at the next update."""
+        self.flags: defaultdict[int, set[str]] = defaultdict(set)
+        self.selected_device = NOBODY
+
+        self._run = run
+        self._layout = layout
+        self._inspector = looks
+        self._surroundings_reader = SurroundingsReader(run, layout, looks, calls)
+        self._snapshots: dict[int, DeviceSnapshot] = {}
+        self._baselines: dict[int, DeviceSnapshot] = {}
+        """For each device with highlights, the earlier snapshot to which they refer."""
+        self._final_snapshots: dict[int, DeviceSnapshot] = {}
         self._roles: dict[int, str] = {}
         self._outlines: tuple[DeviceView, ...] = ()
-        self._is_stale = False
+        self._has_missed_steps = False
         self._reads_states = True
-        self._has_logs = self._begins_with_logs()
 
-    def note(self, kind: str, device: int) -> None:
-        """Take note of an event of a device."""
-        self.stirred.add(device)
-        for flag, is_set in FLAGS.get(kind, ()):
-            (self.flags[device].add if is_set else self.flags[device].discard)(flag)
+    def note_event(self, kind: str, device: int) -> None:
+        """Mark the device of an event as dirty, and update its flags."""
+        self.dirty_devices.add(device)
+        for flag, is_set in FLAG_CHANGES.get(kind, ()):
+            if is_set:
+                self.flags[device].add(flag)
+            else:
+                self.flags[device].discard(flag)
             self._outlines = ()
+
+    def note_missed_steps(self) -> None:
+        """Highlight nothing at the next update, because its changes come from several steps."""
+        self._has_missed_steps = True
+
+    def set_reads_states(self, is_wanted: bool) -> None:
+        """Choose whether snapshots include the devices' states, which take most of the time."""
+        if is_wanted != self._reads_states:
+            self._reads_states = is_wanted
+            self.dirty_devices.update(self._run.ports)
+
+    # -- updating
 
     def update(
         self,
-        seen: Mapping[int, Look],
+        seen: Mapping[int, DeviceSnapshot],
         running: int | None,
         miners: Mapping[str, int],
         goes_on: bool,
         sent_blocks: Iterable[Block] = (),
     ) -> None:
-        """Look at the devices that have stirred, and mark what has changed in them.
+        """Inspect the dirty devices, and highlight what has changed in them.
 
-        Some are `seen` already. One that is `running` has a step of its own to come. If a broadcast
-        `goes_on`, earlier changes stay marked.
+        `seen` has the snapshots that the caller has already taken. The device that is `running` is
+        not inspected, because its changes belong to its own next step. `goes_on` says that the step
+        continues a broadcast, so that earlier highlights stay. `miners` and `sent_blocks` are for
+        the tree of blocks.
         """
-        run, former = self._run, self.devices
-        calm = set() if goes_on else set(self._before)
-        self._before = self._before if goes_on else {}
-        later = self.stirred & {running} if former else set()
-        self.stirred = (self.stirred - later | seen.keys()) & run.ports.keys()
-        for index in self.stirred:
-            look = self._at_failure(index, seen.get(index) or self.look(index, is_acting=False))
-            self._before.setdefault(index, look if self._is_stale else self._seen.get(index, look))
-            self._seen[index] = look
-        roles = self._layout.roles(run.devices) if self.stirred else self._roles
-        renamed = run.ports if roles != self._roles or not former else ()
-        self._roles = roles
-        views = list(former or [DeviceView(index, str(index)) for index in run.ports])
-        for index in {*self.stirred, *renamed} & run.ports.keys():
-            views[index] = self._view(index)
-        for index in calm - self.stirred:
-            views[index] = _without_changes(views[index])
-        self.devices = tuple(views)
-        is_compared = bool(former) and not self._is_stale
-        self.changes_mark = is_compared and has_changed(former, self.devices, self.stirred)
-        self._is_stale = False
-        self.names = collect_device_names(views)
-        self.network, self.blocks, self.score = self.surroundings(miners, sent_blocks)
-        self.stirred = later
+        old_views = self.devices
+        devices_to_clear: set[int] = set()
+        if not goes_on:
+            devices_to_clear = set(self._baselines)
+            self._baselines = {}
 
-    def forget(self) -> None:
-        """Mark nothing as changed at the next update: the steps before it were not seen."""
-        self._is_stale = True
+        postponed_devices: set[int] = set()
+        if old_views and running is not None and running in self.dirty_devices:
+            postponed_devices.add(running)
+        candidates = (self.dirty_devices - postponed_devices) | seen.keys()
+        updated_devices = candidates & self._run.ports.keys()
+        for index in updated_devices:
+            self._update_snapshot(index, seen.get(index))
+        self.dirty_devices = postponed_devices
 
-    def read_states(self, is_wanted: bool) -> None:
-        """Let the looks from now on have states, which take most of their time, or none."""
-        if is_wanted != self._reads_states:
-            self._reads_states = is_wanted
-            self.stirred.update(self._run.ports)
-
-    def outlines(self) -> tuple[DeviceView, ...]:
-        """Return the devices with their names and flags only, without a look at them."""
-        views = self._outlines = self._outlines or tuple(
-            self._outline(view.index) for view in self.devices
+        self.devices = self._rebuild_views(updated_devices, devices_to_clear - updated_devices)
+        can_compare = bool(old_views) and not self._has_missed_steps
+        self.changes_mark = can_compare and has_visible_change(
+            old_views, self.devices, updated_devices
         )
-        return views
+        self._has_missed_steps = False
+        self.names = collect_device_names(self.devices)
+        self.surroundings = self.read_surroundings(miners, sent_blocks)
 
-    def _outline(self, index: int) -> DeviceView:
-        own = self._seen.get(index, UNSEEN).own
-        look = UNSEEN._replace(own={"name": own.get("name", "")})
-        return view_of(index, look, look, self._flags(index), self._roles.get(index, ""))
+    def _update_snapshot(self, index: int, snapshot: DeviceSnapshot | None) -> None:
+        """Store a new snapshot of a device, taking one if none is given, and keep its baseline."""
+        if snapshot is None:
+            snapshot = self.take_snapshot(index, is_acting=False)
+        snapshot = self._move_to_failure(index, snapshot)
+        baseline = snapshot if self._has_missed_steps else self._snapshots.get(index, snapshot)
+        self._baselines.setdefault(index, baseline)
+        self._snapshots[index] = snapshot
 
-    def look(
-        self, index: int, frames: Sequence[FrameType] | None = None, is_acting: bool = True
-    ) -> Look:
-        """Return what is seen of a device now: a running one with its `frames`."""
-        if index in self._kept:
-            return self._kept[index]
-        port = self._run.ports[index]
-        closely = (
-            is_acting or index == self.selected_device or len(self._run.ports) <= MOST_INSPECTED
-        )
-        stacks = self._stacks(port, frames) if closely and self._reads_states else None
-        if frames is None:
-            coroutine = port.main_task.coroutine if port.main_task else None
-            frames = of_program(coroutine.frames()) if coroutine else []
-        with self._run.scheduler.on_behalf_of(port):
-            look = self._looks.at(port.device, frames, stacks)
-        if frames or self.flags[index] & {"ended", "crashed"}:
-            return look
-        return look._replace(place=self._seen.get(index, UNSEEN).place)  # the run has ended it
+    def _move_to_failure(self, index: int, snapshot: DeviceSnapshot) -> DeviceSnapshot:
+        """If a device has failed, return its snapshot with the line of the failure as its place."""
+        if "failed" not in self.flags[index]:
+            return snapshot
+        failures = (failure for failure in self._run.failures if failure.device == index)
+        first_failure = next(failures, None)
+        if first_failure is None or not first_failure.place:
+            return snapshot
+        location = first_failure.place
+        return snapshot._replace(place=self._inspector.make_place(location.file, location.line))
 
-    def keep_looks(self) -> None:
-        """Look at the devices that have not ended for the last time, before the run ends them."""
-        self.read_states(True)
-        with beside_run(self._run.scheduler), self._run.watchdog:
-            waiting = (port.index for port in self._run.running_ports())
-            self._kept = {index: self.look(index, is_acting=False) for index in waiting}
+    def _rebuild_views(
+        self, updated_devices: set[int], devices_to_clear: set[int]
+    ) -> tuple[DeviceView, ...]:
+        """Return the views of all devices: new ones for some, and others without highlights."""
+        ports = self._run.ports
+        old_roles = self._roles
+        if updated_devices:
+            self._roles = self._layout.roles(self._run.devices)
 
-    def _stacks(self, port: Port, running: Sequence[FrameType] | None) -> Stacks:
-        """Return the frames of all threads of a device; a running one has none of its own."""
-        return {
-            task.number: of_program(frames)
-            if (frames := [*task.coroutine.frames()])
-            else running or ()
-            for task in self._run.scheduler.tasks
-            if task.owner is port and task.coroutine is not None and task.started
-        }
+        if self.devices and self._roles == old_roles:
+            views = list(self.devices)
+            for index in updated_devices:
+                views[index] = self._build_current_view(index)
+        else:  # A new role may rename any device.
+            views = [self._build_current_view(index) for index in ports]
+        for index in devices_to_clear:
+            views[index] = clear_highlights(views[index])
+        return tuple(views)
 
-    def _at_failure(self, index: int, look: Look) -> Look:
-        """Let a device that has failed stand at the line of its failure."""
-        failures = self._run.failures if "failed" in self.flags[index] else ()
-        place = next((found.place for found in failures if found.device == index), None)
-        return look._replace(place=self._looks.place(place.file, place.line)) if place else look
+    def read_surroundings(
+        self, miners: Mapping[str, int], sent_blocks: Iterable[Block]
+    ) -> Surroundings:
+        """Return the surroundings as they are now, without updating the scene."""
+        return self._surroundings_reader.read(self.surroundings, miners, sent_blocks)
 
-    def _flags(self, index: int) -> set[str]:
-        flags = self.flags[index] | ({"liar"} if index in self._run.liars else set())
-        return flags if self._run.ports[index].ended else flags - {"failed"}  # a thread of it has
-
-    def seen(self, index: int) -> Look:
-        """Return the look at a device that was shown last."""
-        return self._seen.get(index, UNSEEN)
-
-    def _view(self, index: int) -> DeviceView:
-        look = self._seen.get(index, UNSEEN)
-        return self.view(index, look, self._before.get(index, look), self._flags(index))
-
-    def view(self, index: int, look: Look, before: Look, flags: Collection[str]) -> DeviceView:
-        """Return a device as it is shown, with what has changed since the look `before`."""
-        role = "" if look.own.get("name") else self._roles.get(index, "")
-        view = view_of(index, look, before, flags, role)
-        if view.changes and any(look.marks for look in self._seen.values()):
-            view = replace(view, changes=())
-        texts = (view.text, view.text.rstrip("… "))
-        says_nothing = view.text and any(
-            mark.text in texts or view.text == "None" for mark in view.marks
-        )
-        return replace(view, text="") if says_nothing else view
-
-    def _begins_with_logs(self) -> bool:
-        """Return whether a few devices have cells of their own, and no lecture says more."""
-        picture, devices = self._layout.picture, self._run.devices
-        if picture.places or picture.marks or picture.address or len(devices) > MAX_MEDIUM_NETWORK:
-            return False
-        looks = (self._looks.at(device, (), None) for device in devices)
-        return sum(any(mark.kind == "cells" for mark in look.marks) for look in looks) > 1
-
-    def surroundings(
-        self, miners: Mapping[str, int], sent_blocks: Iterable[Block] = ()
-    ) -> tuple[Network, tuple[Block, ...], Score | None]:
-        """Return the network, the tree of blocks and the score as they are now."""
-        score = self._layout.score(self._run.devices)
-        return self._network(), self._blocks(miners, sent_blocks), score
-
-    def network_in_words(self) -> str:
-        """Return how the network is cut by all partitions together, or that it is whole."""
-        partition = combine_splits(self.network.splits, len(self.devices))
+    def describe_network(self) -> str:
+        """Say how all partitions together divide the network, or that it is whole."""
+        partition = combine_splits(self.surroundings.network.splits, len(self.devices))
         return describe_partition(partition, self.names)
 
-    def _network(self) -> Network:
-        run, layout = self._run, self._layout
-        graph, injector = run.graph, run.fault_injector
-        places = layout.positions(run.devices) if graph is None else graph.layout
-        places = column(run.devices) if self._has_logs and graph is None else places
-        if not places and len(run.ports) > MAX_DETAILED_DEVICES and self.network.places:
-            places = self.network.places
-        else:
-            places = tuple((round(x, 4), round(y, 4)) for x, y in places or circle(len(run.ports)))
-        splits = [] if injector is None else injector.partition_sides
-        network = Network(
-            places,
-            layout.channels(run.devices) if graph is None else graph.edges,
-            tuple(tuple(map(tuple, groups)) for groups in splits),
-            tuple(layout.ring_fractions(run.devices)) if graph is None else (),
-        )
-        return self.network if network == self.network else network
+    # -- snapshots
 
-    def _blocks(self, miners: Mapping[str, int], sent_blocks: Iterable[Block]) -> tuple[Block, ...]:
-        """Return the tree of all blocks, if the lecture's picture has chains."""
-        devices = self._run.devices[:MAX_DETAILED_DEVICES]
-        if self._layout.picture.chain is not None:
-            with contextlib.suppress(Exception, Unresponsive):  # of student code
-                chains = map(self._layout.chain, devices)
-                return self._student_calls.call(
-                    type(devices[0]),
-                    "hash",
-                    lambda: build_block_tree(list(chains), miners, sent_blocks),
-                )
-        return ()
+    def get_last_snapshot(self, index: int) -> DeviceSnapshot:
+        """Return the snapshot of a device that was shown last."""
+        return self._snapshots.get(index, EMPTY_SNAPSHOT)
 
+    def take_snapshot(
+        self, index: int, frames: Sequence[FrameType] | None = None, is_acting: bool = True
+    ) -> DeviceSnapshot:
+        """Return a snapshot of a device as it is now. For the running device, pass its `frames`.
 
-def has_changed(
-    former: Sequence[DeviceView], views: Sequence[DeviceView], indices: Iterable[int]
-) -> bool:
-    """Return whether a mark of some devices is different; without any marks, an attribute."""
-    has_marks = any(view.marks for view in views)
-    return any(_shown(views[at], has_marks) != _shown(former[at], has_marks) for at in indices)
+        In a large run, the state is read only if the device `is_acting` or is selected.
+        """
+        if index in self._final_snapshots:
+            return self._final_snapshots[index]
+        port = self._run.ports[index]
+        is_small_run = len(self._run.ports) <= MAX_INSPECTED_DEVICES
+        stacks = None
+        if self._reads_states and (is_acting or is_small_run or index == self.selected_device):
+            stacks = self._collect_stacks(port, running_frames=frames or ())
+        if frames is None:
+            frames = _get_main_frames(port)
+        with self._run.scheduler.on_behalf_of(port):
+            snapshot = self._inspector.take_snapshot(port.device, frames, stacks)
 
+        if frames or self.flags[index] & {"ended", "crashed"}:
+            return snapshot
+        # The end of the run has stopped the device, so it stays at the line where it was last seen.
+        return snapshot._replace(place=self.get_last_snapshot(index).place)
 
-def _without_changes(view: DeviceView) -> DeviceView:
-    marks = view.marks
-    if any(mark.changed for mark in marks):
-        marks = tuple(
-            replace(mark, changed=False, new=(), newly_final=0, replaced="") for mark in marks
-        )
-    elif not view.changed:
+    def take_final_snapshots(self) -> None:
+        """Inspect the devices that are still running, before closing the run unwinds them."""
+        self.set_reads_states(is_wanted=True)
+        with beside_run(self._run.scheduler), self._run.watchdog:
+            self._final_snapshots = {
+                port.index: self.take_snapshot(port.index, is_acting=False)
+                for port in self._run.running_ports()
+            }
+
+    def _collect_stacks(self, port: Port, running_frames: Sequence[FrameType]) -> FramesByTask:
+        """Return the program's frames in all threads of a device.
+
+        The thread that is running has no suspended frames, so it gets `running_frames`.
+        """
+        stacks: dict[int, Sequence[FrameType]] = {}
+        for task in self._run.scheduler.tasks:
+            if task.owner is not port or task.coroutine is None or not task.started:
+                continue
+            suspended_frames = list(task.coroutine.frames())
+            if suspended_frames:
+                stacks[task.number] = select_program_frames(suspended_frames)
+            else:
+                stacks[task.number] = running_frames
+        return stacks
+
+    # -- views
+
+    def build_view(
+        self, index: int, snapshot: DeviceSnapshot, baseline: DeviceSnapshot, flags: Collection[str]
+    ) -> DeviceView:
+        """Return the view of a device in a snapshot, highlighting its changes since `baseline`."""
+        role = "" if snapshot.style.get("name") else self._roles.get(index, "")
+        view = build_device_view(index, snapshot, baseline, flags, role)
+        # Changes are put into words only in a run in which no device has marks.
+        if view.changes and any(other.marks for other in self._snapshots.values()):
+            view = replace(view, changes=())
+        if is_text_redundant(view):
+            view = replace(view, text="")
         return view
-    return replace(view, marks=marks, changed=(), changes=())
+
+    def _build_current_view(self, index: int) -> DeviceView:
+        snapshot = self.get_last_snapshot(index)
+        baseline = self._baselines.get(index, snapshot)
+        return self.build_view(index, snapshot, baseline, self._get_visible_flags(index))
+
+    def get_outlines(self) -> tuple[DeviceView, ...]:
+        """Return views with only the devices' names and flags, for a step that inspects nothing."""
+        if not self._outlines:
+            self._outlines = tuple(self._build_outline(view.index) for view in self.devices)
+        return self._outlines
+
+    def _build_outline(self, index: int) -> DeviceView:
+        """Return a view with only the name and the flags of a device."""
+        name = self.get_last_snapshot(index).style.get("name", "")
+        snapshot = EMPTY_SNAPSHOT._replace(style={"name": name})
+        flags = self._get_visible_flags(index)
+        return build_device_view(index, snapshot, snapshot, flags, self._roles.get(index, ""))
+
+    def _get_visible_flags(self, index: int) -> set[str]:
+        """Return the flags that the picture shows for a device, such as "crashed"."""
+        flags = set(self.flags[index])
+        if index in self._run.liars:
+            flags.add("liar")
+        if not self._run.ports[index].ended:
+            flags.discard("failed")  # Only one of its threads has failed, if any.
+        return flags
 
 
-def _shown(view: DeviceView, has_marks: bool) -> tuple[object, ...]:
-    """Return what the network shows of a device; its attributes stand in for missing marks."""
-    looks = view.flags, view.text, view.color, view.shape, _without_changes(view).marks
-    if has_marks:
-        return looks
-    functions = (at for at, line in enumerate(view.state) if line.is_function)
-    return (*looks, view.state[: next(functions, None)])
+def _get_main_frames(port: Port) -> list[FrameType]:
+    """Return the program's frames in the suspended main thread of a device."""
+    if port.main_task is None or port.main_task.coroutine is None:
+        return []
+    return select_program_frames(port.main_task.coroutine.frames())

@@ -1,11 +1,11 @@
-"""Changes between two states of a device: the innermost lines that differ, also in words."""
+"""Compares two states of a device: which lines differ, and how to say that in a few words."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from difflib import SequenceMatcher
-from itertools import islice
-from typing import Any
+from itertools import islice, zip_longest
+from typing import Any, NamedTuple
 
 from emulators.events.scalar_text import cut_text
 from emulators.events.value_text import format_value
@@ -13,145 +13,260 @@ from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.visualization.description import Change
 from emulators.visualization.narration.state import (
     DICT,
+    EMPTY_STATE,
     FUNCTION,
     LIST,
     OBJECT,
     SET,
-    SUMMARY_LENGTH,
-    UNSEEN,
-    Node,
+    StateNode,
 )
+from emulators.visualization.narration.state_lines import MAX_SUMMARY_LENGTH, is_entry_label
 
-_MOST_TOLD = 2
-
-Pair = tuple[Any, Node | None, Node | None]
-"""The name of a part, and what it was and is: None if it is new, or gone."""
+_MAX_SUMMARIZED_CHANGES = 2
 
 
-def changed_lines(before: Node, now: Node) -> tuple[Change, ...]:
-    """Return the lines of a state that are different. Those of a function just called are not."""
-    return tuple(_below(before, now, 0))
+class PartChange(NamedTuple):
+    """A part of a value that differs. `old` is None if it was added, and `new` if it is gone."""
+
+    key: Any
+    old: StateNode | None
+    new: StateNode | None
 
 
-def changed_attributes(before: Node, now: Node) -> list[tuple[Node, Node]]:
-    """Return the attributes that differ between two states, each as it was and as it is."""
-    pairs = () if before is now else _different(before, now)
-    return [(old or UNSEEN, new or UNSEEN) for name, old, new in pairs if isinstance(name, str)]
+class NodeChange(NamedTuple):
+    """An attribute or a variable that differs. A side that does not exist is `EMPTY_STATE`."""
+
+    old: StateNode
+    new: StateNode
 
 
-def changed_variables(before: Node, now: Node) -> list[tuple[Node, Node]]:
-    """Return the same of the local variables in the functions that run in both states."""
-    functions = (key for key, part in now.parts.items() if part.form == FUNCTION)
-    pairs = ((before.parts[key], now.parts[key]) for key in functions if key in before.parts)
-    return [change for pair in pairs for change in changed_attributes(*pair)]
+class _ListEntry(NamedTuple):
+    key: Any
+    node: StateNode
 
 
-def _below(before: Node, now: Node, line: int) -> Iterator[Change]:
-    """Return the changes in the parts of a node that are shown, from a line on."""
-    former = {name: old for name, old, new in _different(before, now) if new is not None}
-    for name in now.shown if former else ():
-        part = now.parts[name]
-        if name in former and part.lines:
-            yield from _at(former[name], part, line)
-        line += len(part.lines)
+# -- which attributes and variables differ
 
 
-def _at(before: Node | None, now: Node, line: int) -> list[Change]:
-    if now.form == FUNCTION:
-        return [] if before is None else [*_below(before, now, line + 1)]
-    if before is None:
-        return [Change(line)]
-    inner = [*_below(before, now, line + 1)] if before.kind is now.kind else []
-    was = before.lines[0].text if before.shown and before.form != OBJECT else before.text
-    return inner or [Change(line, was)]
+def find_changed_attributes(before: StateNode, now: StateNode) -> list[NodeChange]:
+    """Return the attributes that differ between two states."""
+    if before is now:
+        return []
+    return [
+        NodeChange(change.old or EMPTY_STATE, change.new or EMPTY_STATE)
+        for change in _compare_parts(before, now)
+        if isinstance(change.key, str)  # The key of a running function is a tuple.
+    ]
 
 
-def _differs(before: Node, now: Node) -> bool:
+def find_changed_variables(before: StateNode, now: StateNode) -> list[NodeChange]:
+    """Return the local variables that differ, in the functions that are running in both states."""
+    changes = []
+    for key, part in now.parts.items():
+        if part.form == FUNCTION and key in before.parts:
+            # The variables of a function are its parts, just like the attributes of a device.
+            changes += find_changed_attributes(before.parts[key], part)
+    return changes
+
+
+def _is_different(before: StateNode, now: StateNode) -> bool:
+    """Return whether two nodes differ in their text or in any of their parts."""
     if before is now:
         return False
-    return before.text != now.text or (bool(now.parts) and any(_different(before, now)))
+    if before.text != now.text:
+        return True
+    if not now.parts:
+        return False
+    first_change = next(_compare_parts(before, now), None)
+    return first_change is not None
 
 
-def _different(before: Node, now: Node) -> Iterator[Pair]:
-    """Return the parts that differ. Entries of a list that have only moved up do not."""
-    old, new = before.parts, now.parts
-    if now.form == LIST and before.size != now.size:
-        yield from _of_lists(before, now)
-        return
-    is_whole = len(old) == before.size and len(new) == now.size
-    for name, part in new.items():
-        if name in old:
-            if old[name] is not part and _differs(old[name], part):
-                yield name, old[name], part
-        elif len(old) >= before.size or (old and now.size >= before.size):
-            yield name, None, part
-    if is_whole and now.form in (SET, DICT):
-        yield from ((name, part, None) for name, part in old.items() if name not in new)
+def _compare_parts(before: StateNode, now: StateNode) -> Iterator[PartChange]:
+    """Yield the parts in which two versions of a value differ.
 
-
-def _of_lists(before: Node, now: Node) -> Iterator[Pair]:
-    """Return how a list has become longer or shorter, as far as the entries of both were read."""
-    first = max(before.size - len(before.parts), now.size - len(now.parts))
-    old, new = (
-        [*node.parts.items()][first - node.size + len(node.parts) :] for node in (before, now)
-    )
-    same = 0
-    while same < min(len(old), len(new)) and not _differs(old[same][1], new[same][1]):
-        same += 1
-    old, new = old[same:], new[same:]
-    former, texts = ([part.text for _, part in entries] for entries in (old, new))
-    for _, begin, end, start, stop in SequenceMatcher(None, former, texts).get_opcodes():
-        both = min(end - begin, stop - start)
-        for (_, was), (name, part) in zip(old[begin : begin + both], new[start:], strict=False):
-            if _differs(was, part):
-                yield name, was, part
-        yield from ((name, None, part) for name, part in new[start + both : stop])
-        yield from ((name, part, None) for name, part in old[begin + both : end])
-
-
-def in_short(before: Node, now: Node) -> tuple[str, ...]:
-    """Return the first changes of attributes in a few words each, such as ``grants: 1 → 2``.
-
-    Private attributes are told only of a device that has no others.
+    Only the end of a long collection is read, so a part that is missing on one side has not
+    necessarily been added or removed.
     """
-    names = [name for name, part in now.parts.items() if isinstance(name, str) and part.lines]
-    told = {name for name in names if name[:1] != "_"} or set(names)
-    words = (
-        text
-        for name, old, new in _different(before, now)
-        if name in told and new is not None
-        for text in _in_words(new.lines[0].name, old, new)
-    )
-    return tuple(islice(words, _MOST_TOLD))
+    if now.form == LIST and before.size != now.size:
+        yield from _compare_resized_list(before, now)
+        return
+
+    old_parts = before.parts
+    new_parts = now.parts
+    was_read_fully = len(old_parts) >= before.size
+    has_shrunk = now.size < before.size  # Older entries may then have come into view.
+    can_detect_additions = was_read_fully or (bool(old_parts) and not has_shrunk)
+    for key, part in new_parts.items():
+        old_part = old_parts.get(key)
+        if old_part is None:
+            if can_detect_additions:
+                yield PartChange(key, None, part)
+        elif old_part is not part and _is_different(old_part, part):
+            yield PartChange(key, old_part, part)
+
+    are_both_complete = len(old_parts) == before.size and len(new_parts) == now.size
+    if are_both_complete and now.form in (SET, DICT):
+        for key, old_part in old_parts.items():
+            if key not in new_parts:
+                yield PartChange(key, old_part, None)
 
 
-def _in_words(name: str, before: Node | None, now: Node) -> Iterator[str]:
-    """Return the changes of a value; that of a whole line if several of its parts are others."""
+def _compare_resized_list(before: StateNode, now: StateNode) -> Iterator[PartChange]:
+    """Yield how a list has grown or shrunk. Entries that have only moved do not count."""
+    first_index = max(_count_unread_entries(before), _count_unread_entries(now))
+    old_entries = _list_entries_from(before, first_index)
+    new_entries = _list_entries_from(now, first_index)
+    common_count = _count_common_prefix(old_entries, new_entries)
+    del old_entries[:common_count]
+    del new_entries[:common_count]
+
+    old_texts = [entry.node.text for entry in old_entries]
+    new_texts = [entry.node.text for entry in new_entries]
+    matcher = SequenceMatcher(a=old_texts, b=new_texts)
+    for _, old_start, old_end, new_start, new_end in matcher.get_opcodes():
+        for old, new in zip_longest(old_entries[old_start:old_end], new_entries[new_start:new_end]):
+            if old is None:
+                yield PartChange(new.key, None, new.node)
+            elif new is None:
+                yield PartChange(old.key, old.node, None)
+            elif _is_different(old.node, new.node):
+                yield PartChange(new.key, old.node, new.node)
+
+
+def _count_unread_entries(node: StateNode) -> int:
+    """Return how many entries at the start of a list are not among the parts of its node."""
+    return node.size - len(node.parts)
+
+
+def _list_entries_from(node: StateNode, first_index: int) -> list[_ListEntry]:
+    """Return the entries of a list from an index on, which must not lie in its unread start."""
+    parts = islice(node.parts.items(), first_index - _count_unread_entries(node), None)
+    return [_ListEntry(key, part) for key, part in parts]
+
+
+def _count_common_prefix(old_entries: list[_ListEntry], new_entries: list[_ListEntry]) -> int:
+    count = 0
+    for old, new in zip(old_entries, new_entries, strict=False):
+        if _is_different(old.node, new.node):
+            break
+        count += 1
+    return count
+
+
+# -- which lines differ
+
+
+def find_changed_lines(before: StateNode, now: StateNode) -> tuple[Change, ...]:
+    """Return the innermost lines of a state that have changed.
+
+    The variables of a function that has only just been called do not count as changed.
+    """
+    return tuple(_find_changed_lines_of_parts(before, now, first_line=0))
+
+
+def _find_changed_lines_of_parts(
+    before: StateNode, now: StateNode, first_line: int
+) -> list[Change]:
+    """Return the changed lines among the visible parts of a node, which begin at `first_line`."""
+    old_by_key = {
+        change.key: change.old for change in _compare_parts(before, now) if change.new is not None
+    }
+    if not old_by_key:
+        return []
+    changes = []
+    line = first_line
+    for key in now.visible_keys:
+        part = now.parts[key]
+        if key in old_by_key and part.lines:
+            changes += _find_changed_lines_of_node(old_by_key[key], part, line)
+        line += len(part.lines)
+    return changes
+
+
+def _find_changed_lines_of_node(
+    before: StateNode | None, now: StateNode, line: int
+) -> list[Change]:
+    """Return the changed lines of a node that differs: those of its parts, or else its own `line`.
+
+    `before` is None if the node is new.
+    """
     if before is None:
-        yield f"{name}: {_short(now)}"
-        return
-    pairs = [*_different(before, now)] if before.kind is now.kind else []
-    is_collection = now.form in (LIST, SET, DICT)
-    is_whole = len(pairs) > 1 or not (is_collection or now.form == OBJECT)
-    if not pairs or (is_whole and not now.shown):
-        old_text, new_text = _short(before), _short(now)
-        if old_text != new_text:
-            yield f"{name}: {old_text} → {new_text}"
-        else:  # the difference lies in a part that is rounded or cut off
-            yield f"{name} changes"
-        return
-    for key, old, new in pairs:
-        if new is None:
-            assert old is not None
-            yield f"{name}{key} removed" if now.form == DICT else f"{name}: {_short(old)} removed"
-        elif old is None and now.form in (LIST, SET):
-            yield f"{name}: {_short(new)} added"
-        elif new.lines:
+        return [] if now.form == FUNCTION else [Change(line)]
+    if now.form == FUNCTION:
+        return _find_changed_lines_of_parts(before, now, line + 1)
+
+    if before.value_type is now.value_type:
+        inner_changes = _find_changed_lines_of_parts(before, now, line + 1)
+        if inner_changes:
+            return inner_changes
+    if before.visible_keys and before.form != OBJECT:
+        header = before.lines[0]  # such as "5 entries"
+        return [Change(line, header.text)]
+    return [Change(line, before.text)]
+
+
+# -- the differences in words
+
+
+def summarize_changes(before: StateNode, now: StateNode) -> tuple[str, ...]:
+    """Return the first few changes of attributes in words, such as ``grants: 1 → 2``.
+
+    Private attributes are mentioned only for a device that has no others.
+    """
+    names = {key for key, part in now.parts.items() if isinstance(key, str) and part.lines}
+    public_names = {name for name in names if not name.startswith("_")}
+    mentioned_names = public_names or names
+
+    phrases: list[str] = []
+    for key, old, new in _compare_parts(before, now):
+        if key in mentioned_names and new is not None:
             label = new.lines[0].name
-            yield from _in_words(name + label if label[:1] in ("[", "") else label, old, new)
+            remaining_count = _MAX_SUMMARIZED_CHANGES - len(phrases)
+            phrases.extend(islice(_describe_change(label, old, new), remaining_count))
+            if len(phrases) == _MAX_SUMMARIZED_CHANGES:
+                break
+    return tuple(phrases)
 
 
-def _short(node: Node) -> str:
+def _describe_change(name: str, before: StateNode | None, now: StateNode) -> Iterator[str]:
+    """Yield phrases for how a value has changed, either as a whole or part by part."""
+    if before is None:
+        yield f"{name}: {_summarize_value(now)}"
+        return
+    changes = list(_compare_parts(before, now)) if before.value_type is now.value_type else []
+    is_single_update = len(changes) == 1 and now.form in (LIST, SET, DICT, OBJECT)
+    if changes and (is_single_update or now.visible_keys):
+        for change in changes:
+            yield from _describe_part_change(name, now.form, change)
+        return
+
+    old_text = _summarize_value(before)
+    new_text = _summarize_value(now)
+    if old_text == new_text:  # The difference lies in a part that is rounded or cut off.
+        yield f"{name} changes"
+    else:
+        yield f"{name}: {old_text} → {new_text}"
+
+
+def _describe_part_change(name: str, form: str, change: PartChange) -> Iterator[str]:
+    """Yield phrases for how one part has changed in a value with this `name` and `form`."""
+    key, old, new = change
+    if new is None:
+        assert old is not None
+        if form == DICT:
+            yield f"{name}{key} removed"
+        else:
+            yield f"{name}: {_summarize_value(old)} removed"
+    elif old is None and form in (LIST, SET):
+        yield f"{name}: {_summarize_value(new)} added"
+    elif new.lines:
+        label = new.lines[0].name
+        part_name = name + label if is_entry_label(label) else label
+        yield from _describe_change(part_name, old, new)
+
+
+def _summarize_value(node: StateNode) -> str:
+    """Return the value of a node as a short text."""
     if type(node.constant) in IMMUTABLE_TYPES:
-        return format_value(node.constant, SUMMARY_LENGTH)
-    return cut_text(node.text or "…", SUMMARY_LENGTH)
+        return format_value(node.constant, MAX_SUMMARY_LENGTH)
+    return cut_text(node.text or "…", MAX_SUMMARY_LENGTH)

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from emulators.explanation.effects import EffectAnalysis, parse_functions
 from emulators.explanation.tracing.tracer import Tracer
-from emulators.visualization.narration.guarded_calls import is_of_program
+from emulators.visualization.narration.stack_frames import is_program_file_cached
 
 _EXECUTIONS_PER_STEP = 1_000
 """Each step allows this many more, so that a long computation does not slow down the stepping."""
@@ -23,13 +23,15 @@ class StepTracer(Tracer):
     """A tracer that falls asleep instead of ending the run, and keeps only the recent history."""
 
     def __init__(self) -> None:
-        super().__init__(())
+        super().__init__(about=())
         self.on_exhausted: Callable[[], None] = lambda: None
         """Called when it falls asleep in the middle of a step."""
         self.on_limit = self._give_up
         self.limit = _EXECUTIONS_PER_STEP
         self.max_depth = _MAX_CALL_DEPTH
-        self._effects: tuple[int, EffectAnalysis] | None = None
+        self._effects: EffectAnalysis | None = None
+        self._analyzed_file_count = 0
+        """How many traced files `_effects` covers."""
         self.class_files: list[str] = []
         """The files of the devices' classes and of their bases, from the subclass upward."""
         self.sleep()
@@ -37,32 +39,30 @@ class StepTracer(Tracer):
     @property
     def effects(self) -> EffectAnalysis:
         """What the code of the program may do. A function can import a further file at any time."""
-        if self._effects is None or self._effects[0] != len(self.functions):
+        if self._effects is None or self._analyzed_file_count != len(self.functions):
             # A base class that a lecture provides is not traced, but its methods can send.
-            untraced = [
+            untraced_files = [
                 parse_functions(file)
                 for file in self.class_files
-                if file not in self.functions and is_of_program(file)
+                if file not in self.functions and is_program_file_cached(file)
             ]
-            self._effects = (
-                len(self.functions),
-                EffectAnalysis([*self.functions.values(), *untraced]),
-            )
-        return self._effects[1]
+            self._effects = EffectAnalysis([*self.functions.values(), *untraced_files])
+            self._analyzed_file_count = len(self.functions)
+        return self._effects
 
     def begin_step(self, is_receipt: bool, continues_work: bool) -> None:
-        """Trace the program until the next step.
+        """Trace the program until the next step, up to a limited number of executions.
 
         Only a step that `continues_work` on messages inherits what the steps before it left over.
         Otherwise its caption would depend on how long the tracer has been awake.
         """
-        if not continues_work and not is_receipt:  # a device may go on sending and never wait
+        if not continues_work and not is_receipt:  # A device may go on sending and never wait.
             self.trim()
-        count = len(self.executions)
+        execution_count = len(self.executions)
         allowance = _EXECUTIONS_PER_RECEIPT if is_receipt else _EXECUTIONS_PER_STEP
         if continues_work:
-            allowance += max(0, self.limit - count)
-        self.limit = count + min(allowance, _MAX_ALLOWANCE)
+            allowance += max(0, self.limit - execution_count)
+        self.limit = execution_count + min(allowance, _MAX_ALLOWANCE)
         self.wake()
 
     def trim(self) -> None:
@@ -78,9 +78,11 @@ class StepTracer(Tracer):
         """
         self.sleep()
         self.forget()
-        self.run = self.on_message_change = None
+        self.run = None
+        self.on_message_change = None
         self.on_exhausted = lambda: None
 
     def _give_up(self) -> None:
+        """Fall asleep because a step has used up its executions, or has recursed too deeply."""
         self.sleep()
         self.on_exhausted()

@@ -1,4 +1,8 @@
-"""Finds the messages that a device has stored in its collections, such as a hold-back queue."""
+"""Finds the messages that a device has stored in its collections, such as a hold-back queue.
+
+The search never runs code of the program. It therefore reads a subclass of `list` or `dict` through
+the methods of the built-in class.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +22,8 @@ from emulators.inspection.attributes import (
 from emulators.MessageStub import MessageStub
 
 _MAX_ENTRIES = 256
-_MAX_SEARCHED = 1024
+"""How many entries of one collection are searched."""
+_DEFAULT_BUDGET = 1024
 _MAX_DEPTH = 3
 
 
@@ -33,30 +38,33 @@ class _Candidate(NamedTuple):
     """A value to search, whether it lies in a collection, and the innermost queue around it."""
 
     value: Any
-    is_entry: bool = False
+    is_in_collection: bool = False
     queue: object = None
 
 
-def stored_in(values: Iterable[Any], budget: int = _MAX_SEARCHED) -> dict[int, StoredMessage]:
-    """Return the messages in collections among some values or their parts, by their identity.
+def find_stored_messages(
+    values: Iterable[Any], budget: int = _DEFAULT_BUDGET
+) -> dict[int, StoredMessage]:
+    """Return the messages in the collections among some values or their parts, keyed by `id`.
 
-    It looks at about `budget` values, in a long collection at the last, and runs no program's code.
+    The search is breadth-first, and stops descending after about `budget` values.
     """
     stored: dict[int, StoredMessage] = {}
     level = [_Candidate(value) for value in values if type(value) not in IMMUTABLE_TYPES]
     for _ in range(_MAX_DEPTH + 1):
         next_level = []
-        for value, is_entry, queue in level:
-            base: Any = _searched_as(type(value))  # type: ignore[arg-type]
-            if base is MessageStub and is_entry:
-                stored[id(value)] = StoredMessage(value, queue)
-            elif base not in (None, MessageStub) and budget > 0:
-                parts = _parts(base, value)
+        for value, is_in_collection, queue in level:
+            base: Any = _find_searchable_base(type(value))  # type: ignore[arg-type]
+            if base is MessageStub:
+                if is_in_collection:
+                    stored[id(value)] = StoredMessage(value, queue)
+            elif base is not None and budget > 0:
+                parts = _list_parts(value, base)
                 budget -= len(parts)
-                has_entries = is_entry or base is not object
-                inner_queue = value if base in (list, deque) else queue
+                are_parts_in_collection = is_in_collection or base is not object
+                queue_of_parts = value if base in (list, deque) else queue
                 next_level += [
-                    _Candidate(part, has_entries, inner_queue)
+                    _Candidate(part, are_parts_in_collection, queue_of_parts)
                     for part in parts
                     if type(part) not in IMMUTABLE_TYPES
                 ]
@@ -64,24 +72,33 @@ def stored_in(values: Iterable[Any], budget: int = _MAX_SEARCHED) -> dict[int, S
     return stored
 
 
-def taken_out(stored: Sequence[StoredMessage]) -> list[int]:
-    """Return the indices of those among some messages that have left their queues since."""
-    queues = {id(entry.queue): entry.queue for entry in stored if _is_short(entry.queue)}
-    remaining = stored_in(queues.values(), sys.maxsize)
+def find_dequeued_messages(entries: Sequence[StoredMessage]) -> list[int]:
+    """Return the indices of those `entries` whose messages have since left their queues."""
+    if not entries:
+        return []
+    queues = {id(entry.queue): entry.queue for entry in entries if _is_fully_searched(entry.queue)}
+    remaining = find_stored_messages(queues.values(), budget=sys.maxsize)
     return [
         index
-        for index, entry in enumerate(stored)
+        for index, entry in enumerate(entries)
         if id(entry.queue) in queues and id(entry.message) not in remaining
     ]
 
 
-def _is_short(queue: Any) -> bool:
-    """Return whether a queue is searched completely, so that a missing message has really left."""
-    base: Any = _searched_as(type(queue))  # type: ignore[arg-type]
-    return bool(base.__len__(queue) <= _MAX_ENTRIES)
+def _is_fully_searched(queue: Any) -> bool:
+    """Return whether a queue is so short that a message which is not found has really left it."""
+    base: Any = _find_searchable_base(type(queue))  # type: ignore[arg-type]
+    # Not `len(queue)`, which would run the program's code if that overrides `__len__`.
+    length: int = base.__len__(queue)
+    return length <= _MAX_ENTRIES
 
 
-def _parts(base: Any, value: Any) -> list[Any]:
+def _list_parts(value: Any, base: Any) -> list[Any]:
+    """Return the attributes of an object, or the entries of a collection up to a limit.
+
+    Lists, deques and dicts are read from the end. The methods come from the built-in class `base`,
+    because the value's own may be code of the program.
+    """
     if base is object:
         return list(variables_of(value).values())
     if base is dict:
@@ -94,8 +111,8 @@ def _parts(base: Any, value: Any) -> list[Any]:
 
 
 @lru_cache(maxsize=256)
-def _searched_as(cls: type) -> type | None:
-    """Return the base class that says where the parts of a value are, or None if it is not data."""
+def _find_searchable_base(cls: type) -> type | None:
+    """Return the base class that says how to search an instance, or None if it holds no data."""
     for base in (MessageStub, list, tuple, deque, set, dict):
         if issubclass(cls, base):
             return base

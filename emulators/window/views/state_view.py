@@ -23,7 +23,7 @@ from PyQt6.QtWidgets import QTextBrowser, QToolTip
 
 from emulators.base.device_names import NO_NAMES, Names, explain_indices
 from emulators.visualization.description import DeviceView, StateLine
-from emulators.visualization.narration.state import name_devices_in_route
+from emulators.visualization.narration.state_lines import name_devices_in_route
 from emulators.visualization.why_questions.question_parser import format_question, make_line_subject
 from emulators.window.views.link_cursor import LinkCursor
 from emulators.window.widgets.basic import describe_widget, signal

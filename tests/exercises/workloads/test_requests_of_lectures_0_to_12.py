@@ -147,11 +147,11 @@ def test_a_key_may_be_looked_up_before_it_has_data(tmp_path):
 def test_the_key_that_was_put_last_is_offered_for_a_lookup(tmp_path):
     with played(FIRST[11].config(tmp_path), "live; request 0 put 9") as run:
         controls = ControlTracker(run.stepper.emulator)
-        controls.note("request")
-        controls.requests()
+        controls.note_event("request")
+        controls.list_requests()
         run.stepper.step()
-        controls.note("send")
-        assert [view.values for view in controls.requests() if view.name == "get"] == [("9",)]
+        controls.note_event("send")
+        assert [view.values for view in controls.list_requests() if view.name == "get"] == [("9",)]
 
 
 def test_a_ring_that_nobody_asks_to_enter_carries_on(tmp_path):

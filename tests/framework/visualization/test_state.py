@@ -12,8 +12,8 @@ import pytest
 
 from emulators.Device import WorkerDevice
 from emulators.MessageStub import MessageStub
-from emulators.visualization.narration.state import States
-from emulators.visualization.narration.state_changes import changed_lines, in_short
+from emulators.visualization.narration.state_changes import find_changed_lines, summarize_changes
+from emulators.visualization.narration.state_reader import DeviceStateReader
 
 Phase = enum.Enum("Phase", "IDLE WANTED")
 
@@ -54,7 +54,7 @@ def text(state):
 
 
 def shown(value):
-    return text(States().of(Mine(x=value), {}))
+    return text(DeviceStateReader().read(Mine(x=value), {}))
 
 
 def ring():
@@ -123,28 +123,30 @@ LONG = ["the first of all the entries"]
     ],
 )
 def test_only_the_changed_leaf_is_marked(before, now, marked, words):
-    states, device = States(), Mine(other=0, x=before)
-    first = states.of(device, {})
+    states, device = DeviceStateReader(), Mine(other=0, x=before)
+    first = states.read(device, {})
     device.x = now
-    second = states.of(device, {})
-    assert [second.lines[change.line].name for change in changed_lines(first, second)] == marked
-    assert [*in_short(first, second)] == words
-    assert second.lines == States().of(device, {}).lines
+    second = states.read(device, {})
+    assert [
+        second.lines[change.line].name for change in find_changed_lines(first, second)
+    ] == marked
+    assert [*summarize_changes(first, second)] == words
+    assert second.lines == DeviceStateReader().read(device, {}).lines
 
 
 def test_a_change_within_a_value_is_seen_and_an_unchanged_state_is_the_same():
-    states, device = States(), Mine(x=([Acceptor()],))
-    first = states.of(device, {})
-    assert states.of(device, {}) is first
+    states, device = DeviceStateReader(), Mine(x=([Acceptor()],))
+    first = states.read(device, {})
+    assert states.read(device, {}) is first
     device.x[0][0].promised = 7
-    assert in_short(first, states.of(device, {})) == ("promised: 0 → 7",)
+    assert summarize_changes(first, states.read(device, {})) == ("promised: 0 → 7",)
 
 
 def test_each_call_of_a_function_has_its_own_variables():
     def down(self, votes, depth):
         if depth:
             return down(self, votes, depth - 1)
-        return States().of(self, {1: [sys._getframe(0), sys._getframe(1)]})
+        return DeviceStateReader().read(self, {1: [sys._getframe(0), sys._getframe(1)]})
 
     device = Mine(votes=[1])
     call = "down() |.depth "

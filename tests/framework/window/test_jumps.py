@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.visualization.narration import narrator
+from emulators.visualization.narration import step_builder
 from emulators.window.model import navigation
 from tests.framework.window.walking import TALK, Heard, settled, wait
 
@@ -22,14 +22,14 @@ def short_slices(monkeypatch):
 def described(monkeypatch):
     """The numbers of the steps that are described."""
     numbers = []
-    create_step = narrator.Step
+    create_step = step_builder.Step
 
     def record_step(*fields, **named_fields):
         step = create_step(*fields, **named_fields)
         numbers.append(step.number)
         return step
 
-    monkeypatch.setattr(narrator, "Step", record_step)
+    monkeypatch.setattr(step_builder, "Step", record_step)
     return numbers
 
 

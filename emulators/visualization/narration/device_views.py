@@ -1,0 +1,160 @@
+"""Turns the snapshot of a device into its `DeviceView`, with its recent changes highlighted."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+
+from msgspec.structs import replace
+
+from emulators.base.device_names import choose_name
+from emulators.visualization.description import Change, DeviceView, Place, StateLine
+from emulators.visualization.marks import flag_changes
+from emulators.visualization.narration.device_inspection import DeviceSnapshot
+from emulators.visualization.narration.state import VALUE
+from emulators.visualization.narration.state_changes import find_changed_lines, summarize_changes
+
+FLAG_CHANGES: dict[str, tuple[tuple[str, bool], ...]] = {
+    "ask": (("waiting", True),),
+    "enter": (("waiting", False), ("inside", True)),
+    "leave": (("inside", False),),
+    "crash": (("crashed", True), ("inside", False), ("waiting", False)),
+    "restart": (("crashed", False), ("failed", False), ("ended", False)),
+    "fail": (("failed", True),),
+    "end": (("waiting", False), ("ended", True)),
+    "pause": (("paused", True),),
+    "resume": (("paused", False),),
+}
+"""For each kind of event, the flags of its device that it changes, with their new values."""
+
+_STATUS_BY_FLAG = {
+    "crashed": "crashed",
+    "failed": "failed",
+    "inside": "inside",
+    "waiting": "waits to enter",
+    "paused": "paused",
+    "ended": "finished",
+    "liar": "",
+}
+"""All flags, the most important first, with the words for each."""
+
+
+def build_device_view(
+    index: int, look: DeviceSnapshot, before: DeviceSnapshot, flags: Collection[str], role: str
+) -> DeviceView:
+    """Return the view of a device in the snapshot `look`, highlighting its changes since `before`.
+
+    `role` is what the lecture calls the device, such as "server 2", or an empty string.
+    """
+    name = choose_name(index, look.style.get("name", ""), role)
+    marks = look.marks
+    if marks != before.marks:
+        marks = flag_changes(before.marks, marks)
+
+    changed_lines: tuple[Change, ...] = ()
+    change_phrases: tuple[str, ...] = ()
+    was_state_read = before.state.form != VALUE
+    if was_state_read and before.state is not look.state:
+        changed_lines = find_changed_lines(before.state, look.state)
+        if not marks:
+            change_phrases = summarize_changes(before.state, look.state)
+
+    return DeviceView(
+        index=index,
+        label=_choose_label(index, name),
+        name=name,
+        flags=tuple(flag for flag in _STATUS_BY_FLAG if flag in flags),
+        condition=_describe_status(flags, look.place),
+        marks=marks,
+        state=look.state.lines,
+        place=look.place,
+        changed=changed_lines,
+        changes=change_phrases,
+        related=look.partners,
+        text=_choose_text(index, look.style.get("text", ""), role),
+        color=look.style.get("color", ""),
+        shape=look.style.get("shape", ""),
+        legend=look.legend,
+    )
+
+
+def _choose_label(index: int, name: str) -> str:
+    """Return the text in a device's circle: the number in its name, its initial, or its index."""
+    if not name:
+        return str(index)
+    _, _, last_word = name.rpartition(" ")
+    return last_word if last_word.isdecimal() else name[0].upper()
+
+
+def _choose_text(index: int, custom_text: str, role: str) -> str:
+    """Return the text beside a device: its own if that says anything, or else its role."""
+    text = " ".join(custom_text.split())
+    if text and text != str(index):
+        return text
+    # A numbered role, such as "server 2", already serves as the device's name.
+    if role and role[-1].isdecimal():
+        return ""
+    return role
+
+
+def _describe_status(flags: Collection[str], place: Place | None) -> str:
+    """Return the most important flag of a device in words, or an empty string."""
+    if "failed" in flags and place is not None:
+        return f"failed at line {place.line}"
+    for flag, status in _STATUS_BY_FLAG.items():
+        if flag in flags:
+            return status
+    return ""
+
+
+def is_text_redundant(view: DeviceView) -> bool:
+    """Return whether a device has marks, and its text repeats one of them or is just "None"."""
+    if not view.text or not view.marks:
+        return False
+    if view.text == "None":
+        return True
+    text_without_ellipsis = view.text.rstrip("… ")
+    return any(mark.text in (view.text, text_without_ellipsis) for mark in view.marks)
+
+
+def clear_highlights(view: DeviceView) -> DeviceView:
+    """Return a view in which nothing is highlighted as changed: the same object, if nothing was."""
+    has_changed_mark = any(mark.changed for mark in view.marks)
+    if not has_changed_mark and not view.changed:
+        return view
+    marks = view.marks
+    if has_changed_mark:
+        marks = tuple(
+            replace(mark, changed=False, new=(), newly_final=0, replaced="") for mark in marks
+        )
+    return replace(view, marks=marks, changed=(), changes=())
+
+
+def has_visible_change(
+    old_views: Sequence[DeviceView], new_views: Sequence[DeviceView], indices: Iterable[int]
+) -> bool:
+    """Return whether the picture of the network shows one of the devices `indices` differently.
+
+    In a run without any marks, the picture shows attributes instead, so those count too.
+    """
+    has_marks = any(view.marks for view in new_views)
+    for index in indices:
+        old = old_views[index]
+        new = new_views[index]
+        if _get_visible_features(old) != _get_visible_features(new):
+            return True
+        if not has_marks and _get_attribute_lines(old) != _get_attribute_lines(new):
+            return True
+    return False
+
+
+def _get_visible_features(view: DeviceView) -> tuple[object, ...]:
+    """Return a key that is equal for two views if they look alike apart from their highlights."""
+    return view.flags, view.text, view.color, view.shape, clear_highlights(view).marks
+
+
+def _get_attribute_lines(view: DeviceView) -> tuple[StateLine, ...]:
+    """Return the lines of a device's state up to its first running function."""
+    for index, line in enumerate(view.state):
+        if line.is_function:
+            return view.state[:index]
+    return view.state

@@ -1,0 +1,160 @@
+"""Builds the sentences that can be a headline: for an event, a broadcast, a batch or an outcome.
+
+`headline` chooses among them, and `aside` uses the same sentences for its notes.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from fnmatch import fnmatchcase
+
+from emulators.base.device_names import Names, list_devices
+from emulators.visualization.description import EventRow, Part, Sentence
+from emulators.visualization.narration.headline_draft import HeadlineDraft
+from emulators.visualization.narration.mark_sentences import describe_changed_mark
+from emulators.visualization.narration.reasons import NO_ANSWER
+from emulators.visualization.sentences import (
+    build_broadcast_sentence,
+    build_event_sentence,
+    capitalize,
+    highlight_devices,
+    name_device,
+)
+
+NETWORK_CHANGE_KINDS = ("partition", "heal")
+MAX_LISTED = 3
+"""How many events, messages, devices or changes a headline or an aside lists."""
+
+_SEND_KEY_PREFIX = "send:"
+"""Marks the keys of `Picture.sentences` that are patterns for the text of a sent message."""
+
+
+def describe_event(event: EventRow, draft: HeadlineDraft) -> Sentence:
+    """Return the sentence for one event, in the lecture's own wording if it declares one."""
+    if draft.network_text and event.kind in NETWORK_CHANGE_KINDS:
+        return capitalize([Part(draft.network_text)])
+    return build_event_sentence(event, draft.names, _find_send_template(event, draft))
+
+
+def _find_send_template(event: EventRow, draft: HeadlineDraft) -> str:
+    """Return the lecture's template for the send of a message, or an empty string."""
+    if event.kind != "send":
+        return ""
+    for key, template in draft.lecture_templates.items():
+        pattern = key.removeprefix(_SEND_KEY_PREFIX)
+        if key.startswith(_SEND_KEY_PREFIX) and fnmatchcase(event.text, pattern):
+            return template
+    return ""
+
+
+def describe_outcome(draft: HeadlineDraft) -> Sentence:
+    """Return what a step has led to: the sentence for a changed mark, or why nothing is sent.
+
+    The sentence is empty if there is neither.
+    """
+    if draft.actor is None:
+        return ()
+    silence = draft.silence
+    # That a device defers a message, or waits for more, says more than any mark.
+    prefers_silence = silence is not None and silence.template != NO_ANSWER
+    if draft.mark_templates and not prefers_silence:
+        mark_sentence = describe_changed_mark(draft.actor, draft.mark_templates, draft.names)
+        if mark_sentence:
+            return mark_sentence
+
+    receipt = find_receipt(draft.events)
+    if silence is None or receipt is None:
+        return ()
+    sentence = build_event_sentence(receipt, draft.names, silence.template)
+    return _append_reason(sentence, silence.reason, draft.names)
+
+
+def describe_send(send: EventRow, draft: HeadlineDraft) -> Sentence:
+    """Describe a send with its reason, together with copies of the message sent just before."""
+    series = draft.send_series
+    are_copies = all(other.text == send.text for other in series.sends)
+    if series.is_broadcast and are_copies and series.last_reason == series.shared_reason:
+        return describe_broadcast(draft)
+
+    sentence = describe_event(send, draft)
+    if series.last_reason.quotes_code:  # Code is too long for a headline, and goes into the aside.
+        return sentence
+
+    reason = series.last_reason.text
+    subject, *predicate = sentence
+    is_for_other_device = send.destination != send.device
+    if reason.startswith("it ") and subject.device == send.device and is_for_other_device:
+        # After "… to device 1:", a reader would take "it" for device 1. So the reason comes first:
+        # "Device 0 has the token, so it sends …".
+        reason_clause = highlight_devices(f"{reason.removeprefix('it')}, so it", draft.names)
+        return (subject, *reason_clause, *predicate)
+    return _append_reason(sentence, reason, draft.names)
+
+
+def describe_broadcast(draft: HeadlineDraft) -> Sentence:
+    """Return one sentence for all sends of a broadcast so far."""
+    sends = draft.send_series.sends
+    reason = draft.send_series.shared_reason
+    template = _find_send_template(sends[0], draft)
+    sentence = build_broadcast_sentence(sends, draft.device_count, draft.names, template)
+    if reason.quotes_code:
+        return sentence
+    return _append_reason(sentence, reason.text, draft.names)
+
+
+def _append_reason(sentence: Sentence, reason: str, names: Names) -> Sentence:
+    """Add a reason after a colon, or after "because" if the sentence already has a colon."""
+    if not reason:
+        return sentence
+    has_colon = any(":" in part.text for part in sentence)
+    separator = ", because" if has_colon else ":"
+    return sentence + highlight_devices(f"{separator} {reason}", names)
+
+
+def describe_batch(receipts: Sequence[EventRow], names: Names) -> Sentence:
+    """Describe several messages that a device has received together."""
+    senders = sorted({receipt.source or 0 for receipt in receipts})
+    if len(senders) <= MAX_LISTED:
+        senders_text = list_devices(senders, names)
+    else:
+        senders_text = f"{len(senders)} devices"
+    receiver = name_device(receipts[0].device, names)
+    predicate = Part(f" receives {len(receipts)} messages together from {senders_text}: ")
+    return capitalize([receiver, predicate, *_list_messages(receipts)])
+
+
+def _list_messages(receipts: Sequence[EventRow]) -> Sentence:
+    """List the first few distinct messages, as in "2 × Vote; Abort …"."""
+    count_by_text = Counter(receipt.text for receipt in receipts)
+    sender_by_text = {receipt.text: receipt.source or 0 for receipt in receipts}
+    items: list[Sentence] = []
+    for text, count in list(count_by_text.items())[:MAX_LISTED]:
+        message = Part(text, sender_by_text[text], is_message=True)
+        if count == 1:
+            items.append((message,))
+        else:
+            items.append((Part(f"{count} × "), message))
+
+    listing = join_sentences(items, Part("; "))  # A message may have commas of its own.
+    if len(count_by_text) > MAX_LISTED:
+        return (*listing, Part(" …"))
+    return listing
+
+
+def find_receipt(events: Sequence[EventRow]) -> EventRow | None:
+    """Return the first receipt among some events, or None."""
+    for event in events:
+        if event.kind == "receive":
+            return event
+    return None
+
+
+def join_sentences(sentences: Iterable[Sentence], separator: Part) -> Sentence:
+    """Join sentences with a separator, skipping the empty ones."""
+    parts: list[Part] = []
+    for sentence in sentences:
+        if parts and sentence:
+            parts.append(separator)
+        parts.extend(sentence)
+    return tuple(parts)
