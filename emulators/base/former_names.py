@@ -2873,6 +2873,7 @@ RENAMED = {
         "Scene.read_states": "set_reads_states",
     },
     "visualization.narration.stack_frames": {
+        "is_of_program": "is_program_file_cached",
         "of_program": "select_program_frames",
         "stack": "walk_stack",
     },

@@ -91,7 +91,8 @@ class PastEvents:
         """Yield the receipts that may have led a device to an event, the latest first.
 
         These are its last receipt, and earlier ones of the same kind from other senders, such as
-        the votes of one election. A second message from the same sender is from an earlier one.
+        the votes of one election. The search ends at a second message from the same sender, because
+        that belongs to an earlier election.
         """
         senders: set[int | None] = set()
         last_kind = None

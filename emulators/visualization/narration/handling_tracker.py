@@ -139,7 +139,7 @@ class HandlingTracker:
             self.finish()
 
     def finish(self) -> None:
-        """Stop following the device, and add to the steps of unanswered messages why they are."""
+        """Stop following the device, and let the step of each unanswered message say why."""
         if self._batches.current is not None:
             self.finish_batch()
         reason_finder = self._reason_finder

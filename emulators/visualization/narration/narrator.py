@@ -159,7 +159,7 @@ class Narrator(Observer, ProgramRewriter):
         )
 
     def _create_reason_finder(self) -> ReasonFinder | None:
-        """Return a finder for the messages that a device begins to handle, if it is to explain."""
+        """Return a finder for the messages that a device begins to handle, if reasons are on."""
         if not self._gives_reasons:
             return None
         return ReasonFinder(
@@ -196,7 +196,8 @@ class Narrator(Observer, ProgramRewriter):
             self.describe_pending_steps()
             # The end shows all devices in full, whatever was wanted before.
             self.scene.dirty_devices.update(self._run.ports)
-            self.is_wanted = self.shows_state = lambda number: True
+            self.is_wanted = lambda _: True
+            self.shows_state = lambda _: True
             self._describe_step(number, open_step=None)
         self.steps[number] = replace(self.steps[number], is_end=True, timers=())
         self.stop_tracing()

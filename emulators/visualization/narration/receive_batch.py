@@ -1,6 +1,6 @@
 """Records a batch of messages that a device receives in a row, and its work on them.
 
-The tracer reports which message the device has *in hand*, that is, which one it is working on.
+The tracer reports the message that the device is working on, which is said to be *in hand*.
 Whenever that changes, the batch takes a checkpoint with a snapshot of the device. Each step can
 later show the device as it was after handling the step's own message.
 """
@@ -136,7 +136,7 @@ class ReceiveBatch:
         return not before_send.is_send
 
     def find_dropped_messages(self) -> set[int]:
-        """Return the messages that a ``for`` loop received but never reached, as it was left."""
+        """Return the messages that a ``for`` loop received, but exited before reaching."""
         handled: set[int] = set()
         for checkpoint in self.checkpoints:
             handled |= checkpoint.in_hand

@@ -115,7 +115,10 @@ class RefusalFinder:
         return cached.refusals
 
     def _find_refused_requests(self, index: int, uncounted_steps: int) -> list[Refusal]:
-        """Ask a device about each of its requests. `uncounted_steps` adds to the run's count."""
+        """Ask a device about each of its requests, and return the refusals.
+
+        `uncounted_steps` is the number of steps that have begun, but that the run has not counted.
+        """
         port = self._run.ports[index]
         refusals = []
         with beside_run(self._run.scheduler):

@@ -146,14 +146,13 @@ class EventRowBuilder:
         """Return the row for an event of a message, such as its send, its receipt or its loss."""
         kind, time, _, envelope = event
         serial = envelope[SERIAL]
-        earlier_row = self._row_by_serial.get(serial)
-        if earlier_row is None or kind == "corrupt":
+        # A message that is corrupted keeps its serial number, but gets new content.
+        earlier_row = None if kind == "corrupt" else self._row_by_serial.get(serial)
+        if earlier_row is None:
             text, marks = self._describe_message(envelope)
-            is_new_content = True
         else:
             text = earlier_row.text
             marks = earlier_row.marks
-            is_new_content = False
 
         # Only an envelope that a fault has replaced by a subclass can need a wording of its own.
         wording = "" if type(envelope) is tuple else self._describer.special_template(event)
@@ -172,7 +171,7 @@ class EventRowBuilder:
             marks=marks,
             wording=wording,
         )
-        if is_new_content:
+        if earlier_row is None:
             self._row_by_serial[serial] = row
             if self._layout.picture.chain is not None:
                 self._record_blocks(envelope)
