@@ -340,6 +340,10 @@ FORMER = {
     "kernel.tasks": "kernel.scheduler",
     "kernel.this_thread": "kernel.thread_state",
     "kernel.time_units": "base.time_units",
+    "lectures.lecture18_raft.answering": "lectures.lecture18_raft.open_requests",
+    "lectures.lecture18_raft.following": "lectures.lecture18_raft.server_property",
+    "lectures.lecture18_raft.logs": "lectures.lecture18_raft.server_state "
+    "lectures.lecture18_raft.log_table",
     "legacy_syntax": "inspection.legacy_syntax",
     "limits": "base.time_units",
     "monitor.actions": "monitor.lost_token_recovery",
@@ -682,6 +686,7 @@ MOVED = {
     "inspection.class_source": "inspection.source",
     "inspection.device_classes": "inspection.source",
     "inspection.own_attributes": "inspection.attributes",
+    "lectures.lecture18_raft.rules": "lectures.lecture18_raft.append_rules",
     "monitor.lost_token_recovery": "monitor.protocol_actions monitor.membership "
     "monitor.pending_commits",
     "processes.child_process": "processes.pipe_messages processes.supervised_process",
@@ -1817,6 +1822,48 @@ RENAMED = {
         "secrets_in": "parse_secrets",
         "secrets_of": "get_secrets",
         "told": "get_visible_secrets",
+    },
+    "lectures.lecture18_raft.append_rules": {
+        "AckProperty.note_ack": "record_ack",
+    },
+    "lectures.lecture18_raft.log_table": {
+        "logs_of": "format_logs",
+        "side_by_side": "format_log_table",
+    },
+    "lectures.lecture18_raft.measures": {
+        "election_terms": "measure_election_terms",
+        "election_time": "measure_election_time",
+    },
+    "lectures.lecture18_raft.open_requests": {
+        "may_be_elected": "is_up_to_date",
+    },
+    "lectures.lecture18_raft.progress": {
+        "ProgressProperty.calm_for": "measure_calm",
+        "ProgressProperty.leader": "find_leader",
+        "ProgressProperty.running": "list_running_servers",
+        "about_backlog": "locate_backlog_problem",
+        "about_election": "locate_election_problem",
+    },
+    "lectures.lecture18_raft.properties": {
+        "CommitProperty.note_commits": "record_commits",
+    },
+    "lectures.lecture18_raft.server_property": {
+        "ServerProperty.accuse": "report",
+        "ServerProperty.cause": "find_cause",
+    },
+    "lectures.lecture18_raft.server_state": {
+        "ServerState.applied": "applied_commands",
+        "ServerState.commit": "commit_index",
+        "ServerState.end": "log_end",
+        "ServerState.entry": "entry_at",
+        "ServerState.first_lost": "find_lost_index",
+        "ServerState.holds": "has_entry",
+        "ServerState.last": "last_index",
+        "ServerState.leads": "is_leader",
+        "ServerState.start": "snapshot_index",
+        "ServerState.start_term": "snapshot_term",
+        "same": "is_same_value",
+        "state_of": "read_state",
     },
     "monitor.distributed_monitor": {
         "State": "SerializableState",

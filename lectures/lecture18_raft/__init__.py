@@ -1,4 +1,11 @@
-"""Declaration of lecture 18, Raft."""
+"""The declaration of lecture 18, Raft: a replicated log, and a key-value store on top of it.
+
+Students use `given`, `messages`, `bounds` and `naive`. Most other modules define the properties:
+`properties` has the five from the Raft paper, `progress` checks the bounds of the lecture's text,
+and `rules` lists those that check its numbered rules. All of them extend `server_property`.
+
+The functions here import their modules late, since many commands need none of them.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +27,7 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _properties() -> Sequence[Declared]:
+def _load_properties() -> Sequence[Declared]:
     from lectures.lecture18_raft import progress, properties, rules
 
     return (
@@ -29,20 +36,7 @@ def _properties() -> Sequence[Declared]:
         properties.LogMatching,
         properties.LeaderCompleteness,
         properties.StateMachineSafety,
-        rules.by_task(rules.TermRules),
-        rules.by_task(rules.TimerRules),
-        rules.by_task(rules.VoteRules),
-        rules.by_task(rules.VoteSafety),
-        rules.by_task(rules.VoteRefusals),
-        rules.by_task(rules.LeaderRules),
-        rules.by_task(rules.AppendRules),
-        rules.by_task(rules.CommitRule),
-        rules.by_task(rules.Persistence),
-        rules.by_task(rules.Durability),
-        rules.by_task(rules.CleanRestart),
-        rules.by_task(rules.Reactions),
-        rules.StoreRules,
-        rules.SnapshotRules,
+        *rules.declare_rule_properties(),
         progress.LeaderElected,
         progress.Agreement,
         progress.FewMessages,
@@ -50,47 +44,50 @@ def _properties() -> Sequence[Declared]:
     )
 
 
-def _workload() -> Workload:
-    from lectures.lecture18_raft.workload import OF_LOG
+def _load_log_workload() -> Workload:
+    from lectures.lecture18_raft.workload import LOG_WORKLOAD
 
-    return OF_LOG
-
-
-def _workload_of_store() -> Workload:
-    from lectures.lecture18_raft.workload import OF_STORE
-
-    return OF_STORE
+    return LOG_WORKLOAD
 
 
-def _no_workload() -> Workload:
+def _load_store_workload() -> Workload:
+    from lectures.lecture18_raft.workload import STORE_WORKLOAD
+
+    return STORE_WORKLOAD
+
+
+def _create_empty_workload() -> Workload:
     from emulators.api.lectures import Workload
 
     return Workload()
 
 
-def _election_time(run: MeasuredRun) -> float | None:
-    from lectures.lecture18_raft.measures import election_time
+def _measure_election_time(run: MeasuredRun) -> float | None:
+    from lectures.lecture18_raft.measures import measure_election_time
 
-    return election_time(run)
-
-
-def _election_terms(run: MeasuredRun) -> int | None:
-    from lectures.lecture18_raft.measures import election_terms
-
-    return election_terms(run)
+    return measure_election_time(run)
 
 
-# A broken rule is named before the damage that it does.
-_RULES = ("term_rules", "vote_rules", "timer_rules", "reactions")
-_ELECTION = (*_RULES, "election_safety", "leader_elected", "few_messages")
-_LOG = ("leader_append_only", "log_matching", "leader_completeness", "state_machine_safety")
-_REPLICATION = (*_ELECTION, "leader_rules", "append_rules", "commit_rule", *_LOG, "agreement")
-_PERSISTENCE = ("persistence", *_REPLICATION)
-_STORE = (*_PERSISTENCE, "store_rules", "linearizable=store", "termination")
-_NETWORK = ("loss", "duplicate", "delay", "partition")
-_SERVERS = Assumptions(victims=("BaseServer",), cut_clients=True)
-_WITH_PROPOSER = _SERVERS._replace(
-    devices=(4, 6),
+def _measure_election_terms(run: MeasuredRun) -> int | None:
+    from lectures.lecture18_raft.measures import measure_election_terms
+
+    return measure_election_terms(run)
+
+
+# The rules come first, so that a broken rule is named before the damage that it does.
+_ELECTION_RULES = ("term_rules", "vote_rules", "timer_rules", "reactions")
+_LOG_RULES = ("leader_rules", "append_rules", "commit_rule")
+_LOG_SAFETY = ("leader_append_only", "log_matching", "leader_completeness", "state_machine_safety")
+_ELECTION_PROMISES = (*_ELECTION_RULES, "election_safety", "leader_elected", "few_messages")
+_REPLICATION_PROMISES = (*_ELECTION_PROMISES, *_LOG_RULES, *_LOG_SAFETY, "agreement")
+_RECOVERY_PROMISES = ("persistence", *_REPLICATION_PROMISES)
+_STORE_PROMISES = (*_RECOVERY_PROMISES, "store_rules", "linearizable=store", "termination")
+
+_NETWORK_FAULTS = ("loss", "duplicate", "delay", "partition")
+
+_BASE_ASSUMPTIONS = Assumptions(victims=("BaseServer",), cut_clients=True)
+_LOG_ASSUMPTIONS = _BASE_ASSUMPTIONS._replace(
+    devices=(4, 6),  # three to five servers, and a proposer
     corners={
         "long_backlog": Corner(constants={"COMMANDS": 14}, share=0.25),
         "short_backlog": Corner(constants={"COMMANDS": 1}, share=0.15),
@@ -98,56 +95,64 @@ _WITH_PROPOSER = _SERVERS._replace(
         "empty_values": Corner(),
     },
 )
-_TWO_CALLERS = _SERVERS._replace(devices=(5, 7))
-_WITH_CLIENTS = _TWO_CALLERS._replace(
+_STORE_ASSUMPTIONS = _BASE_ASSUMPTIONS._replace(
+    devices=(5, 7),  # three to five servers, and two clients
     corners={
         "long_backlog": Corner(constants={"OPERATIONS": 11}, share=0.2),
         "short_backlog": Corner(constants={"OPERATIONS": 2}),
         "equal_values": Corner(),
         "empty_values": Corner(),
         "equal_times": Corner(share=0.2),
-    }
+    },
 )
+
+_SERVER_ATTRIBUTES = ("role", "term", "voted_for", "log", "commit_index", "submit")
+_CONSTANTS = ("PROPOSERS", "COMMANDS", "CLIENTS", "OPERATIONS")
 
 LECTURE = Lecture(
     "Raft: a replicated log",
     algorithms={
-        "Naive": Algorithm(("state_machine_safety",), (), (5, 9), assumes=_TWO_CALLERS),
-        "Election": Algorithm(
-            _ELECTION,
-            (*_NETWORK, "crash"),
-            (3, 9),
-            assumes=_SERVERS._replace(devices=(3, 5)),
-            workload=_no_workload,
+        "Naive": Algorithm(
+            ("state_machine_safety",),
+            survives=(),
+            devices=(5, 9),
+            assumes=_BASE_ASSUMPTIONS._replace(devices=(5, 7)),
         ),
-        "Replication": Algorithm(_REPLICATION, (*_NETWORK, "crash")),
-        "Recovery": Algorithm(_PERSISTENCE),
+        "Election": Algorithm(
+            _ELECTION_PROMISES,
+            survives=(*_NETWORK_FAULTS, "crash"),
+            devices=(3, 9),
+            assumes=_BASE_ASSUMPTIONS._replace(devices=(3, 5)),
+            workload=_create_empty_workload,
+        ),
+        "Replication": Algorithm(_REPLICATION_PROMISES, survives=(*_NETWORK_FAULTS, "crash")),
+        "Recovery": Algorithm(_RECOVERY_PROMISES),
         "Store": Algorithm(
-            _STORE, devices=(5, 11), assumes=_WITH_CLIENTS, workload=_workload_of_store
+            _STORE_PROMISES,
+            devices=(5, 11),
+            assumes=_STORE_ASSUMPTIONS,
+            workload=_load_store_workload,
         ),
         "CompactStore": Algorithm(
-            ("snapshot_rules", *_STORE, "short_logs"),
+            ("snapshot_rules", *_STORE_PROMISES, "short_logs"),
             devices=(5, 11),
-            assumes=_WITH_CLIENTS,
-            workload=_workload_of_store,
+            assumes=_STORE_ASSUMPTIONS,
+            workload=_load_store_workload,
         ),
     },
-    promises=_PERSISTENCE,
-    survives=(*_NETWORK, "restart"),
-    assumes=_WITH_PROPOSER,
+    promises=_RECOVERY_PROMISES,
+    survives=(*_NETWORK_FAULTS, "restart"),
+    assumes=_LOG_ASSUMPTIONS,
     devices=(4, 10),
     limits=Limits(rounds=400, time=40.0, messages=20_000),
-    properties=_properties,
+    properties=_load_properties,
     harness=("Proposer", "Client", "PROPOSERS", "CLIENTS"),
-    reads=(
-        *("role", "term", "voted_for", "log", "commit_index", "submit"),
-        *("PROPOSERS", "COMMANDS", "CLIENTS", "OPERATIONS"),
-    ),
+    reads=(*_SERVER_ATTRIBUTES, *_CONSTANTS),
     picture=PICTURE,
-    workload=_workload,
+    workload=_load_log_workload,
     measures={
-        "election_time": Measure(_election_time, "time until the first leader (s)"),
-        "election_terms": Measure(_election_terms, "term of the first leader"),
+        "election_time": Measure(_measure_election_time, "time until the first leader (s)"),
+        "election_terms": Measure(_measure_election_terms, "term of the first leader"),
     },
     needs_clocks=True,
 )

@@ -1,4 +1,7 @@
-"""Rules 14 to 16 of Raft, on what may be committed, as a property."""
+"""Checks rules 14 to 16 of Raft: which entries a leader or a follower may commit.
+
+The property counts the replies to each leader itself, and so does not rely on `match_index`.
+"""
 
 from __future__ import annotations
 
@@ -6,18 +9,10 @@ from collections import defaultdict
 from contextlib import suppress
 
 from emulators.api.lectures import Event, about
-from lectures.lecture18_raft.answering import end_of
-from lectures.lecture18_raft.following import Evidence, ServerProperty, effects_of
-from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply
-
-
-def _believed(leader: ServerState, follower: int) -> int:
-    """Return the match_index of a follower; 0 if the leader keeps that in another way."""
-    try:
-        return int(leader.match_index[follower])
-    except (TypeError, LookupError):
-        return 0
+from lectures.lecture18_raft.open_requests import find_request_end
+from lectures.lecture18_raft.server_property import Evidence, ServerProperty, blame_receipts
+from lectures.lecture18_raft.server_state import ServerState
 
 
 class CommitRule(ServerProperty):
@@ -27,97 +22,165 @@ class CommitRule(ServerProperty):
     """
 
     events_only = True
-    vacuous = ("safe", "no majority has confirmed an entry")
+    vacuous = ("safe_index", "no majority has confirmed an entry")
 
     def __init__(self) -> None:
         super().__init__()
-        self.confirmed: dict[tuple[int, int], dict[int, int]] = defaultdict(dict)
-        """By leader and term: up to which index it has heard that each follower agrees."""
-        self.safe = 0
-        """The index up to which entries may be committed."""
-        self.counted: dict[int, int] = defaultdict(int)
-        """The index up to which each server may commit by the answers that it got as a leader."""
-        self.told: dict[int, int] = defaultdict(int)
-        """The highest `leader_commit` that each server has received."""
-        self.ends: dict[int, set[tuple[int, int]]] = defaultdict(set)
-        """Index and term of the entries up to which the requests for each server have reached."""
-        self._replies: dict[tuple[int, int], Evidence] = {}
+        self.confirmed_indices: dict[tuple[int, int], dict[int, int]] = defaultdict(dict)
+        """By leader and term, and then by follower: the highest index in a successful reply."""
+        self.safe_index = 0
+        """The highest index that any leader has been entitled to commit."""
+        self.counted_indices: dict[int, int] = defaultdict(int)
+        """The highest index that each server may commit because of the replies that it has got."""
+        self.announced_indices: dict[int, int] = defaultdict(int)
+        """The highest commit index that a leader has announced to each server."""
+        self.request_ends: dict[int, set[tuple[int, int]]] = defaultdict(set)
+        """By follower: the index and term at which each of its leaders' requests has ended."""
+        self._last_replies: dict[tuple[int, int], Evidence] = {}
+        """By leader and follower: the last reply that may have changed `match_index`."""
 
-    def got_append_entries(self, server: ServerState, event: Event, got: AppendEntries) -> None:
-        """Note what a follower may commit."""
-        if got.term >= server.term:
-            self.ends[server.device].add(end_of(got))
-            if got.leader_commit > self.told[server.device]:
-                self.told[server.device] = got.leader_commit
+    # -- what a server may commit
 
-    def got_other(self, server: ServerState, event: Event, got: object) -> None:
-        """Note a message of a leader that may tell of its commit index in another way."""
-        if (sender := self.servers.get(event.envelope.sender)) and sender.leads:
-            self.told[server.device] = max(self.told[server.device], sender.commit)
+    def got_append_entries(self, server: ServerState, event: Event, request: AppendEntries) -> None:
+        """Record how far a leader's request allows its receiver to commit."""
+        if request.term >= server.term:
+            self.request_ends[server.device].add(find_request_end(request))
+            if request.leader_commit > self.announced_indices[server.device]:
+                self.announced_indices[server.device] = request.leader_commit
+
+    def got_other(self, server: ServerState, event: Event, message: object) -> None:
+        """Assume that a leader's message of the program's own design announces its commit index."""
+        sender = self.servers.get(event.envelope.sender)
+        if sender is not None and sender.is_leader:
+            announced_index = self.announced_indices[server.device]
+            self.announced_indices[server.device] = max(announced_index, sender.commit_index)
 
     def got_append_reply(self, server: ServerState, event: Event, got: AppendReply) -> None:
-        """Note what a leader may count, and what it may commit."""
-        note = f"a reply from term {got.term}" if got.term != server.term else ""
-        if got.success or note:
-            self._replies[server.device, got.source] = event, note or f"has {got.match_index}"
-        confirmed = self.confirmed[server.device, got.term]
-        if not got.success or got.match_index <= confirmed.get(got.source, 0):
-            return
-        confirmed[got.source] = got.match_index
-        indices = sorted([server.last, *confirmed.values()], reverse=True)
-        counted = self.counted[server.device]
-        if len(indices) >= self.majority and server.term_at(indices[self.majority - 1]) == got.term:
-            counted = max(counted, indices[self.majority - 1])
-        if len(indices) == self.size:  # what all have is safe in any term
-            counted = max(counted, indices[-1])
-        self.counted[server.device], self.safe = counted, max(self.safe, counted)
+        """Record what a follower confirms in the reply `got`, and what its leader may commit."""
+        follower = got.source
+        if got.term != server.term:
+            self._last_replies[server.device, follower] = (event, f"a reply from term {got.term}")
+        elif got.success:
+            self._last_replies[server.device, follower] = (event, f"has {got.match_index}")
+
+        confirmed_indices = self.confirmed_indices[server.device, got.term]
+        if got.success and got.match_index > confirmed_indices.get(follower, 0):
+            confirmed_indices[follower] = got.match_index
+            self._count_replicas(server, got.term)
+
+    def _count_replicas(self, leader: ServerState, term: int) -> None:
+        """Raise the index that a leader may commit, based on the replies from one term."""
+        follower_indices = self.confirmed_indices[leader.device, term].values()
+        indices = sorted([leader.last_index, *follower_indices], reverse=True)
+        counted_index = self.counted_indices[leader.device]
+        if len(indices) >= self.majority:
+            majority_index = indices[self.majority - 1]
+            if leader.term_at(majority_index) == term:
+                counted_index = max(counted_index, majority_index)
+        if len(indices) == self.server_count:  # What all servers have is safe in any term.
+            counted_index = max(counted_index, min(indices))
+        self.counted_indices[leader.device] = counted_index
+        self.safe_index = max(self.safe_index, counted_index)
+
+    # -- what a leader assumes
 
     def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
-        """Compare what a leader believes of a follower with what it has heard."""
+        """Report a leader whose `match_index` for the receiver of `sent` is not confirmed."""
+        leader = server.device
         follower = event.envelope.destination
-        believed = _believed(server, follower)
-        heard = self.confirmed[server.device, sent.term].get(follower, 0)
-        if server.leads and server.term == sent.term and believed > max(heard, server.start):
-            self.accuse(
-                f"device {server.device} has match_index {believed} for device {follower}, which "
-                f"has confirmed {f'only {heard}' if heard else 'nothing'} in term {sent.term}",
-                self._replies.get((server.device, follower), (None, "")),
-                (event, f"assumes {believed}"),
-                rule=15 if (server.device, follower) in self._replies else 9,
-                hint="match_index is the index that a follower has confirmed in this term",
-                at=believed,
-                about=[
-                    about.value(server.device, "match_index", follower),
-                    about.value(server.device, "role"),
-                ],
-            )
+        match_index = _read_match_index(server, follower)
+        confirmed_index = self.confirmed_indices[leader, sent.term].get(follower, 0)
+        if not server.is_leader or server.term != sent.term:
+            return
+        if match_index <= max(confirmed_index, server.snapshot_index):
+            return
+
+        confirmation = f"only {confirmed_index}" if confirmed_index else "nothing"
+        evidence: list[Evidence] = [(event, f"assumes {match_index}")]
+        rule = 9  # Without any reply, the initial value must be wrong.
+        if last_reply := self._last_replies.get((leader, follower)):
+            evidence.insert(0, last_reply)
+            rule = 15
+        self.report(
+            f"device {leader} has match_index {match_index} for device {follower}, which "
+            f"has confirmed {confirmation} in term {sent.term}",
+            *evidence,
+            rule=rule,
+            hint="match_index is the index that a follower has confirmed in this term",
+            at=match_index,
+            about=[about.value(leader, "match_index", follower), about.value(leader, "role")],
+        )
+
+    # -- what a server does commit
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Judge a server that has committed more."""
-        index = now.commit
-        if index <= before.commit or self._may_commit(now):
+        """Report a server that has raised its commit index too far."""
+        index = now.commit_index
+        if index <= before.commit_index or self._is_commit_allowed(now):
             return
-        entry = now.entry(index)
-        followers = self.confirmed[now.device, now.term].values()
-        copies = 1 + sum(confirmed >= index for confirmed in followers)
-        hint = "count only what has been confirmed in this term, and count each server once"
-        if index > now.last:
-            problem = f"up to index {index}, but its log ends at {now.last}"
-            hint = "how far does a follower know that its log agrees with the leader's?"
-        elif not now.leads:
-            why = (
-                "no leader may commit yet"
-                if index > self.safe
-                else "is more than its leader has told it"
-            )
-            problem = f"{entry or 'a snapshot'} at index {index}, which {why}"
-            hint = (
-                "a follower commits up to leader_commit, but only as far as the two logs are "
-                "known to match"
-            )
-        elif entry and copies >= self.majority:
+        problem, hint = self._explain_wrong_commit(now)
+        entry = now.entry_at(index)
+        note = f"commits {entry}" if entry else f"commits {index}"
+        cause = self.find_cause(now)
+        self.report(
+            f"device {now.device} commits {problem}",
+            (cause, note),
+            rule=16 if now.is_leader else 14,
+            hint=hint,
+            at=index,
+            about=[
+                *self._blame_match_index(now),
+                about.value(now.device, "commit_index"),
+                *blame_receipts(cause),
+            ],
+        )
+
+    def _is_commit_allowed(self, server: ServerState) -> bool:
+        """Return whether replies, a snapshot or a leader's request justify the commit index."""
+        index = server.commit_index
+        if index > min(self.safe_index, server.last_index):
+            return False
+        if index <= self.counted_indices[server.device] or index == server.snapshot_index:
+            return True
+        if index > self.announced_indices[server.device]:
+            return False
+        # A follower must also know that its log matches the leader's up to that index.
+        return any(
+            end_index >= index and server.has_entry(end_index, end_term)
+            for end_index, end_term in self.request_ends[server.device]
+        )
+
+    def _explain_wrong_commit(self, server: ServerState) -> tuple[str, str]:
+        """Return what a server has wrongly committed, as the object of "commits", and a hint."""
+        index = server.commit_index
+        if index > server.last_index:
+            problem = f"up to index {index}, but its log ends at {server.last_index}"
+            return problem, "how far does a follower know that its log agrees with the leader's?"
+        if server.is_leader:
+            return self._explain_leader_commit(server)
+
+        entry = server.entry_at(index)
+        content = str(entry) if entry else "a snapshot"
+        if index > self.safe_index:
+            reason = "no leader may commit yet"
+        else:
+            reason = "is more than its leader has told it"
+        hint = (
+            "a follower commits up to leader_commit, but only as far as the two logs are "
+            "known to match"
+        )
+        return f"{content} at index {index}, which {reason}", hint
+
+    def _explain_leader_commit(self, leader: ServerState) -> tuple[str, str]:
+        """Return the problem and a hint for a leader that has committed an entry too early."""
+        index = leader.commit_index
+        entry = leader.entry_at(index)
+        follower_indices = self.confirmed_indices[leader.device, leader.term].values()
+        follower_count = sum(1 for confirmed_index in follower_indices if confirmed_index >= index)
+        replicas = follower_count + 1
+        if entry and replicas >= self.majority:
             problem = (
-                f"{entry} with {copies} replicas in term {now.term}, but it is from term "
+                f"{entry} with {replicas} replicas in term {leader.term}, but it is from term "
                 f"{entry.term}"
             )
             hint = (
@@ -125,39 +188,34 @@ class CommitRule(ServerProperty):
                 "its replicas to count?"
             )
         else:
-            problem = f"index {index}, which {copies} of {self.size} servers have confirmed"
-        self.accuse(
-            f"device {now.device} commits {problem}",
-            (self.cause(now), f"commits {entry or index}"),
-            rule=16 if now.leads else 14,
-            hint=hint,
-            at=index,
-            about=[
-                *self._overrated(now),
-                about.value(now.device, "commit_index"),
-                *effects_of(self.cause(now)),
-            ],
-        )
+            problem = (
+                f"index {index}, which {replicas} of {self.server_count} servers have confirmed"
+            )
+            hint = "count only what has been confirmed in this term, and count each server once"
+        return problem, hint
 
-    def _may_commit(self, now: ServerState) -> bool:
-        device, index = now.device, now.commit
-        if index > min(self.safe, now.last):
-            return False
-        if index <= self.counted[device] or index == now.start:
-            return True
-        return index <= self.told[device] and any(
-            end >= index and now.holds(end, term) for end, term in self.ends[device]
-        )
-
-    def _overrated(self, server: ServerState) -> list[about.Subject]:
-        """Return the first match_index of a leader that its follower has not confirmed."""
-        heard = self.confirmed[server.device, server.term]
-        with suppress(ValueError):  # it is no number
-            for follower in self.servers.keys() - {server.device} if server.leads else ():
-                if _believed(server, follower) >= server.commit > heard.get(follower, 0):
+    def _blame_match_index(self, server: ServerState) -> list[about.Subject]:
+        """Return a subject for the first `match_index` that has misled a leader, if any has."""
+        if not server.is_leader:
+            return []
+        confirmed_indices = self.confirmed_indices[server.device, server.term]
+        with suppress(
+            ValueError
+        ):  # The program's `match_index` may hold other things than numbers.
+            for follower in self.servers.keys() - {server.device}:
+                match_index = _read_match_index(server, follower)
+                if confirmed_indices.get(follower, 0) < server.commit_index <= match_index:
                     return [about.value(server.device, "match_index", follower)]
         return []
 
     def looked_at(self) -> str:
-        """Return how many entries were safe."""
-        return f"entries on a majority: {self.safe}"
+        """Return how many entries were safe to commit."""
+        return f"entries on a majority: {self.safe_index}"
+
+
+def _read_match_index(leader: ServerState, follower: int) -> int:
+    """Return a leader's `match_index` for a follower, or 0 if it keeps that in another form."""
+    try:
+        return int(leader.match_index[follower])
+    except (TypeError, LookupError):
+        return 0

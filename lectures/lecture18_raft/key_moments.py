@@ -1,4 +1,7 @@
-"""Key moments of lecture 18: elections, commits, and what becomes of a stale leader's entries."""
+"""The key moments of lecture 18: elections, commits, and what becomes of a stale leader's entries.
+
+Captions are also shown for wrong programs, so nothing here assumes that a server is consistent.
+"""
 
 from __future__ import annotations
 
@@ -10,183 +13,241 @@ from emulators.api.lectures import Event, KeyMoments, Turn, peek
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.messages import Entry
 
-Moments = Iterator[tuple[Event, str]]
+_Captions = Iterator[tuple[Event, str]]
 
 
-class _Server(NamedTuple):
+class _ServerSummary(NamedTuple):
     """The state of a server. Most committed entries are left out, since they keep growing."""
 
     is_leader: bool
     term: int
     commit_index: int
-    last_committed: Entry | None
-    uncommitted: list[Any]
+    last_committed_entry: Entry | None
+    uncommitted_entries: list[Any]
 
-
-def _entries_after(device: object, index: int, limit: int | None = None) -> list[Any]:
-    """Return the entries of a server's log after an index, if it still has all of them."""
-    log = peek.attribute(device, "log", list) or []
-    start = index - (peek.attribute(device, "snapshot_index", int) or 0)
-    if start < 0:
-        return []
-    # A program may keep a placeholder of term 0 at the front, so that its indices count from 1.
-    if log and peek.whole(getattr(log[0], "term", None)) == 0:
-        start += 1
-    return log[start:] if limit is None else log[start : start + limit]
-
-
-def _entry_at(device: object, index: int) -> Entry | None:
-    entries = _entries_after(device, index - 1, limit=1)
-    return entries[0] if entries and isinstance(entries[0], Entry) else None
-
-
-def _read_server(device: object) -> _Server | None:
-    term = peek.attribute(device, "term", int)
-    if not isinstance(device, BaseServer) or term is None:
-        return None
-    role = peek.attribute(device, "role")
-    is_leader = str(getattr(role, "name", role)).lower() == "leader"
-    commit_index = peek.attribute(device, "commit_index", int) or 0
-    last_committed = _entry_at(device, commit_index)
-    uncommitted = _entries_after(device, commit_index)
-    return _Server(is_leader, term, commit_index, last_committed, uncommitted)
+    @property
+    def last_index(self) -> int:
+        """The index of the last entry in the log."""
+        return self.commit_index + len(self.uncommitted_entries)
 
 
 class RaftMoments(KeyMoments):
-    """Finds the key moments of the servers."""
+    """Writes captions for the turns in which a server wins, steps down, commits or overwrites."""
 
     def __init__(self) -> None:
         self._voters: defaultdict[tuple[int, int], set[int]] = defaultdict(set)
         """The servers whose votes a candidate has received, by candidate and term."""
-        self._unreached: defaultdict[tuple[int, Entry], set[int]] = defaultdict(set)
+        self._unreached_followers: defaultdict[tuple[int, Entry], set[int]] = defaultdict(set)
         """The followers to which an entry was lost, by its index and the entry."""
-        self._committed_terms: dict[int, int] = {}  # by index
+        self._committed_terms: dict[int, int] = {}
+        """The term of the committed entry at each index."""
 
-    def read(self, device: Any) -> _Server | None:
-        """Return the state of a server, and None for any other device."""
-        return _read_server(device)
+    def read(self, device: Any) -> _ServerSummary | None:
+        """Return the state of a server, or None for any other device."""
+        return _summarize_server(device)
 
-    def describe(self, turn: Turn) -> Moments:
-        """Yield the key moments of a server. Of two at one step, the later one is shown."""
+    def describe(self, turn: Turn) -> _Captions:
+        """Yield the captions for a server's turn. Of two for one event, the later one is shown."""
         if turn.before is None or turn.after is None:
             return
-        yield from self._describe_lost_entries(turn)
+        for loss in turn.of_kind("lose"):
+            yield from self._describe_lost_entry(turn, loss)
         if turn.of_kind("crash") or turn.of_kind("restart"):
             return
-        yield from self._describe_election(turn)
-        yield from self._describe_commit(turn)
+        self._record_votes(turn)
+        self._record_commits(turn)
+        yield from self._describe_role_change(turn)
+        yield from _describe_commit(turn)
         yield from _describe_hasty_commit(turn)
         yield from self._describe_overwriting(turn)
         yield from _describe_lost_commit(turn)
 
-    def _describe_election(self, turn: Turn) -> Moments:
+    def _record_votes(self, turn: Turn) -> None:
+        """Record the votes for its current term that a server has received in a turn."""
+        term = turn.after.term
+        for vote in turn.received("Vote"):
+            if vote.envelope.field("granted") and vote.envelope.field("term") == term:
+                self._voters[turn.actor, term].add(vote.envelope.sender)
+
+    def _record_commits(self, turn: Turn) -> None:
+        """Record the terms of the entries that a server has committed in a turn."""
+        previous_index = turn.before.commit_index
+        count = turn.after.commit_index - previous_index
+        if count <= 0:
+            return
+        # A wrong program's commit index may lie far beyond its log, so go by the entries.
+        entries = _peek_entries_after(turn.device, previous_index, limit=count)
+        for index, entry in enumerate(entries, start=previous_index + 1):
+            self._committed_terms[index] = getattr(entry, "term", 0)
+
+    def _describe_role_change(self, turn: Turn) -> _Captions:
+        """Yield a caption if a server becomes the leader, or steps down for a later term."""
         before = turn.before
         after = turn.after
-        receipts = turn.received()
-        for vote in turn.received("Vote"):
-            if vote.envelope.field("granted") and vote.envelope.field("term") == after.term:
-                self._voters[turn.actor, after.term].add(vote.envelope.sender)
         if before.is_leader == after.is_leader:
             return
+        receipts = turn.received()
         if after.is_leader:
-            yield receipts[-1] if receipts else turn.events[0], self._explain_victory(turn)
+            event = receipts[-1] if receipts else turn.events[0]
+            yield event, self._explain_victory(turn)
         elif receipts and after.term > before.term:
             reason = f"it led term {before.term}, and now sees term {after.term}"
             yield receipts[-1], f"device {turn.actor} steps down: {reason}"
 
     def _explain_victory(self, turn: Turn) -> str:
+        """Return the caption for a turn in which a server has become the leader."""
         term = turn.after.term
-        votes = len(self._voters[turn.actor, term] | {turn.actor})
-        is_elected = votes > 1 or bool(turn.received("Vote")) or not turn.device.others
-        wins = f"device {turn.actor} {'wins' if is_elected else 'claims'} term {term}"
+        vote_count = len(self._voters[turn.actor, term] | {turn.actor})
+        is_elected = vote_count > 1 or bool(turn.received("Vote")) or not turn.device.others
+        verb = "wins" if is_elected else "claims"
+        victory = f"device {turn.actor} {verb} term {term}"
         for index in turn.device.others:
-            rival = _read_server(turn.devices[index])
+            rival = _summarize_server(turn.devices[index])
             if rival and rival.is_leader and rival.term < term and index not in turn.crashed:
-                return f"{wins}, but device {index} still acts as leader of term {rival.term}"
+                return f"{victory}, but device {index} still acts as leader of term {rival.term}"
         if not is_elected:
-            return f"{wins} and leads, although no other server has voted for it"
-        return f"{wins} with the votes of {votes} of {len(turn.device.servers)} servers"
+            return f"{victory} and leads, although no other server has voted for it"
+        return f"{victory} with the votes of {vote_count} of {len(turn.device.servers)} servers"
 
-    def _describe_commit(self, turn: Turn) -> Moments:
-        last_index = turn.after.commit_index
-        if last_index <= turn.before.commit_index:
-            return
-        # A wrong program's commit index may lie far beyond its log.
-        first_index = turn.before.commit_index + 1
-        entries = _entries_after(turn.device, first_index - 1, last_index - first_index + 1)
-        for index, committed in enumerate(entries, start=first_index):
-            self._committed_terms[index] = getattr(committed, "term", 0)
-
-        entry = _entry_at(turn.device, last_index)
-        replies = turn.received("AppendReply")
-        if entry is None or not replies or not turn.after.is_leader:
-            return
-        servers = turn.device.servers
-        copies = sum(_entry_at(turn.devices[index], last_index) == entry for index in servers)
-        if 2 * copies > len(servers):
-            commits = f"device {turn.actor} commits {entry}"
-            yield replies[-1], f"{commits}: {copies} of {len(servers)} servers have it, a majority"
-
-    def _describe_overwriting(self, turn: Turn) -> Moments:
+    def _describe_overwriting(self, turn: Turn) -> _Captions:
+        """Yield a caption if a follower replaces an entry that no server has committed."""
         receipts = turn.received("AppendEntries")
         if not receipts:
             return
-        for index, old in enumerate(turn.before.uncommitted, start=turn.before.commit_index + 1):
-            new = _entry_at(turn.device, index)
-            if new is None or not isinstance(old, Entry) or new.term == old.term:
+        first_index = turn.before.commit_index + 1
+        for index, old_entry in enumerate(turn.before.uncommitted_entries, start=first_index):
+            new_entry = _peek_entry(turn.device, index)
+            if new_entry is None or not isinstance(old_entry, Entry):
                 continue
-            if self._committed_terms.get(index) != old.term:
-                overwrites = f"device {turn.actor} overwrites its uncommitted {old}"
-                yield receipts[-1], f"{overwrites} with the new leader's {new}"
+            if new_entry.term == old_entry.term:
+                continue
+            if self._committed_terms.get(index) != old_entry.term:
+                action = f"device {turn.actor} overwrites its uncommitted {old_entry}"
+                yield receipts[-1], f"{action} with the new leader's {new_entry}"
+            return  # Only the first conflict is worth a caption.
+
+    def _describe_lost_entry(self, turn: Turn, loss: Event) -> _Captions:
+        """Yield a caption if a lost message leaves a leader's last entry without a majority."""
+        indexed_entry = _find_pending_entry(turn, loss)
+        if indexed_entry is None:
             return
+        index, entry = indexed_entry
+        # A command need not be hashable, so the key has its text.
+        unreached = self._unreached_followers[index, Entry(entry.term, str(entry))]
+        if turn.actor in unreached or _peek_entry(turn.device, index) == entry:
+            return
+        unreached.add(turn.actor)
 
-    def _describe_lost_entries(self, turn: Turn) -> Moments:
-        """Say when a leader's last entry has failed to reach so many that no majority is left."""
-        servers = turn.device.servers
-        for loss in turn.of_kind("lose"):
-            sender = loss.envelope.sender
-            if not loss.envelope.is_a("AppendEntries") or not loss.envelope.field("entries"):
-                continue
-            leader = _read_server(turn.devices[sender])
-            if leader is None or not leader.is_leader or not leader.uncommitted:
-                continue
-            index = leader.commit_index + len(leader.uncommitted)
-            entry = _entry_at(turn.devices[sender], index)
-            if entry is None or entry not in loss.envelope.field("entries"):
-                continue
-            unreached = self._unreached[index, Entry(entry.term, str(entry))]
-            if turn.actor in unreached or _entry_at(turn.device, index) == entry:
-                continue
-            unreached.add(turn.actor)
-            copies = sum(_entry_at(turn.devices[other], index) == entry for other in servers)
-            reachable = len(servers) - len(unreached)
-            if reachable == len(servers) // 2 and copies <= reachable:
-                reaches = f"it reaches only {reachable} of {len(servers)} servers"
-                yield loss, f"device {sender} cannot commit {entry} for now: {reaches}"
+        server_count = len(turn.device.servers)
+        reachable_count = server_count - len(unreached)
+        has_just_lost_majority = reachable_count == server_count // 2
+        if has_just_lost_majority and _count_replicas(turn, index, entry) <= reachable_count:
+            reason = f"it reaches only {reachable_count} of {server_count} servers"
+            yield loss, f"device {loss.envelope.sender} cannot commit {entry} for now: {reason}"
 
 
-def _describe_hasty_commit(turn: Turn) -> Moments:
-    """Say that a leader commits an entry in the very turn in which it appends it."""
-    previous_length = turn.before.commit_index + len(turn.before.uncommitted)
-    entry = turn.after.last_committed
-    if entry is None or turn.after.commit_index <= previous_length:
+def _find_pending_entry(turn: Turn, loss: Event) -> tuple[int, Entry] | None:
+    """Return a leader's last entry and its index, if it is uncommitted and in a lost message."""
+    envelope = loss.envelope
+    if not envelope.is_a("AppendEntries") or not envelope.field("entries"):
+        return None
+    sender = turn.devices[envelope.sender]
+    summary = _summarize_server(sender)
+    if summary is None or not summary.is_leader or not summary.uncommitted_entries:
+        return None
+    entry = _peek_entry(sender, summary.last_index)
+    if entry is None or entry not in envelope.field("entries"):
+        return None
+    return summary.last_index, entry
+
+
+def _describe_commit(turn: Turn) -> _Captions:
+    """Yield a caption if a reply lets a leader commit an entry that a majority has."""
+    index = turn.after.commit_index
+    if index <= turn.before.commit_index or not turn.after.is_leader:
+        return
+    entry = _peek_entry(turn.device, index)
+    replies = turn.received("AppendReply")
+    if entry is None or not replies:
+        return
+    replica_count = _count_replicas(turn, index, entry)
+    server_count = len(turn.device.servers)
+    if 2 * replica_count > server_count:
+        reason = f"{replica_count} of {server_count} servers have it, a majority"
+        yield replies[-1], f"device {turn.actor} commits {entry}: {reason}"
+
+
+def _describe_hasty_commit(turn: Turn) -> _Captions:
+    """Yield a caption if a leader commits an entry in the very turn in which it appends it."""
+    entry = turn.after.last_committed_entry
+    if entry is None or turn.after.commit_index <= turn.before.last_index:
         return
     if turn.before.is_leader and turn.after.is_leader and turn.device.others:
-        event = (turn.received() or turn.events)[-1]
+        receipts = turn.received()
+        event = receipts[-1] if receipts else turn.events[-1]
         yield event, f"device {turn.actor} commits {entry} before any other server has it"
 
 
-def _describe_lost_commit(turn: Turn) -> Moments:
-    """Say that the last entry which a server has committed is no longer in its log."""
-    old = turn.before.last_committed
+def _describe_lost_commit(turn: Turn) -> _Captions:
+    """Yield a caption if the last entry that a server had committed is no longer in its log."""
+    old_entry = turn.before.last_committed_entry
     index = turn.before.commit_index
     receipts = turn.received("AppendEntries")
-    is_in_snapshot = index <= (peek.attribute(turn.device, "snapshot_index", int) or 0)
-    if old is None or not receipts or is_in_snapshot:
+    if old_entry is None or not receipts or index <= _peek_snapshot_index(turn.device):
         return
-    new = _entry_at(turn.device, index)
-    if new is None:
-        yield receipts[-1], f"device {turn.actor} drops {old}, although it had committed it"
-    elif new.term != old.term:
-        replaces = f"device {turn.actor} replaces {old} with {new}"
-        yield receipts[-1], f"{replaces}, although it had committed {old}"
+    new_entry = _peek_entry(turn.device, index)
+    if new_entry is None:
+        yield receipts[-1], f"device {turn.actor} drops {old_entry}, although it had committed it"
+    elif new_entry.term != old_entry.term:
+        action = f"device {turn.actor} replaces {old_entry} with {new_entry}"
+        yield receipts[-1], f"{action}, although it had committed {old_entry}"
+
+
+# -- reading servers
+
+
+def _summarize_server(device: object) -> _ServerSummary | None:
+    """Return the state of a device, or None unless it is a server that has a term."""
+    term = peek.attribute(device, "term", int)
+    if not isinstance(device, BaseServer) or term is None:
+        return None
+    role = peek.attribute(device, "role")
+    role_name = str(getattr(role, "name", role)).lower()  # The role may be an enum member.
+    commit_index = peek.attribute(device, "commit_index", int) or 0
+    return _ServerSummary(
+        is_leader=role_name == "leader",
+        term=term,
+        commit_index=commit_index,
+        last_committed_entry=_peek_entry(device, commit_index),
+        uncommitted_entries=_peek_entries_after(device, commit_index),
+    )
+
+
+def _count_replicas(turn: Turn, index: int, entry: Entry) -> int:
+    """Return how many servers have `entry` at `index` after a turn."""
+    servers = [turn.devices[server] for server in turn.device.servers]
+    return sum(1 for server in servers if _peek_entry(server, index) == entry)
+
+
+def _peek_entry(server: object, index: int) -> Entry | None:
+    """Return what a server's log has at an index, or None unless that is an `Entry`."""
+    entries = _peek_entries_after(server, index - 1, limit=1)
+    if entries and isinstance(entries[0], Entry):
+        return entries[0]
+    return None
+
+
+def _peek_entries_after(server: object, index: int, limit: int | None = None) -> list[Any]:
+    """Return up to `limit` entries after an index, or none if the first is in the snapshot."""
+    log = peek.attribute(server, "log", list) or []
+    start = index - _peek_snapshot_index(server)
+    if start < 0:
+        return []
+    # A program may keep a sentinel of term 0 at the front, so that its indices count from 1.
+    if log and peek.whole(getattr(log[0], "term", None)) == 0:
+        start += 1
+    return log[start:] if limit is None else log[start : start + limit]
+
+
+def _peek_snapshot_index(server: object) -> int:
+    return peek.attribute(server, "snapshot_index", int) or 0

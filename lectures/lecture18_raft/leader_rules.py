@@ -1,93 +1,127 @@
-"""Rules 9 to 11 of Raft, on what a leader appends and sends, as a property."""
+"""Checks rules 9 to 11 of Raft: what a leader appends to its log, and what it sends."""
 
 from __future__ import annotations
 
 from emulators.api.lectures import Event, about
-from lectures.lecture18_raft.following import ServerProperty
-from lectures.lecture18_raft.logs import ServerState, as_entries, same
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply
+from lectures.lecture18_raft.server_property import ServerMistake, ServerProperty
+from lectures.lecture18_raft.server_state import ServerState, as_entries, is_same_value
 
 
 class LeaderRules(ServerProperty):
     """A leader appends entries with its own term, and sends its log starting from the end."""
 
     events_only = True
-    vacuous = ("terms", "no leader has sent anything")
+    vacuous = ("contact_terms", "no leader has sent anything")
 
     def __init__(self) -> None:
         super().__init__()
-        self.terms: dict[tuple[int, int], int] = {}
-        """By leader and follower: the last term with a message between them."""
+        self.contact_terms: dict[tuple[int, int], int] = {}
+        """By leader and follower: the last term in which there was a message between them."""
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Judge the term of a new entry."""
-        is_new = now.last > before.last and now.log and now.leads and before.term == now.term
-        if is_new and now.end[0] != now.term:
-            self.accuse(
+        """Report a leader that appends an entry from another term than its own."""
+        if not now.is_leader or now.term != before.term or not now.log:
+            return
+        if now.last_index > before.last_index and now.last_term != now.term:
+            self.report(
                 f"device {now.device} is the leader of term {now.term}, but appends an entry "
-                f"from term {now.end[0]}",
-                (self.cause(now), f"appends {now.log[-1]}"),
+                f"from term {now.last_term}",
+                (self.find_cause(now), f"appends {now.log[-1]}"),
                 rule=10,
-                at=now.last,
+                at=now.last_index,
                 about=[about.value(now.device, "log")],
             )
 
-    def got_append_reply(self, server: ServerState, event: Event, got: AppendReply) -> None:
-        """Note an answer that may lower `next_index`, even before the first `AppendEntries`."""
-        if got.term == server.term:
-            self.terms[server.device, event.envelope.sender] = got.term
+    def got_append_reply(self, server: ServerState, event: Event, reply: AppendReply) -> None:
+        """Record a reply, which may lower `next_index` even before the first `AppendEntries`."""
+        if reply.term == server.term:
+            self.contact_terms[server.device, event.envelope.sender] = reply.term
 
-    def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
-        """Compare a message with the log of its sender, if that still leads its term."""
-        pair = server.device, event.envelope.destination
-        is_first, self.terms[pair] = self.terms.get(pair) != sent.term, sent.term
-        if not server.leads or server.term != sent.term:
+    def sent_append_entries(
+        self, server: ServerState, event: Event, request: AppendEntries
+    ) -> None:
+        """Compare a request with the log of its sender, if the sender still leads that term."""
+        channel = (server.device, event.envelope.destination)
+        is_first_contact = self.contact_terms.get(channel) != request.term
+        self.contact_terms[channel] = request.term
+        if not server.is_leader or server.term != request.term:
             return
-        index, rule = sent.prev_log_index, 11
-        if not 0 <= index <= server.last:
-            problem = f"prev_log_index {index}, but its log ends at {server.last}"
-            field = "prev_log_index"
-        elif not server.holds(index, sent.prev_log_term):
-            problem = (
-                f"prev_log_term {sent.prev_log_term}, but its entry at index {index} is from "
-                f"term {server.term_at(index)}"
-            )
-            field = "prev_log_term"
-        elif sent.entries and (problem := _misplaced(server, sent)):
-            field = "entries"
-        elif sent.leader_commit > server.commit:
-            problem = (
-                f"leader_commit {sent.leader_commit}, but has committed only up to {server.commit}"
-            )
-            field = "leader_commit"
-        elif is_first and server.term_at(index + 1) not in (None, sent.term):
-            problem = (
-                f"prev_log_index {index} in its first AppendEntries, but its log was longer when "
-                "it was elected"
-            )
-            field, rule = "prev_log_index", 9
-        else:
-            return
-        self.accuse(
-            f"device {server.device} sends {problem}",
-            (event, f"wrong {field}"),
-            rule=rule,
-            at=index,
-            about=[about.message(event, field)],
-        )
+
+        mistake = _diagnose_request(server, request)
+        if mistake is None and is_first_contact:
+            mistake = _diagnose_first_request(server, request)
+        if mistake is not None:
+            report_wrong_request(self, event, request, mistake)
 
     def looked_at(self) -> str:
-        """Return how many leaders there were."""
-        return f"leaders: {len({leader for leader, _ in self.terms})}"
+        """Return how many servers have been leaders."""
+        leaders = {leader for leader, _ in self.contact_terms}
+        return f"leaders: {len(leaders)}"
 
 
-def _misplaced(leader: ServerState, sent: AppendEntries) -> str:
-    """Return the first entry of a message that the leader does not have at its index, in words."""
-    entries, place = as_entries(sent.entries), sent.prev_log_index - leader.start
-    if place >= 0 and entries == leader.log[place : place + len(entries)]:
+def report_wrong_request(
+    checker: ServerProperty, event: Event, request: AppendEntries, mistake: ServerMistake
+) -> None:
+    """Let a property report that the request which is sent in `event` has a wrong field."""
+    checker.report(
+        f"device {event.device} sends {mistake.description}",
+        (event, f"wrong {mistake.field}"),
+        rule=mistake.rule,
+        at=request.prev_log_index,
+        about=[about.message(event, mistake.field)],
+    )
+
+
+def _diagnose_request(leader: ServerState, request: AppendEntries) -> ServerMistake | None:
+    """Return the first way in which a request contradicts the state of its sender, or None."""
+    index = request.prev_log_index
+    if not 0 <= index <= leader.last_index:
+        problem = f"prev_log_index {index}, but its log ends at {leader.last_index}"
+        return ServerMistake(problem, field="prev_log_index", rule=11)
+    if not leader.has_entry(index, request.prev_log_term):
+        problem = (
+            f"prev_log_term {request.prev_log_term}, but its entry at index {index} is from "
+            f"term {leader.term_at(index)}"
+        )
+        return ServerMistake(problem, field="prev_log_term", rule=11)
+    if problem := _describe_misplaced_entry(leader, request):
+        return ServerMistake(problem, field="entries", rule=11)
+    if request.leader_commit > leader.commit_index:
+        problem = (
+            f"leader_commit {request.leader_commit}, but has committed only up to "
+            f"{leader.commit_index}"
+        )
+        return ServerMistake(problem, field="leader_commit", rule=11)
+    return None
+
+
+def _diagnose_first_request(leader: ServerState, request: AppendEntries) -> ServerMistake | None:
+    """Return a mistake if a leader's first request to a follower starts too early in its log.
+
+    `next_index` starts at the end of the log, so only entries from the new term may follow.
+    """
+    index = request.prev_log_index
+    if leader.term_at(index + 1) in (None, request.term):
+        return None
+    problem = (
+        f"prev_log_index {index} in its first AppendEntries, but its log was longer when "
+        "it was elected"
+    )
+    return ServerMistake(problem, field="prev_log_index", rule=9)
+
+
+def _describe_misplaced_entry(leader: ServerState, request: AppendEntries) -> str:
+    """Describe the first entry of a request that the leader lacks at that index, or return ""."""
+    if not request.entries:
         return ""
-    for index, entry in enumerate(entries, sent.prev_log_index + 1):
-        if index > leader.start and not same(entry, own := leader.entry(index)):
-            has = f"{own} of term {own.term}" if own else "nothing"
-            return f"{entry} of term {entry.term} for index {index}, where its log has {has}"
+    entries = as_entries(request.entries)
+    position = request.prev_log_index - leader.snapshot_index
+    if position >= 0 and entries == leader.log[position : position + len(entries)]:
+        return ""  # This is the usual case, and much faster than the loop.
+    for index, entry in enumerate(entries, start=request.prev_log_index + 1):
+        log_entry = leader.entry_at(index)
+        if index > leader.snapshot_index and not is_same_value(entry, log_entry):
+            content = f"{log_entry} of term {log_entry.term}" if log_entry else "nothing"
+            return f"{entry} of term {entry.term} for index {index}, where its log has {content}"
     return ""

@@ -1,6 +1,6 @@
-"""The measures of lecture 18: when the first leader is there, and in which term.
+"""The measures of lecture 18: when the first leader is elected, and in which term.
 
-A server shows that it leads by its first `AppendEntries`, which it sends at once (rule 8).
+A leader is recognized by its first `AppendEntries`, which it has to send immediately (rule 8).
 """
 
 from __future__ import annotations
@@ -9,18 +9,21 @@ from emulators.api.lectures import Event, MeasuredRun
 from lectures.lecture18_raft.messages import AppendEntries
 
 
-def election_time(run: MeasuredRun) -> float | None:
-    """Return the seconds until a server leads; None if none ever does."""
-    first = _first_append(run)
-    return None if first is None else first.seconds
+def measure_election_time(run: MeasuredRun) -> float | None:
+    """Return the seconds until the first leader is elected, or None if there never is one."""
+    heartbeat = _find_first_heartbeat(run)
+    return None if heartbeat is None else heartbeat.seconds
 
 
-def election_terms(run: MeasuredRun) -> int | None:
-    """Return the term of the first leader; None if there is none."""
-    first = _first_append(run)
-    return None if first is None else getattr(first.message, "term", None)
+def measure_election_terms(run: MeasuredRun) -> int | None:
+    """Return the term of the first leader, or None if there never is one."""
+    heartbeat = _find_first_heartbeat(run)
+    return None if heartbeat is None else getattr(heartbeat.message, "term", None)
 
 
-def _first_append(run: MeasuredRun) -> Event | None:
-    sent = run.trace.of("send")
-    return next((event for event in sent if isinstance(event.message, AppendEntries)), None)
+def _find_first_heartbeat(run: MeasuredRun) -> Event | None:
+    """Return the first event of a run in which an `AppendEntries` is sent, or None."""
+    for event in run.trace.of("send"):
+        if isinstance(event.message, AppendEntries):
+            return event
+    return None

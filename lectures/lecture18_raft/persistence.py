@@ -1,157 +1,185 @@
-"""Rules 3 and 18 of Raft: what has to survive a crash, and what is reset."""
+"""Checks rules 3 and 18 of Raft: what has to survive a crash, and what has to be reset."""
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from emulators.api.lectures import Event, about
-from lectures.lecture18_raft.answering import end_of
 from lectures.lecture18_raft.append_rules import Ack, AckProperty
-from lectures.lecture18_raft.following import ServerProperty
-from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, AppendReply, RequestVote, Vote
-from lectures.lecture18_raft.term_rules import judge_stored
+from lectures.lecture18_raft.open_requests import find_request_end
+from lectures.lecture18_raft.server_property import Evidence, ServerProperty
+from lectures.lecture18_raft.server_state import ServerState
+from lectures.lecture18_raft.term_rules import check_stored_before_sending, find_implied_vote
+
+
+class ServerCrash(NamedTuple):
+    """The crash of a server, with the state in which it was at that time."""
+
+    state: ServerState
+    event: Event
+
+
+class _Disclosure(NamedTuple):
+    """A term or a vote that a server has revealed, and the event in which it first did so."""
+
+    value: int
+    event: Event | None
+
+
+_NO_TERM = _Disclosure(0, None)
 
 
 class RestartProperty(ServerProperty):
-    """Base class of properties that judge a restarted server when it first sends or receives."""
+    """The base class of properties that check a restarted server.
+
+    They wait until it first sends or receives, because it may be restoring its state until then.
+    """
 
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.last_lives: dict[int, tuple[ServerState, Event]] = {}
-        """Servers that have had no message since their crash, as they were at that moment."""
-        self.restarts = 0
+        self.unchecked_crashes: dict[int, ServerCrash] = {}
+        """The crash of each server that has not sent or received anything since."""
+        self.restart_count = 0
 
     def on_crash(self, event: Event) -> None:
-        """Keep what a server knew."""
+        """Record the state in which a server crashes."""
         super().on_crash(event)
         if event.device in self.servers:
-            self.last_lives.setdefault(event.device, (self.servers[event.device], event))
+            crash = ServerCrash(self.servers[event.device], event)
+            self.unchecked_crashes.setdefault(event.device, crash)
 
     def before_send(self, event: Event) -> None:
-        """Judge a server at its first message: until then it may restore what it has stored."""
-        if event.device in self.last_lives:
-            old, crash = self.last_lives.pop(event.device)
-            self.restarts += 1
-            self.restarted(old, crash, event)
+        """Check a server if this is its first message since a crash."""
+        if event.device in self.unchecked_crashes:
+            self.restart_count += 1
+            self.check_restart(self.unchecked_crashes.pop(event.device), event)
 
-    def before_receive(self, event: Event) -> None:
-        """Judge a server at its first message."""
-        self.before_send(event)
+    before_receive = before_send
 
-    def restarted(self, old: ServerState, crash: Event, event: Event) -> None:
-        """Judge a server that was `old` at its `crash`, and has its first message in an `event`."""
+    def check_restart(self, crash: ServerCrash, event: Event) -> None:
+        """Override this to check a restarted server. `event` is its first send or receipt."""
         raise NotImplementedError
 
     def looked_at(self) -> str:
-        """Return how many restarts there were."""
-        return f"restarts: {self.restarts}"
+        """Return how many restarts were checked."""
+        return f"restarts: {self.restart_count}"
 
 
 class Durability(RestartProperty, AckProperty):
     """No server forgets a term, a vote or an entry that it has revealed in a message."""
 
     events_only = True
-    vacuous = ("terms", "no server has sent anything")
+    vacuous = ("revealed_terms", "no server has sent anything")
 
     def __init__(self) -> None:
         super().__init__()
-        self.terms: dict[int, tuple[int, Event]] = {}
-        """The latest term that each server has named."""
-        self.votes: dict[tuple[int, int], tuple[int, Event]] = {}
+        self.revealed_terms: dict[int, _Disclosure] = {}
+        """The highest term that each server has put in a message."""
+        self.revealed_votes: dict[tuple[int, int], _Disclosure] = {}
+        """By voter and term: the candidate that got the vote."""
 
     def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
-        """Judge the vote of a candidate for itself."""
-        self._judge_word(server, event, sent, server.device)
+        """Record the term of the request `sent`, and the candidate's vote for itself."""
+        self._record_term_and_vote(server, event, sent)
 
     def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
-        """Judge a vote."""
-        self._judge_word(server, event, vote, event.envelope.destination if vote.granted else None)
+        """Record the term of a vote, and its candidate if it is granted."""
+        self._record_term_and_vote(server, event, vote)
 
     def sent_append_reply(self, server: ServerState, event: Event, sent: AppendReply) -> None:
-        """Note what a follower confirms."""
-        self._judge_word(server, event, sent, None)
-        self.note_ack(server, event, sent)
+        """Record the term of the reply `sent`, and the entry that it confirms."""
+        self._record_term_and_vote(server, event, sent)
+        self.record_ack(server, event, sent)
 
-    def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
-        """Note the entries that a leader hands out: it counts its own copy of them."""
-        if sent.entries and sent.term == server.term:
-            known, (index, term) = self.acks.get(server.device), end_of(sent)
-            if (known is None or (sent.term, index) > known[:2]) and server.holds(index, term):
-                self.acks[server.device] = Ack(sent.term, index, term, event)
-
-    def _judge_word(
-        self,
-        server: ServerState,
-        event: Event,
-        sent: RequestVote | Vote | AppendReply,
-        vote: int | None,
+    def sent_append_entries(
+        self, server: ServerState, event: Event, request: AppendEntries
     ) -> None:
-        if sent.term > self.terms.get(server.device, (0,))[0]:
-            self.terms[server.device] = sent.term, event
-        if vote is not None:
-            self.votes.setdefault((server.device, sent.term), (vote, event))
-        judge_stored(self, server, event, sent)
+        """Treat the entries that a leader sends as confirmed, since it counts its own replica."""
+        if not request.entries or request.term != server.term:
+            return
+        end_index, end_term = find_request_end(request)
+        if self.is_new_ack(server, end_index) and server.has_entry(end_index, end_term):
+            self.acks[server.device] = Ack(request.term, end_index, end_term, event)
+
+    def _record_term_and_vote(
+        self, server: ServerState, event: Event, message: RequestVote | Vote | AppendReply
+    ) -> None:
+        """Record what a message reveals of its sender, and check that the sender has stored it."""
+        if message.term > self.revealed_terms.get(server.device, _NO_TERM).value:
+            self.revealed_terms[server.device] = _Disclosure(message.term, event)
+        candidate = find_implied_vote(server, event, message)
+        if candidate is not None:
+            vote = _Disclosure(candidate, event)
+            self.revealed_votes.setdefault((server.device, message.term), vote)
+        check_stored_before_sending(self, server, event, message)
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Forget a confirmed entry that a later leader has replaced."""
+        """Release a server from keeping a confirmed entry that a later leader has replaced."""
+        if now.device in self.unchecked_crashes:  # In this case, the crash has lost the entry.
+            return
         ack = self.acks.get(now.device)
-        is_awake = now.device not in self.last_lives
-        if ack and is_awake and not now.holds(ack.at, ack.entry_term):
+        if ack is not None and not now.has_entry(ack.entry_index, ack.entry_term):
             del self.acks[now.device]
 
-    def restarted(self, old: ServerState, crash: Event, event: Event) -> None:
-        """Report a server that has forgotten something."""
-        now = self.servers[event.device]
-        term, named = self.terms.get(now.device, (0, None))
-        vote, ack = self.votes.get((now.device, now.term)), self.acks.get(now.device)
-        if now.term < term:
-            forgotten, said = f"that it was in term {term}", (named, f"sends term {term}")
-            name = "term"
-        elif vote and now.voted_for not in (vote[0], old.voted_for):
-            forgotten, said = f"its vote in term {now.term}", (vote[1], "votes")
-            name = "voted_for"
-        elif ack and not now.holds(ack.at, ack.entry_term):
-            is_own = issubclass(ack.event.envelope.cls, AppendEntries)
-            forgotten = f"index {ack.at}, which it had {'sent' if is_own else 'confirmed'}"
-            said, name = (ack.event, f"has index {ack.at}"), "log"
-        else:
-            return
-        self.accuse(
-            f"device {now.device} has restarted and forgotten {forgotten}",
-            said,
-            (crash, "crashes"),
-            (event, "has forgotten"),
-            rule=18,
-            hint=f"{name} must survive a crash, and only the attributes listed in `stable` do",
-            at=ack.at if ack and name == "log" else None,
-            about=[about.value(now.device, name)],
-        )
+    def check_restart(self, crash: ServerCrash, event: Event) -> None:
+        """Report a restarted server that has forgotten a term, a vote or an entry."""
+        server = self.servers[event.device]
+        term = self.revealed_terms.get(server.device, _NO_TERM)
+        vote = self.revealed_votes.get((server.device, server.term))
+        ack = self.acks.get(server.device)
+
+        def report_loss(name: str, loss: str, proof: Evidence, index: int | None = None) -> None:
+            self.report(
+                f"device {server.device} has restarted and forgotten {loss}",
+                proof,
+                (crash.event, "crashes"),
+                (event, "has forgotten"),
+                rule=18,
+                hint=f"{name} must survive a crash, and only the attributes listed in `stable` do",
+                at=index,
+                about=[about.value(server.device, name)],
+            )
+
+        if server.term < term.value:
+            loss = f"that it was in term {term.value}"
+            report_loss("term", loss, (term.event, f"sends term {term.value}"))
+        elif vote and server.voted_for not in (vote.value, crash.state.voted_for):
+            report_loss("voted_for", f"its vote in term {server.term}", (vote.event, "votes"))
+        elif ack and not server.has_entry(ack.entry_index, ack.entry_term):
+            verb = "sent" if issubclass(ack.event.envelope.cls, AppendEntries) else "confirmed"
+            loss = f"index {ack.entry_index}, which it had {verb}"
+            report_loss("log", loss, (ack.event, f"has index {ack.entry_index}"), ack.entry_index)
 
 
 class CleanRestart(RestartProperty):
     """A restarted server is a follower, and has to learn again which entries are committed."""
 
     events_only = True
-    vacuous = ("restarts", "no server has restarted")
+    vacuous = ("restart_count", "no server has restarted")
 
-    def restarted(self, old: ServerState, crash: Event, event: Event) -> None:
-        """Report a server that continues as before."""
-        now = self.servers[event.device]
-        is_old_candidate = now.role == "candidate" and now.term == old.term
-        if now.leads or (is_old_candidate and event.kind == "receive"):
-            problem, name = f"is still a {now.role}", "role"
-        elif now.commit > now.start:
-            problem, name = f"still considers index {now.commit} committed", "commit_index"
+    def check_restart(self, crash: ServerCrash, event: Event) -> None:
+        """Report a restarted server that has kept its role or its commit index."""
+        server = self.servers[event.device]
+        is_old_candidate = server.role == "candidate" and server.term == crash.state.term
+        # If a candidate sends first, it may be starting a new election.
+        if server.is_leader or (is_old_candidate and event.kind == "receive"):
+            problem = f"is still a {server.role}"
+            attribute = "role"
+        elif server.commit_index > server.snapshot_index:
+            problem = f"still considers index {server.commit_index} committed"
+            attribute = "commit_index"
         else:
             return
-        self.accuse(
-            f"device {now.device} has restarted and {problem}",
-            (crash, "crashes"),
+        self.report(
+            f"device {server.device} has restarted and {problem}",
+            (crash.event, "crashes"),
             (event, "continues as before"),
             rule=18,
             hint="everything except term, voted_for and log is reset",
-            about=[about.value(now.device, name)],
+            about=[about.value(server.device, attribute)],
         )
 
 
@@ -161,7 +189,7 @@ class Persistence(Durability, CleanRestart):
     A restarted server is checked when it first sends or receives a message.
     """
 
-    def restarted(self, old: ServerState, crash: Event, event: Event) -> None:
-        """Report a server that has kept too little or too much."""
-        Durability.restarted(self, old, crash, event)
-        CleanRestart.restarted(self, old, crash, event)
+    def check_restart(self, crash: ServerCrash, event: Event) -> None:
+        """Report a restarted server that has kept too little or too much."""
+        Durability.check_restart(self, crash, event)
+        CleanRestart.check_restart(self, crash, event)

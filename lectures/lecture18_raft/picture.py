@@ -1,4 +1,7 @@
-"""Picture of lecture 18: a row for each server, and words for what changes in it."""
+"""How a run of Raft is drawn: a row for each server, and the words for its changes and messages.
+
+The labels read fields only, because they also get frozen copies of messages and entries.
+"""
 
 from __future__ import annotations
 
@@ -12,10 +15,17 @@ if TYPE_CHECKING:
     from emulators.api.students import Device
 
 
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+def _arrange_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    """Put the devices in one column, so that their logs line up."""
     from emulators.api.lectures import layout
 
     return layout.column(devices)
+
+
+def _create_key_moments() -> KeyMoments:
+    from lectures.lecture18_raft.key_moments import RaftMoments
+
+    return RaftMoments()
 
 
 # -- labels
@@ -24,7 +34,10 @@ _MAX_LISTED_ENTRIES = 3
 
 
 def _format_command(entry: Any) -> str:
-    return "no-op" if entry.command is None else str(entry.command) or "''"
+    """Return the command of an entry as text, which is visible even if the command is empty."""
+    if entry.command is None:
+        return "no-op"
+    return str(entry.command) or "''"
 
 
 def _label_operation(operation: Any) -> str:
@@ -33,13 +46,19 @@ def _label_operation(operation: Any) -> str:
     return f"{operation.key}{sign}{operation.value or ''}"
 
 
+def _label_vote(vote: Any) -> str:
+    answer = "yes" if vote.granted else "no"
+    return f"Vote {answer}, term {vote.term}"
+
+
 def _label_append_entries(message: Any) -> str:
+    """Return a label such as ``Append A B at 1, term 2``, or that of a heartbeat."""
     entries = message.entries
     if not entries:
         return f"Heartbeat, term {message.term}"
     try:
         commands = [_format_command(entry) for entry in entries]
-    except (AttributeError, LookupError):  # a snapshot does not reach every entry
+    except (AttributeError, LookupError):  # A copy of the message may leave entries out.
         commands = ["…"]
     if len(commands) > _MAX_LISTED_ENTRIES:
         commands = [commands[0], "…", commands[-1]]
@@ -52,21 +71,19 @@ def _label_append_reply(reply: Any) -> str:
     return f"Refusal, term {reply.term}"
 
 
+def _label_install_snapshot(message: Any) -> str:
+    return f"Snapshot up to {message.last_index}, term {message.term}"
+
+
 def _label_reply(reply: Any) -> str:
     if not reply.ok:
         return "Reply (not the leader)"
     return "Reply (accepted)" if reply.result is None else f"Reply {reply.result!r}"
 
 
-def _key_moments() -> KeyMoments:
-    from lectures.lecture18_raft.key_moments import RaftMoments
-
-    return RaftMoments()
-
-
 PICTURE = Picture(
-    key_moments=_key_moments,
-    places=_places,
+    key_moments=_create_key_moments,
+    places=_arrange_devices,
     final="committed",
     sentences={
         "leader": "{device} wins the election",
@@ -87,12 +104,10 @@ PICTURE = Picture(
         "Entry": lambda entry: f"{_format_command(entry)} (term {entry.term})",
         "Operation": _label_operation,
         "RequestVote": lambda request: f"RequestVote for term {request.term}",
-        "Vote": lambda vote: f"Vote {'yes' if vote.granted else 'no'}, term {vote.term}",
+        "Vote": _label_vote,
         "AppendEntries": _label_append_entries,
         "AppendReply": _label_append_reply,
-        "InstallSnapshot": lambda message: (
-            f"Snapshot up to {message.last_index}, term {message.term}"
-        ),
+        "InstallSnapshot": _label_install_snapshot,
         "Submit": lambda message: f"Submit {message.command}",
         "Request": lambda request: f"Request {request.operation}",
         "Reply": _label_reply,

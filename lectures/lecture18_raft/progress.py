@@ -1,4 +1,7 @@
-"""Properties of lecture 18 about progress and its price: a leader, agreement, messages, memory."""
+"""Checks the bounds in the text of lecture 18: on time, on messages, and on the length of logs.
+
+Raft promises progress only while the network is calm, so the time limits count from the last fault.
+"""
 
 from __future__ import annotations
 
@@ -8,45 +11,65 @@ from typing import TYPE_CHECKING
 
 from emulators.api.lectures import Event, about, seconds, ticks
 from lectures.lecture18_raft import bounds
-from lectures.lecture18_raft.following import ServerProperty, effects_of
-from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendReply, Vote
+from lectures.lecture18_raft.server_property import ServerProperty, blame_receipts
+from lectures.lecture18_raft.server_state import ServerState
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
-_IN_TIME = ticks(0.1)
-"""The longest way of a message in a calm network: one round."""
+_MAX_CALM_LATENCY = ticks(0.1)
+"""A message that takes longer than this, which is one round, counts as a fault."""
+_TIME_FOR_SNAPSHOT = ticks(1)
+"""How long a server may be idle before its log has to be short."""
+_RATE_SAMPLE_SIZE = 4
+"""The number of recent messages from which the current rate of a sender is estimated."""
 
 
-def about_election(
+def locate_election_problem(
     servers: Sequence[ServerState], votes: Sequence[about.Subject] = ()
 ) -> list[about.Subject]:
-    """Return what keeps servers from following one leader; `votes` are their last messages."""
-    leaders = sorted((server for server in servers if server.leads), key=lambda one: one.term)
-    oldest, *_, newest = sorted([*servers, servers[0]], key=lambda server: server.term)
+    """Return the subjects that best explain why some servers do not all follow one leader.
+
+    `votes` are the subjects for the last `RequestVote` and `Vote` among these servers.
+    """
+    leaders = [server for server in servers if server.is_leader]
     if not leaders:
-        best = max(servers, key=lambda server: server.end)
-        return [*votes, about.missing(best.device, "RequestVote")]
-    if leaders[0].term < newest.term:
-        return [about.value(newest.device, "term"), about.value(leaders[0].device, "role")]
-    return [about.missing(leaders[0].device, "AppendEntries"), about.value(oldest.device, "term")]
+        best_candidate = max(servers, key=lambda server: server.log_end)
+        return [*votes, about.missing(best_candidate.device, "RequestVote")]
+
+    oldest_leader = min(leaders, key=lambda server: server.term)
+    latest_term = max(server.term for server in servers)
+    if oldest_leader.term < latest_term:
+        # Any server in the latest term shows that this leader should have stepped down.
+        witnesses = [server for server in servers if server.term == latest_term]
+        witness = servers[0] if servers[0].term == latest_term else witnesses[-1]
+        return [about.value(witness.device, "term"), about.value(oldest_leader.device, "role")]
+
+    straggler = min(servers, key=lambda server: server.term)
+    return [
+        about.missing(oldest_leader.device, "AppendEntries"),
+        about.value(straggler.device, "term"),
+    ]
 
 
-def about_backlog(
+def locate_backlog_problem(
     server: ServerState, leader: ServerState, news: Sequence[about.Subject]
 ) -> list[about.Subject]:
-    """Return what keeps a server from applying the leader's log; `news` are their last messages."""
-    if not server.holds(leader.last, leader.end[0]):
+    """Return the subjects that best explain why a server has not applied the leader's whole log.
+
+    `news` are the subjects for the last messages between the two servers.
+    """
+    if not server.has_entry(leader.last_index, leader.last_term):
         return [*news, about.missing(leader.device, "AppendEntries")]
-    for slow in (leader, server):
-        if slow.commit < leader.last:
-            return [about.value(slow.device, "commit_index"), *news]
+    for suspect in (leader, server):
+        if suspect.commit_index < leader.last_index:
+            return [about.value(suspect.device, "commit_index"), *news]
     return [about.missing(server.device, "apply")]
 
 
 class ProgressProperty(ServerProperty):
-    """Base class of properties that know since when the network has been calm."""
+    """The base class of properties that know since when the network has been calm."""
 
     needs_clock = True
 
@@ -55,58 +78,60 @@ class ProgressProperty(ServerProperty):
         self.calm_since = 0
         self.paused: set[int] = set()
 
-    def _disturb(self, event: Event) -> None:
+    def _record_fault(self, event: Event) -> None:
         self.calm_since = max(self.calm_since, event.time)
 
-    on_restart = on_partition = on_heal = on_delay = on_corrupt = on_swap = on_timeout = _disturb
+    on_restart = on_partition = on_heal = on_delay = _record_fault
+    on_corrupt = on_swap = on_timeout = _record_fault
 
     def on_crash(self, event: Event) -> None:
-        """Note a fault."""
+        """Count a crash as a fault."""
         super().on_crash(event)
-        self._disturb(event)
+        self._record_fault(event)
 
     def on_pause(self, event: Event) -> None:
-        """Note that a device stands still, or is slow."""
+        """Record that a device is paused or slowed down."""
         self.paused.add(event.device)
 
     def on_resume(self, event: Event) -> None:
-        """Note the end of a fault."""
+        """Count a pause as a fault up to its end."""
         self.paused.discard(event.device)
-        self._disturb(event)
+        self._record_fault(event)
 
     def on_lose(self, event: Event) -> None:
-        """Note a fault, unless the message was for a server that is down."""
+        """Count a lost message as a fault, unless it was for a server that is down."""
         if event.envelope.destination not in self.crashed:
-            self._disturb(event)
+            self._record_fault(event)
 
     def before_send(self, event: Event) -> None:
-        """Note a message that will be late."""
+        """Count a slow message as a fault until it arrives."""
         envelope = event.envelope
-        if envelope.arrives - envelope.sent > _IN_TIME:
+        if envelope.arrives - envelope.sent > _MAX_CALM_LATENCY:
             self.calm_since = max(self.calm_since, envelope.arrives)
 
-    def before_receive(self, event: Event) -> None:
-        """Note a message that is late."""
-        envelope = event.envelope
-        if envelope.arrives - envelope.sent > _IN_TIME:
-            self.calm_since = max(self.calm_since, envelope.arrives)
+    before_receive = before_send  # A message may be delayed after it has been sent.
 
-    def running(self) -> list[ServerState]:
+    def list_running_servers(self) -> list[ServerState]:
         """Return the servers that have not crashed."""
         return [server for server in self.servers.values() if server.device not in self.crashed]
 
-    def calm_for(self, run: RunView, since: int = 0) -> float:
-        """Return for how many seconds after a time a majority has been able to work."""
-        if self.paused or len(self.running()) < self.majority:
+    def measure_calm(self, run: RunView, since: int = 0) -> float:
+        """Return for how many seconds a majority has been able to work at the end of a run.
+
+        The time before `since`, which is in ticks, does not count.
+        """
+        if self.paused or len(self.list_running_servers()) < self.majority:
             return 0.0
         return seconds(run.time - max(self.calm_since, since))
 
-    def leader(self) -> ServerState | None:
-        """Return the leader, if it is the only one and all running servers are in its term."""
-        running = self.running()
-        leaders = [server for server in running if server.leads]
-        is_clear = len(leaders) == 1 and all(server.term == leaders[0].term for server in running)
-        return leaders[0] if is_clear else None
+    def find_leader(self) -> ServerState | None:
+        """Return the leader if it is the only one, and all running servers are in its term."""
+        servers = self.list_running_servers()
+        leaders = [server for server in servers if server.is_leader]
+        if len(leaders) != 1:
+            return None
+        [leader] = leaders
+        return leader if all(server.term == leader.term for server in servers) else None
 
 
 class LeaderElected(ProgressProperty):
@@ -124,24 +149,29 @@ class LeaderElected(ProgressProperty):
     has_leader = False
 
     def end(self, run: RunView) -> None:
-        """Demand a leader, if there has been time to find one."""
-        self.has_leader = self.leader() is not None
-        if not self.has_leader and (calm := self.calm_for(run)) >= bounds.ELECT_WITHIN:
-            running = self.running()
-            last = sorted(self._received.values(), key=lambda event: event.time)
-            of_votes = [event for event in last if event.envelope.is_a("RequestVote", "Vote")]
-            self.accuse(
-                f"after {calm:.0f} s without a fault, there is no leader that all servers follow",
-                about=about_election(running, effects_of(*of_votes[-2:])),
-            )
+        """Report that there is no leader, if the servers have had enough time to elect one."""
+        self.has_leader = self.find_leader() is not None
+        if self.has_leader:
+            return
+        calm_seconds = self.measure_calm(run)
+        if calm_seconds < bounds.ELECT_WITHIN:
+            return
+        receipts = sorted(self._last_receipts.values(), key=lambda event: event.time)
+        votes = [event for event in receipts if event.envelope.is_a("RequestVote", "Vote")]
+        last_votes = blame_receipts(*votes[-2:])
+        self.report(
+            f"after {calm_seconds:.0f} s without a fault, "
+            "there is no leader that all servers follow",
+            about=locate_election_problem(self.list_running_servers(), last_votes),
+        )
 
     def holds_at_rest(self) -> bool:
-        """Return whether there is a leader."""
-        return self.leader() is not None
+        """Return whether there is a leader that all servers follow."""
+        return self.find_leader() is not None
 
     def looked_at(self) -> str:
-        """Return who leads in the end."""
-        leader = self.leader()
+        """Return which server is the leader at the end."""
+        leader = self.find_leader()
         return f"device {leader.device} leads term {leader.term}" if leader else ""
 
 
@@ -153,141 +183,179 @@ class Agreement(ProgressProperty):
     """
 
     events_only = True
-    vacuous = ("agreed", "no leader has had an entry from its own term for long enough")
-    agreed = 0
+    vacuous = ("agreed_index", "no leader has had an entry from its own term for long enough")
+    agreed_index = 0
 
     def __init__(self) -> None:
         super().__init__()
-        self.last_news = 0
+        self.last_update_time = 0
+        """When a leader was last elected, or last appended an entry."""
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Note when a leader has come up, or has appended an entry."""
-        if now.leads and (not before.leads or now.last != before.last):
-            self.last_news = self._now
+        """Restart the time limit when a leader is elected or appends an entry."""
+        if now.is_leader and (not before.is_leader or now.last_index != before.last_index):
+            self.last_update_time = self._change_time
 
     def end(self, run: RunView) -> None:
-        """Demand that all have applied the leader's log, if there has been time for that."""
-        leader = self.leader()
-        if leader is None or leader.end[0] != leader.term:
+        """Report a server that has not applied the leader's log, if it has had enough time."""
+        leader = self.find_leader()
+        # A leader cannot commit anything until it has an entry from its own term.
+        if leader is None or leader.last_term != leader.term:
             return
-        servers = sorted(self.running(), key=lambda server: (server.last, not server.leads))
-        late = next((server for server in servers if _backlog(server, leader)), None)
-        calm = self.calm_for(run, self.last_news)
-        if late is None:
-            self.agreed = leader.last
-        elif calm >= bounds.time_to_agree(leader.last):
-            news = effects_of(*map(self._received.get, (late.device, leader.device)))
-            self.accuse(
-                f"after {calm:.0f} s without a fault, {_backlog(late, leader)}",
-                about=about_backlog(late, leader, news),
+        straggler = self._find_straggler(leader)
+        if straggler is None:
+            self.agreed_index = leader.last_index
+            return
+        calm_seconds = self.measure_calm(run, since=self.last_update_time)
+        if calm_seconds >= bounds.time_to_agree(leader.last_index):
+            last_messages = blame_receipts(
+                self._last_receipts.get(straggler.device), self._last_receipts.get(leader.device)
+            )
+            backlog = _describe_backlog(straggler, leader)
+            self.report(
+                f"after {calm_seconds:.0f} s without a fault, {backlog}",
+                about=locate_backlog_problem(straggler, leader, last_messages),
             )
 
+    def _find_straggler(self, leader: ServerState) -> ServerState | None:
+        """Return the server with the shortest log among those that have a backlog, or None.
+
+        If logs are equally long, the leader comes first, because the others wait for it.
+        """
+        servers = self.list_running_servers()
+        stragglers = [server for server in servers if _describe_backlog(server, leader)]
+        if not stragglers:
+            return None
+        return min(stragglers, key=lambda server: (server.last_index, not server.is_leader))
+
     def holds_at_rest(self) -> bool:
-        """Return whether there is a leader, and no server owes it anything."""
-        if (leader := self.leader()) is None:
+        """Return whether there is a leader, and all servers have applied what it can commit."""
+        leader = self.find_leader()
+        if leader is None:
             return False
-        is_late = any(_backlog(server, leader) for server in self.running())
-        return leader.end[0] != leader.term or not is_late
+        return leader.last_term != leader.term or self._find_straggler(leader) is None
 
     def looked_at(self) -> str:
-        """Return on how many entries all agree."""
-        return f"entries: {self.agreed}"
+        """Return on how many entries all servers agree."""
+        return f"entries: {self.agreed_index}"
 
 
-def _backlog(server: ServerState, leader: ServerState) -> str:
-    """Return what a server has still to do, if anything."""
-    commands = [entry.command is not None for entry in leader.log]
-    due = max((at for at, has in enumerate(commands, leader.start + 1) if has), default=0)
-    who = f"device {server.device}"
-    if not server.holds(leader.last, leader.term):
-        return f"{who} still lacks the leader's entry at index {leader.last}"
-    if server.commit < leader.last:
-        return f"{who} has not committed index {leader.last}"
-    if max(server.start, server.applied[-1][0] if server.applied else 0) < due:
-        return f"{who} has not applied index {due}"
+def _describe_backlog(server: ServerState, leader: ServerState) -> str:
+    """Describe what a server still has to do with the leader's log, or return "" if it is done."""
+    device = server.device
+    if not server.has_entry(leader.last_index, leader.term):
+        return f"device {device} still lacks the leader's entry at index {leader.last_index}"
+    if server.commit_index < leader.last_index:
+        return f"device {device} has not committed index {leader.last_index}"
+    command_index = _find_last_command_index(leader)
+    if server.state_machine_index < command_index:
+        return f"device {device} has not applied index {command_index}"
     return ""
+
+
+def _find_last_command_index(server: ServerState) -> int:
+    """Return the index of the last entry in a log that is not a no-op, or 0 if there is none."""
+    for index in range(server.last_index, server.snapshot_index, -1):
+        if server.has_command_at(index):
+            return index
+    return 0
 
 
 class FewMessages(ServerProperty):
     """No server sends another more messages than its budget allows."""
 
-    events_only = needs_clock = True
-    vacuous = ("counts", "no server has sent a message to another")
+    events_only = True
+    needs_clock = True
+    vacuous = ("message_counts", "no server has sent a message to another")
 
     def __init__(self) -> None:
         super().__init__()
-        self.counts: Counter[tuple[int, int]] = Counter()
-        self.entries = 0
-        self._times: dict[tuple[int, int], deque[int]] = defaultdict(lambda: deque(maxlen=4))
+        self.message_counts: Counter[tuple[int, int]] = Counter()
+        """By sender and destination: the number of messages that count toward the budget."""
+        self.entry_count = 0
+        self._recent_send_times: dict[tuple[int, int], deque[int]] = defaultdict(
+            lambda: deque(maxlen=_RATE_SAMPLE_SIZE)
+        )
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Count the entries that leaders make."""
-        if now.leads:
-            self.entries += max(0, now.last - before.last)
+        """Count the entries that leaders append, since each one raises the budget."""
+        if now.is_leader:
+            self.entry_count += max(0, now.last_index - before.last_index)
 
     def on_timeout(self, event: Event) -> None:
-        """Allow as many messages for an early timeout as for an entry."""
-        self.entries += 1
+        """Allow as many extra messages for an early timeout as for an entry."""
+        self.entry_count += 1
 
     def before_send(self, event: Event) -> None:
-        """Count a message that is no answer."""
-        sent = event.envelope
-        sender, destination, kind = sent.sender, sent.destination, sent.cls
-        is_between_servers = sender in self.servers and destination in self.servers
-        if not is_between_servers or sender == destination or issubclass(kind, (Vote, AppendReply)):
+        """Count a message between two servers, unless it is a reply, and enforce the budget."""
+        envelope = event.envelope
+        sender = envelope.sender
+        destination = envelope.destination
+        if sender == destination or sender not in self.servers or destination not in self.servers:
             return
-        self.counts[sender, destination] += 1
-        self._times[sender, destination].append(event.time)
-        count, time = self.counts[sender, destination], seconds(event.time)
-        if count > bounds.message_budget(time, self.entries):
-            self.accuse(
-                f"device {sender} has sent device {destination} {count} messages in {time:.1f} s",
+        if issubclass(envelope.cls, (Vote, AppendReply)):
+            return
+
+        self.message_counts[sender, destination] += 1
+        self._recent_send_times[sender, destination].append(event.time)
+        count = self.message_counts[sender, destination]
+        elapsed = seconds(event.time)
+        if count > bounds.message_budget(elapsed, self.entry_count):
+            self.report(
+                f"device {sender} has sent device {destination} {count} messages "
+                f"in {elapsed:.1f} s",
                 (event, "one too many"),
                 about=[about.message(event)],
             )
 
     def holds_at_rest(self) -> bool:
-        """Return whether the last messages of the leader came no faster than its budget grows."""
-        return all(
-            seconds(times[-1] - times[0]) * bounds.MESSAGES_PER_SECOND >= len(times) - 1
-            for (sender, _), times in self._times.items()
-            if self.servers[sender].leads
-        )
+        """Return whether every leader is currently sending no faster than its budget grows."""
+        for (sender, _), times in self._recent_send_times.items():
+            allowance = seconds(times[-1] - times[0]) * bounds.MESSAGES_PER_SECOND
+            interval_count = len(times) - 1
+            if self.servers[sender].is_leader and interval_count > allowance:
+                return False
+        return True
 
     def looked_at(self) -> str:
-        """Return the largest count."""
-        return f"at most {max(self.counts.values())} from one server to another"
+        """Return the highest number of messages from one server to another."""
+        return f"at most {max(self.message_counts.values())} from one server to another"
 
 
 class ShortLogs(ProgressProperty):
     """An idle server keeps only a few committed entries in its log."""
 
     events_only = True
-    vacuous = ("is_judged", f"no server has committed more than {bounds.LONGEST_LOG} entries")
-    is_judged = False
+    vacuous = ("has_checked", f"no server has committed more than {bounds.LONGEST_LOG} entries")
+    has_checked = False
 
     def __init__(self) -> None:
         super().__init__()
-        self.last_commits: dict[int, int] = {}
+        self.last_commit_times: dict[int, int] = {}
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Note when a server has committed something."""
-        if now.commit != before.commit:
-            self.last_commits[now.device] = self._now
+        """Record when a server's commit index changes."""
+        if now.commit_index != before.commit_index:
+            self.last_commit_times[now.device] = self._change_time
 
     def holds_at_rest(self) -> bool:
-        """Return whether all logs are short enough."""
-        return all(server.commit - server.start <= bounds.LONGEST_LOG for server in self.running())
+        """Return whether the logs of all running servers are short enough."""
+        servers = self.list_running_servers()
+        return all(server.committed_log_length <= bounds.LONGEST_LOG for server in servers)
 
     def end(self, run: RunView) -> None:
-        """Judge the servers that have had a second to make a snapshot."""
-        for server in self.running():
-            is_idle = run.time - self.last_commits.get(server.device, 0) >= ticks(1)
-            if is_idle and server.commit > bounds.LONGEST_LOG and not self.paused:
-                self.is_judged = True
-                if (kept := server.commit - server.start) > bounds.LONGEST_LOG:
-                    self.accuse(
-                        f"device {server.device} keeps {kept} committed entries in its log",
-                        hint="every server takes its own snapshots and sets snapshot_index",
-                        about=[about.value(server.device, "snapshot_index")],
-                    )
+        """Report a server with a long log, if it has had enough time to take a snapshot."""
+        if self.paused:
+            return
+        for server in self.list_running_servers():
+            idle_time = run.time - self.last_commit_times.get(server.device, 0)
+            if idle_time < _TIME_FOR_SNAPSHOT or server.commit_index <= bounds.LONGEST_LOG:
+                continue
+            self.has_checked = True
+            length = server.committed_log_length
+            if length > bounds.LONGEST_LOG:
+                self.report(
+                    f"device {server.device} keeps {length} committed entries in its log",
+                    hint="every server takes its own snapshots and sets snapshot_index",
+                    about=[about.value(server.device, "snapshot_index")],
+                )

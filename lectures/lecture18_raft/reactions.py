@@ -1,7 +1,8 @@
-"""What the rules of Raft tell a server to do about a message, as a property.
+"""Checks that a server does what the rules of Raft tell it to do about a message.
 
-A server may put a message aside, so each is judged when the bounds leave no more time for it. What
-an election needs is of no use after the longest timeout. All else has the time to agree.
+A server may put a message aside for a while, so each message is checked only when the bounds leave
+no more time for it. A reaction that an election needs is useless after the longest timeout. For any
+other reaction, a server has as long as it has to reach agreement.
 """
 
 from __future__ import annotations
@@ -9,13 +10,12 @@ from __future__ import annotations
 from collections import defaultdict, deque
 from collections.abc import Callable
 from math import inf
-from typing import Any
+from typing import NamedTuple
 
 from emulators.api.lectures import Event, about, ticks
-from lectures.lecture18_raft.answering import Received, end_of, may_be_elected
 from lectures.lecture18_raft.bounds import AGREE_WITHIN, ELECTION_TIMEOUT_RANGE, LEAST_BATCH
-from lectures.lecture18_raft.clocked import ClockedProperty
-from lectures.lecture18_raft.logs import ServerState
+from lectures.lecture18_raft.clocked import NEVER, ClockedProperty
+from lectures.lecture18_raft.leader_rules import report_wrong_request
 from lectures.lecture18_raft.messages import (
     AppendEntries,
     AppendReply,
@@ -24,9 +24,30 @@ from lectures.lecture18_raft.messages import (
     RequestVote,
     Vote,
 )
+from lectures.lecture18_raft.open_requests import (
+    LeaderRequest,
+    MessageReceipt,
+    find_request_end,
+    is_up_to_date,
+)
+from lectures.lecture18_raft.server_property import ServerMistake
+from lectures.lecture18_raft.server_state import ServerState
 
-_FOR_ELECTION, _FOR_LOG = ticks(ELECTION_TIMEOUT_RANGE[1]), ticks(AGREE_WITHIN)
-_Judge = Callable[[ServerState, Received], None]
+_ELECTION_TIME_LIMIT = ticks(max(ELECTION_TIMEOUT_RANGE))
+_LOG_TIME_LIMIT = ticks(AGREE_WITHIN)
+
+_Check = Callable[[ServerState, MessageReceipt], None]
+"""Checks a message once its time is up. It also gets the receiver's state at that time."""
+
+
+class _Confirmation(NamedTuple):
+    """The index in a follower's latest successful reply, and when the leader first received it."""
+
+    match_index: int
+    time: int
+
+
+_NO_CONFIRMATION = _Confirmation(0, NEVER)
 
 
 class Reactions(ClockedProperty):
@@ -38,238 +59,285 @@ class Reactions(ClockedProperty):
     """
 
     events_only = True
-    vacuous = ("judged", "no message was received long enough ago")
+    vacuous = ("check_count", "no message was received long enough ago")
 
     def __init__(self) -> None:
         super().__init__()
-        self.judged = 0
-        self._open: dict[int, deque[tuple[Received, _Judge]]] = defaultdict(deque)
-        """The messages that are not judged yet, by the time that a server has for them."""
-        self._next: float = inf
-        self._answered: dict[tuple[int, int, bool], int] = defaultdict(lambda: -1)
-        """By server, receiver, and whether it was a vote: the time of the last answer."""
-        self._granted: dict[int, int] = {}
-        """The last term in which each server has sent its vote."""
+        self.check_count = 0
+        self._pending_checks: dict[int, deque[tuple[MessageReceipt, _Check]]] = defaultdict(deque)
+        """A queue for each time limit, so that each queue is sorted by deadline."""
+        self._next_deadline: float = inf
+        self._vote_times: dict[tuple[int, int], int] = {}
+        """By sender and destination: when the last `Vote` was sent."""
+        self._reply_times: dict[tuple[int, int], int] = {}
+        """By sender and destination: when the last `AppendReply` or `Reply` was sent."""
+        self._granted_terms: dict[int, int] = {}
+        """The last term in which each server has granted its vote."""
+        self._pre_vote_terms: dict[int, int] = {}
+        """The last term in which each server may have held a pre-vote."""
         self._voters: dict[tuple[int, int], set[int]] = defaultdict(set)
-        self._acks: dict[tuple[int, int], dict[int, tuple[int, int]]] = defaultdict(dict)
-        """By leader, term and follower: the index in the last success, and since when."""
-        self._commits: dict[int, int] = {}
-        """What the last `AppendEntries` has let each server commit."""
-        self._numbers: dict[int, int] = defaultdict(int)
+        """By candidate and term: the servers whose votes have arrived."""
+        self._confirmations: dict[tuple[int, int], dict[int, _Confirmation]] = defaultdict(dict)
+        """By leader and term, and then by follower."""
+        self._committable_indices: dict[int, int] = {}
+        """How far the latest request from a leader allows each server to commit."""
+        self._operation_numbers: dict[int, int] = defaultdict(int)
         """The number of each client's latest operation."""
-        self._trials: dict[int, int] = {}
-        """The last term in which each server may have held a trial vote."""
-        self._earlier: dict[int, ServerState] = {}
-        """Each server as it was at least a timeout ago."""
+        self._earlier_states: dict[int, ServerState] = {}
+        """Each server as it was at least one election timeout ago."""
+
+    # -- deadlines
 
     def before_change(self, event: Event) -> None:
-        """Judge the messages whose time is over."""
-        if event.time > self._next:
-            self._judge_until(event.time)
+        """Run the checks that are overdue, before the event can make up for a late reaction."""
+        if event.time > self._next_deadline:
+            self._run_overdue_checks(event.time)
 
-    def before_send(self, event: Event) -> None:
-        """Judge the messages whose time is over, and note an answer."""
-        if event.time > self._next:
-            self._judge_until(event.time)
+    before_send = before_change
 
-    def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
-        """Note a vote or its refusal."""
-        self._answered[server.device, event.envelope.destination, True] = event.time
-        if vote.granted:
-            self._granted[server.device] = vote.term
+    def _schedule(self, check: _Check, receipt: MessageReceipt, time_limit: int) -> None:
+        """Arrange for `check` to be run once `time_limit` ticks have passed since a receipt."""
+        self._next_deadline = min(self._next_deadline, receipt.event.time + time_limit)
+        self._pending_checks[time_limit].append((receipt, check))
 
-    def sent_append_reply(self, server: ServerState, event: Event, sent: object) -> None:
-        """Note an answer for a leader or a client."""
-        self._answered[server.device, event.envelope.destination, False] = event.time
+    def _run_overdue_checks(self, time: int) -> None:
+        """Run and remove the checks whose deadline is before `time`, and find the next deadline."""
+        self._next_deadline = inf
+        for time_limit, queue in self._pending_checks.items():
+            while queue:
+                receipt, check = queue[0]
+                deadline = receipt.event.time + time_limit
+                if deadline >= time:
+                    self._next_deadline = min(self._next_deadline, deadline)
+                    break
+                queue.popleft()
+                device = receipt.receiver.device
+                if self.has_kept_time(device, receipt.event.time, time):
+                    self.check_count += 1
+                    if time_limit == _ELECTION_TIME_LIMIT:
+                        self._earlier_states[device] = receipt.receiver
+                    check(self.servers[device], receipt)
 
-    sent_reply = sent_append_reply
+    # -- messages that call for a reaction
 
-    def sent_other(self, server: ServerState, event: Event, sent: object) -> None:
-        """Note what may be a trial vote: a candidate then wants the next term, not this one."""
-        self._trials[server.device] = server.term
-
-    def got_request_vote(self, server: ServerState, event: Event, got: RequestVote) -> None:
-        """Note a request for a vote."""
-        self._note(Received(server, event, got), self._judge_request_vote)
+    def got_request_vote(self, server: ServerState, event: Event, request: RequestVote) -> None:
+        """Expect a server to adopt a candidate's term, and to reply."""
+        receipt = MessageReceipt(server, event, request)
+        self._schedule(self._check_vote_sent, receipt, _ELECTION_TIME_LIMIT)
 
     def got_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
-        """Note a vote that makes a majority, or has a later term."""
+        """Expect a server to adopt a later term, or to become the leader once it has a majority."""
         voters = self._voters[server.device, vote.term]
         if vote.granted:
             voters.add(event.envelope.sender)
+        receipt = MessageReceipt(server, event, vote)
         if vote.term > server.term:
-            self._note(Received(server, event, vote), self._judge_term)
+            self._schedule(self._check_term_adopted, receipt, _ELECTION_TIME_LIMIT)
         elif vote.granted and len(voters | {server.device}) >= self.majority:
-            self._note(Received(server, event, vote), self._judge_majority)
+            self._schedule(self._check_election_won, receipt, _ELECTION_TIME_LIMIT)
 
-    def got_append_entries(self, server: ServerState, event: Event, got: Any) -> None:
-        """Note a request of a leader."""
-        self._commits[server.device] = _to_commit(got)
-        if got.term != server.term:
-            self._note(Received(server, event, got), self._judge_other_term)
-        if got.term >= server.term and end_of(got)[0]:  # about empty logs there is nothing to say
-            self._note(Received(server, event, got), self._judge_append, _FOR_LOG)
+    def got_append_entries(self, server: ServerState, event: Event, request: LeaderRequest) -> None:
+        """Expect a server to refuse a leader's request, or else to reply to it and commit."""
+        self._committable_indices[server.device] = _find_committable_index(request)
+        receipt = MessageReceipt(server, event, request)
+        if request.term != server.term:
+            self._schedule(self._check_leader_of_other_term, receipt, _ELECTION_TIME_LIMIT)
+        if request.term >= server.term:
+            end_index, _ = find_request_end(request)
+            if end_index:  # While the logs are empty, a reply would tell the leader nothing.
+                self._schedule(self._check_leader_obeyed, receipt, _LOG_TIME_LIMIT)
 
     got_install_snapshot = got_append_entries
 
-    def got_append_reply(self, server: ServerState, event: Event, got: AppendReply) -> None:
-        """Note the answer of a follower."""
-        acks, follower = self._acks[server.device, got.term], event.envelope.sender
-        if got.success and acks.get(follower, (0,))[0] != got.match_index:
-            acks[follower] = got.match_index, event.time
-            self._note(Received(server, event, got), self._judge_ack, _FOR_LOG)
-            self._note(Received(server, event, got), self._judge_term)
-        elif got.term > server.term:
-            self._note(Received(server, event, got), self._judge_term)
+    def got_append_reply(self, server: ServerState, event: Event, reply: AppendReply) -> None:
+        """Expect a server to adopt a later term, and to commit what a majority has confirmed."""
+        follower = event.envelope.sender
+        confirmations = self._confirmations[server.device, reply.term]
+        previous_index = confirmations.get(follower, _NO_CONFIRMATION).match_index
+        if reply.success and reply.match_index != previous_index:
+            confirmations[follower] = _Confirmation(reply.match_index, event.time)
+            receipt = MessageReceipt(server, event, reply)
+            self._schedule(self._check_majority_committed, receipt, _LOG_TIME_LIMIT)
+            # This check also refreshes the leader's entry in `_earlier_states`.
+            self._schedule(self._check_term_adopted, receipt, _ELECTION_TIME_LIMIT)
+        elif reply.term > server.term:
+            receipt = MessageReceipt(server, event, reply)
+            self._schedule(self._check_term_adopted, receipt, _ELECTION_TIME_LIMIT)
 
-    def got_request(self, server: ServerState, event: Event, got: Request) -> None:
-        """Note the request of a client."""
-        client, number = got.operation[:2]
-        if number >= self._numbers[client]:
-            self._numbers[client] = number
-            self._note(Received(server, event, got), self._judge_request, _FOR_LOG)
+    def got_request(self, server: ServerState, event: Event, request: Request) -> None:
+        """Expect a follower to refuse a client's operation, unless the client has moved on."""
+        operation = request.operation
+        if operation.number >= self._operation_numbers[operation.client]:
+            self._operation_numbers[operation.client] = operation.number
+            receipt = MessageReceipt(server, event, request)
+            self._schedule(self._check_client_refused, receipt, _LOG_TIME_LIMIT)
 
-    def _note(self, received: Received, judge: _Judge, within: int = _FOR_ELECTION) -> None:
-        self._next = min(self._next, received.event.time + within)
-        self._open[within].append((received, judge))
+    # -- reactions
 
-    def _judge_until(self, time: int) -> None:
-        self._next = inf
-        for within, messages in self._open.items():
-            while messages and messages[0][0].event.time + within < time:
-                received, judge = messages.popleft()
-                device = received.server.device
-                if self.has_kept_time(device, received.event.time, time):
-                    self.judged += 1
-                    if within == _FOR_ELECTION:
-                        self._earlier[device] = received.server
-                    judge(self.servers[device], received)
-            if messages:
-                self._next = min(self._next, messages[0][0].event.time + within)
+    def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
+        """Record a reply to a candidate."""
+        self._vote_times[server.device, event.envelope.destination] = event.time
+        if vote.granted:
+            self._granted_terms[server.device] = vote.term
 
-    def _is_answered(self, received: Received, with_vote: bool = False) -> bool:
-        event = received.event
-        return self._answered[event.device, event.envelope.sender, with_vote] >= event.time
+    def sent_append_reply(self, server: ServerState, event: Event, reply: object) -> None:
+        """Record a reply to a leader or a client."""
+        self._reply_times[server.device, event.envelope.destination] = event.time
 
-    def _judge_term(self, server: ServerState, received: Received) -> None:
-        if server.term < (term := received.message.term):
-            self._report(
-                received,
-                1,
-                f"is still in term {server.term} after a message from term {term}",
-                "term",
-            )
+    sent_reply = sent_append_reply
 
-    def _judge_request_vote(self, server: ServerState, received: Received) -> None:
-        self._judge_term(server, received)
-        if self._is_answered(received, with_vote=True):
+    def sent_other(self, server: ServerState, event: Event, message: object) -> None:
+        """Record a possible pre-vote. A candidate that holds one has given up its current term."""
+        self._pre_vote_terms[server.device] = server.term
+
+    def sent_append_entries(
+        self, server: ServerState, event: Event, request: AppendEntries
+    ) -> None:
+        """Report a request that leaves out entries or a commit that its leader has long had."""
+        earlier = self._earlier_states.get(server.device)
+        if earlier is None or not earlier.is_leader or earlier.term != request.term:
             return
-        request, candidate = received.message, received.event.envelope.sender
-        if received.is_stale:
-            self._report(received, 2, "does not refuse a RequestVote from an earlier term")
-        elif (
-            request.term == server.term != self._granted.get(server.device)
-            and server.voted_for in (None, candidate)
-            and may_be_elected(request, server)
-            and may_be_elected(request, received.server)
-        ):
-            self._report(
-                received, 6, f"does not send device {candidate} the vote that it should grant"
+        index = request.prev_log_index
+        count = _count_entries(request)
+        if count < min(LEAST_BATCH, earlier.last_index - index):
+            problem = f"{count} of its {server.last_index - index} entries after index {index}"
+            field = "entries"
+        elif request.leader_commit < min(earlier.commit_index, index + count):
+            problem = (
+                f"leader_commit {request.leader_commit}, but has committed index "
+                f"{server.commit_index}"
             )
-
-    def _judge_majority(self, server: ServerState, received: Received) -> None:
-        was_candidate = received.server.role == "candidate" and not received.is_stale
-        is_candidate = server.role == "candidate" and self._trials.get(server.device) != server.term
-        if was_candidate and is_candidate and server.term == received.server.term:
-            self._report(
-                received, 7, "has the votes of a majority, but does not become the leader", "role"
-            )
-
-    def _judge_other_term(self, server: ServerState, received: Received) -> None:
-        self._judge_term(server, received)
-        if received.is_stale and not self._is_answered(received):
-            self._report(received, 2, "does not refuse a leader from an earlier term")
-
-    def _judge_append(self, server: ServerState, received: Received) -> None:
-        then, _, request = received
-        if isinstance(request, AppendEntries) and request.prev_log_index < then.commit:
-            return  # it is old news, and no rule says what to do where a snapshot covers it
-        if not self._is_answered(received):
-            self._report(received, 14, "does not answer its leader")
-        elif request.term == server.term and server.commit < self._commits[server.device]:
-            index = _to_commit(request)
-            if server.commit < index and then.holds(request.prev_log_index, request.prev_log_term):
-                self._report(
-                    received,
-                    14,
-                    f"does not commit index {index}, although its leader says to",
-                    "commit_index",
-                )
-
-    def _judge_ack(self, server: ServerState, received: Received) -> None:
-        then, event, answer = received
-        if not (then.leads and server.leads and server.term == answer.term):
-            return
-        acks = self._acks[server.device, server.term].values()
-        indices = sorted((index for index, since in acks if since <= event.time), reverse=True)
-        for index in indices[self.majority - 2 : self.majority - 1]:
-            if index > server.commit and server.term_at(index) == server.term:
-                self._report(
-                    received,
-                    16,
-                    f"does not commit index {index}, which a majority has stored",
-                    "commit_index",
-                )
-
-    def _judge_request(self, server: ServerState, received: Received) -> None:
-        then, _, request = received
-        has_followed = then.role == server.role == "follower" and then.term == server.term
-        if has_followed and not self._is_answered(received):
-            self._report(
-                received, 19, f"is not the leader, but does not refuse {request.operation}"
-            )
-
-    def sent_append_entries(self, server: ServerState, event: Event, sent: AppendEntries) -> None:
-        """Judge whether a message has what its sender has known for a while."""
-        earlier = self._earlier.get(server.device)
-        if earlier is None or not earlier.leads or earlier.term != sent.term:
-            return
-        index, count = sent.prev_log_index, len(sent.entries or ())
-        if count < min(LEAST_BATCH, earlier.last - index):
-            problem, field = (
-                f"{count} of its {server.last - index} entries after index {index}",
-                "entries",
-            )
-        elif sent.leader_commit < min(earlier.commit, index + count):
-            problem = f"leader_commit {sent.leader_commit}, but has committed index {server.commit}"
             field = "leader_commit"
         else:
             return
-        self.accuse(
-            f"device {server.device} sends {problem}",
-            (event, f"wrong {field}"),
-            rule=11,
-            at=index,
-            about=[about.message(event, field)],
+        report_wrong_request(self, event, request, ServerMistake(problem, field, rule=11))
+
+    # -- the checks, which run when the time for a reaction is up
+
+    def _check_term_adopted(self, server: ServerState, receipt: MessageReceipt) -> None:
+        """Report a server that is still in an earlier term than a message it has received."""
+        term = receipt.message.term
+        if server.term < term:
+            problem = f"is still in term {server.term} after a message from term {term}"
+            self._report_inaction(receipt, problem, rule=1, attribute="term")
+
+    def _check_vote_sent(self, server: ServerState, receipt: MessageReceipt) -> None:
+        """Report a server that has ignored a `RequestVote` which it had to refuse or to grant."""
+        self._check_term_adopted(server, receipt)
+        if _is_answered(receipt, self._vote_times):
+            return
+        if receipt.is_stale:
+            problem = "does not refuse a RequestVote from an earlier term"
+            self._report_inaction(receipt, problem, rule=2)
+        elif self._is_vote_owed(server, receipt):
+            candidate = receipt.event.envelope.sender
+            problem = f"does not send device {candidate} the vote that it should grant"
+            self._report_inaction(receipt, problem, rule=6)
+
+    def _is_vote_owed(self, voter: ServerState, receipt: MessageReceipt) -> bool:
+        """Return whether a server has had to grant a `RequestVote` ever since it arrived."""
+        request = receipt.message
+        candidate = receipt.event.envelope.sender
+        return (
+            request.term == voter.term
+            and self._granted_terms.get(voter.device) != voter.term
+            and voter.voted_for in (None, candidate)
+            and is_up_to_date(request, voter)
+            and is_up_to_date(request, receipt.receiver)
         )
 
-    def _report(self, received: Received, rule: int, problem: str, name: str = "") -> None:
-        device = received.server.device
-        self.accuse(
+    def _check_election_won(self, server: ServerState, receipt: MessageReceipt) -> None:
+        """Report a server that is still a candidate in the term in which it has got a majority."""
+        was_candidate = receipt.receiver.role == "candidate" and not receipt.is_stale
+        is_still_candidate = server.role == "candidate" and server.term == receipt.receiver.term
+        has_given_up = self._pre_vote_terms.get(server.device) == server.term
+        if was_candidate and is_still_candidate and not has_given_up:
+            problem = "has the votes of a majority, but does not become the leader"
+            self._report_inaction(receipt, problem, rule=7, attribute="role")
+
+    def _check_leader_of_other_term(self, server: ServerState, receipt: MessageReceipt) -> None:
+        """Report a server that has not adopted a leader's later term, or refused an earlier one."""
+        self._check_term_adopted(server, receipt)
+        if receipt.is_stale and not _is_answered(receipt, self._reply_times):
+            self._report_inaction(receipt, "does not refuse a leader from an earlier term", rule=2)
+
+    def _check_leader_obeyed(self, server: ServerState, receipt: MessageReceipt) -> None:
+        """Report a follower that has not answered its leader, or has not committed as told."""
+        earlier, _, request = receipt
+        if isinstance(request, AppendEntries) and request.prev_log_index < earlier.commit_index:
+            return  # A snapshot may cover such an old request, and no rule says what to do then.
+        if not _is_answered(receipt, self._reply_times):
+            self._report_inaction(receipt, "does not answer its leader", rule=14)
+            return
+
+        index = _find_committable_index(request)
+        latest_index = self._committable_indices[server.device]
+        if request.term != server.term or server.commit_index >= min(index, latest_index):
+            return
+        if earlier.has_entry(request.prev_log_index, request.prev_log_term):
+            problem = f"does not commit index {index}, although its leader says to"
+            self._report_inaction(receipt, problem, rule=14, attribute="commit_index")
+
+    def _check_majority_committed(self, server: ServerState, receipt: MessageReceipt) -> None:
+        """Report a leader that has not committed what a majority had confirmed by a reply."""
+        earlier, event, reply = receipt
+        if not (earlier.is_leader and server.is_leader and server.term == reply.term):
+            return
+        confirmations = self._confirmations[server.device, server.term].values()
+        indices = sorted(index for index, time in confirmations if time <= event.time)
+        followers_needed = self.majority - 1  # The leader itself is part of the majority.
+        if not 0 < followers_needed <= len(indices):
+            return
+        index = indices[-followers_needed]
+        if index > server.commit_index and server.term_at(index) == server.term:
+            problem = f"does not commit index {index}, which a majority has stored"
+            self._report_inaction(receipt, problem, rule=16, attribute="commit_index")
+
+    def _check_client_refused(self, server: ServerState, receipt: MessageReceipt) -> None:
+        """Report a server that has been a follower all along, and has ignored a client."""
+        earlier, _, request = receipt
+        stayed_follower = earlier.role == server.role == "follower" and earlier.term == server.term
+        if stayed_follower and not _is_answered(receipt, self._reply_times):
+            problem = f"is not the leader, but does not refuse {request.operation}"
+            self._report_inaction(receipt, problem, rule=19)
+
+    def _report_inaction(
+        self, receipt: MessageReceipt, problem: str, *, rule: int, attribute: str = ""
+    ) -> None:
+        """Report a message that has had no effect. `attribute` is what should have changed."""
+        device = receipt.receiver.device
+        subjects = [about.ignored(receipt.event)]
+        if attribute:
+            subjects.append(about.value(device, attribute))
+        self.report(
             f"device {device} {problem}",
-            (received.event, "has no effect"),
+            (receipt.event, "has no effect"),
             rule=rule,
-            task=received.task,
-            about=[about.ignored(received.event), *([about.value(device, name)] if name else [])],
+            task=receipt.task,
+            about=subjects,
         )
 
     def looked_at(self) -> str:
-        """Return how many messages were judged."""
-        return f"messages: {self.judged}"
+        """Return how many messages were checked."""
+        return f"messages: {self.check_count}"
 
 
-def _to_commit(request: AppendEntries | InstallSnapshot) -> int:
-    """Return the index that a follower commits if it accepts an `AppendEntries`."""
+def _is_answered(receipt: MessageReceipt, reply_times: dict[tuple[int, int], int]) -> bool:
+    """Return whether the receiver of a request has sent any reply to its sender since it arrived.
+
+    `reply_times` has the time of the last reply, by its sender and destination.
+    """
+    event = receipt.event
+    return reply_times.get((event.device, event.envelope.sender), NEVER) >= event.time
+
+
+def _find_committable_index(request: LeaderRequest) -> int:
+    """Return how far a follower commits if it accepts an `AppendEntries`, or 0 for a snapshot."""
     if isinstance(request, InstallSnapshot) or not request.leader_commit:
         return 0
-    return min(request.leader_commit, request.prev_log_index + len(request.entries or ()))
+    return min(request.leader_commit, request.prev_log_index + _count_entries(request))
+
+
+def _count_entries(request: AppendEntries) -> int:
+    """Return the number of entries in a request. A program may use None for no entries."""
+    return len(request.entries) if request.entries else 0

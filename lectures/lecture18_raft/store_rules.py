@@ -1,87 +1,116 @@
-"""Rules 19 to 21 of lecture 18, on the key-value store, as a property.
+"""Checks rules 19 to 21 of lecture 18: what the key-value store answers, and when.
 
-The property keeps a store of its own. A get that is not in the log is left to `linearizable`, and
-so is everything after a command that is no `Operation`.
+The property executes the committed operations on a store of its own, and compares the results. A
+get that is not in the log is left to `linearizable`, and so is everything that follows a command
+which is not an `Operation`.
 """
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from emulators.api.lectures import Event, about, words
-from lectures.lecture18_raft.following import effects_of
-from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import Operation, Reply, Request
 from lectures.lecture18_raft.properties import CommitProperty
+from lectures.lecture18_raft.server_property import blame_receipts
+from lectures.lecture18_raft.server_state import ServerState
+
+
+class _Execution(NamedTuple):
+    """The outcome of a client's operation with some `number`, and where in the log it was."""
+
+    number: int
+    result: str | None
+    log_index: int
+
+
+_NO_EXECUTION = _Execution(number=0, result=None, log_index=0)
 
 
 class StoreRules(CommitProperty):
     """A server answers an operation with the result of its first committed entry."""
 
     events_only = True
-    vacuous = ("answers", "no committed operation was answered")
+    vacuous = ("answer_count", "no committed operation was answered")
 
     def __init__(self) -> None:
         super().__init__()
-        self.executed = self.answers = 0
-        self.texts: dict[str, str] = {}
-        self.latest: dict[int, tuple[int, str | None, int]] = {}
-        """By client: number, result and index of its latest operation."""
+        self.executed_index = 0
+        self.answer_count = 0
+        self.store: dict[str, str] = {}
+        self.last_executions: dict[int, _Execution] = {}
+        """By client."""
         self.operations: dict[tuple[int, int], Operation] = {}
-        """By client and number: what servers were asked to do."""
+        """By client and number: the operations that servers have received."""
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Execute what has been committed."""
-        if now.commit > self.executed:
-            self.note_commits(before, now)
-        while commit := self.commits.get(self.executed + 1):
+        """Execute the operations that have been committed, in the order of the log."""
+        if now.commit_index > self.executed_index:
+            self.record_commits(before, now)
+        while commit := self.commits.get(self.executed_index + 1):
             command = commit.entry.command
             if isinstance(command, Operation):
-                self._execute(command, self.executed + 1)
-            elif command is not None:
+                self._execute(command, self.executed_index + 1)
+            elif command is not None:  # Only the program knows what this does to the store.
                 return
-            self.executed += 1
+            self.executed_index += 1
 
-    def _execute(self, operation: Operation, index: int) -> None:
+    def _execute(self, operation: Operation, log_index: int) -> None:
+        """Apply an operation to the property's store and record its result, unless it is old."""
         client, number, name, key, value = operation
-        if number > self.latest.get(client, (0,))[0]:
-            text = self.texts.get(key, "")
-            if name != "get":
-                text = self.texts[key] = (text if name == "append" else "") + (value or "")
-            self.latest[client] = number, None if name == "put" else text, index
+        if number <= self.last_executions.get(client, _NO_EXECUTION).number:
+            return
+        if name == "append":
+            self.store[key] = self.store.get(key, "") + (value or "")
+        elif name != "get":
+            self.store[key] = value or ""
+        result = None if name == "put" else self.store.get(key, "")
+        self.last_executions[client] = _Execution(number, result, log_index)
 
-    def got_request(self, server: ServerState, event: Event, got: Request) -> None:
-        """Note an operation."""
-        self.operations[got.operation.client, got.operation.number] = got.operation
+    def got_request(self, server: ServerState, event: Event, request: Request) -> None:
+        """Record a client's operation, so that a reply can be matched with it."""
+        operation = request.operation
+        self.operations[operation.client, operation.number] = operation
 
-    def sent_reply(self, server: ServerState, event: Event, sent: Reply) -> None:
-        """Compare an answer with the property's own."""
+    def sent_reply(self, server: ServerState, event: Event, reply: Reply) -> None:
+        """Report an answer that has the wrong result, or that comes before its commit."""
         client = event.envelope.destination
         operation = self.operations.get((client, event.envelope.field("reply_to")))
-        if not sent.ok or operation is None or self.executed < server.commit:
+        if not reply.ok or operation is None or self.executed_index < server.commit_index:
             return
-        number, result, index = self.latest.get(client, (0, None, 0))
-        self.answers += number == operation.number
-        if number == operation.number and sent.result != result:
-            self.accuse(
-                f"device {server.device} answers {operation} of device {client} with "
-                f"{words.format_value(sent.result)}, but at index {index} "
-                f"it has the result {words.format_value(result)}",
-                (event, f"answers {words.format_value(sent.result)}"),
-                rule=21,
-                hint="each operation takes effect once, and a repeated operation gets its "
-                "original result",
-                at=index,
-                about=[about.message(event, "result"), about.call(server.device, "apply")],
-            )
-        elif number < operation.number and operation.name != "get":
-            self.accuse(
-                f"device {server.device} answers {operation} of device {client} before it "
-                "is committed",
+        execution = self.last_executions.get(client, _NO_EXECUTION)
+        action = f"device {server.device} answers {operation} of device {client}"
+        if execution.number == operation.number:
+            self.answer_count += 1
+            if reply.result != execution.result:
+                self._report_wrong_result(action, event, reply.result, execution)
+        elif execution.number < operation.number and operation.name != "get":
+            receipt = self._last_receipts.get(server.device)
+            self.report(
+                f"{action} before it is committed",
                 (event, "answers"),
                 rule=19,
                 hint="a leader answers an operation only after applying it",
-                about=[about.message(event), *effects_of(self._received.get(server.device))],
+                about=[about.message(event), *blame_receipts(receipt)],
             )
+
+    def _report_wrong_result(
+        self, action: str, event: Event, result: object, execution: _Execution
+    ) -> None:
+        """Report that the reply in `event` has a wrong `result`. `action` says who answers what."""
+        actual = words.format_value(result)
+        expected = words.format_value(execution.result)
+        index = execution.log_index
+        self.report(
+            f"{action} with {actual}, but at index {index} it has the result {expected}",
+            (event, f"answers {actual}"),
+            rule=21,
+            hint="each operation takes effect once, and a repeated operation gets its "
+            "original result",
+            at=index,
+            about=[about.message(event, "result"), about.call(event.device, "apply")],
+        )
 
     def looked_at(self) -> str:
         """Return how many answers were compared."""
-        return f"answers: {self.answers}"
+        return f"answers: {self.answer_count}"

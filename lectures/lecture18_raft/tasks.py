@@ -1,41 +1,64 @@
-"""The task of lecture 18 in which a broken rule counts: the first that can show it."""
+"""Decides in which task of lecture 18 a broken rule counts.
+
+A mistake costs points only once, in the first task that can expose it. That depends on the rule,
+and also on the situation: a vote for an outdated log cannot occur while all logs are empty.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
 from emulators.api.lectures import Event
-from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendEntries, InstallSnapshot, RequestVote
+from lectures.lecture18_raft.server_state import ServerState
 
-ELECTION, REPLICATION, RECOVERY, STORE, SNAPSHOTS = 1, 2, 3, 4, 6
-_LAST_RULES = {ELECTION: 8, REPLICATION: 17, RECOVERY: 18}
+# The numbers of the tasks. Task 5 has no rules.
+ELECTION = 1
+REPLICATION = 2
+RECOVERY = 3
+STORE = 4
+SNAPSHOTS = 6
+
+_LAST_RULE_BY_TASK = {ELECTION: 8, REPLICATION: 17, RECOVERY: 18}
 
 
-def task_of_rule(rule: int | None) -> int:
-    """Return the first task in which a rule can count. All rules after 18 need the store."""
-    return next((task for task, last in _LAST_RULES.items() if rule and rule <= last), STORE)
+def find_task_for_rule(rule: int | None) -> int:
+    """Return the first task in which a rule can count.
+
+    Rules after 18, and mistakes that break no numbered rule, cannot count before the store.
+    """
+    if rule is not None:
+        for task, last_rule in _LAST_RULE_BY_TASK.items():
+            if rule <= last_rule:
+                return task
+    return STORE
 
 
-def task_of_request(receiver: ServerState, request: object) -> int:
-    """Return the first task with such a request. In the first of all, no logs differ."""
+def find_task_for_request(receiver: ServerState, request: object) -> int:
+    """Return the first task in which a server can receive such a request.
+
+    Logs cannot differ in the election task, so a request that shows a difference needs replication.
+    """
     if isinstance(request, RequestVote):
-        named = request.last_log_term, request.last_log_index
-        differ = named != receiver.end and max(request.last_log_index, receiver.last) > 0
+        candidate_end = (request.last_log_term, request.last_log_index)
+        has_entries = request.last_log_index > 0 or receiver.last_index > 0
+        logs_differ = has_entries and candidate_end != receiver.log_end
+    elif isinstance(request, AppendEntries):
+        logs_differ = not receiver.has_entry(request.prev_log_index, request.prev_log_term)
     else:
-        differ = isinstance(request, AppendEntries) and not receiver.holds(
-            request.prev_log_index, request.prev_log_term
-        )
-    return REPLICATION if differ else ELECTION
+        logs_differ = False
+    return REPLICATION if logs_differ else ELECTION
 
 
 def is_about_snapshots(
     servers: Iterable[ServerState], events: Iterable[Event], index: int | None
 ) -> bool:
-    """Return whether a snapshot is among some events, or an index borders on one or is in one."""
-    covered = max(server.start for server in servers)
-    if covered and index is not None and index <= covered + 1:
+    """Return whether a violation involves a snapshot, given its events and its log index.
+
+    It does if the index is in a snapshot or right after one, or if an event carries a snapshot.
+    """
+    snapshot_index = max(server.snapshot_index for server in servers)
+    if snapshot_index and index is not None and index <= snapshot_index + 1:
         return True
-    return any(
-        event.envelope and issubclass(event.envelope.cls, InstallSnapshot) for event in events
-    )
+    envelopes = [event.envelope for event in events if event.envelope is not None]
+    return any(issubclass(envelope.cls, InstallSnapshot) for envelope in envelopes)

@@ -1,213 +1,293 @@
-"""Rules 1 to 3 of Raft, on terms, and the second half of rule 7, as a property.
+"""Checks rules 1 to 3 of Raft, on terms, and that a candidate yields to a leader (rule 7).
 
-A server is seen in the middle of a change if it writes a line or reads a clock there. So term and
-vote are compared only between the moments at which it sends or receives.
+A server may be inspected in the middle of a change, if it prints a line or reads a clock there. So
+its term and vote are compared only between the times at which it sends or receives a message.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import Any
 
 from emulators.api.lectures import Event, about
-from lectures.lecture18_raft.answering import AnswerProperty, Received
-from lectures.lecture18_raft.following import ServerProperty, effects_of
-from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import AppendReply, RequestVote, Vote
+from lectures.lecture18_raft.open_requests import LeaderRequest, MessageReceipt, OpenRequestProperty
+from lectures.lecture18_raft.server_property import ServerMistake, ServerProperty, blame_receipts
+from lectures.lecture18_raft.server_state import ServerState
+
+_RaftRequest = RequestVote | LeaderRequest
+_RaftReply = Vote | AppendReply
+_RaftMessage = _RaftRequest | _RaftReply
 
 
-def judge_stored(judge: ServerProperty, server: ServerState, event: Event, sent: Any) -> None:
+def find_implied_vote(sender: ServerState, event: Event, message: _RaftMessage) -> int | None:
+    """Return the server for which the sender of a message votes by sending it, or None."""
+    if isinstance(message, RequestVote):
+        return sender.device
+    if isinstance(message, Vote) and message.granted:
+        candidate: int = event.envelope.destination
+        return candidate
+    return None
+
+
+def check_stored_before_sending(
+    checker: ServerProperty, sender: ServerState, event: Event, message: _RaftMessage
+) -> None:
     """Let a property report a message with a term or a vote that its sender has not stored."""
-    vote = None
-    if isinstance(sent, RequestVote):
-        vote = server.device
-    elif isinstance(sent, Vote) and sent.granted:
-        vote = event.envelope.destination
-    if sent.term > server.term:
-        problem, name = f"sends term {sent.term} before it has stored it", "term"
-    elif sent.term == server.term and vote not in (None, server.voted_for):
-        problem, name = "sends its vote before it has stored it in voted_for", "voted_for"
+    vote = find_implied_vote(sender, event, message)
+    if message.term > sender.term:
+        problem = f"sends term {message.term} before it has stored it"
+        attribute = "term"
+    elif message.term == sender.term and vote not in (None, sender.voted_for):
+        problem = "sends its vote before it has stored it in voted_for"
+        attribute = "voted_for"
     else:
         return
-    judge.accuse(
-        f"device {server.device} {problem}",
+    checker.report(
+        f"device {sender.device} {problem}",
         (event, "not stored yet"),
         rule=3,
         hint="a server may crash right after any send, so store first and send afterward",
-        about=[about.message(event), about.value(server.device, name)],
+        about=[about.message(event), about.value(sender.device, attribute)],
     )
 
 
-class TermRules(AnswerProperty):
+class TermRules(OpenRequestProperty):
     """A server adopts any later term, refuses earlier terms, and keeps its vote within a term."""
 
     events_only = True
-    vacuous = ("settled", "no server has sent anything")
+    vacuous = ("checked_states", "no server has sent anything")
 
     def __init__(self) -> None:
         super().__init__()
-        self.settled: dict[int, ServerState] = {}
-        """Each server as it was at its last message."""
-        self.seen: dict[int, int] = defaultdict(int)
-        """The latest term of which each server may have heard."""
-        self.askers: set[tuple[int, int, int]] = set()
-        """Server, sender and term of the requests that were received."""
-        self.with_trials: set[int] = set()
-        """The servers with messages of their own. They may call themselves candidates early."""
-        self._causes: dict[int, Event | None] = {}
-        self._stood: dict[int, int] = {}
-        """The last term in which each server was seen as a candidate."""
-        self._accepted: dict[int, int] = {}
+        self.checked_states: dict[int, ServerState] = {}
+        """Each server as it was when it was last checked, unless it has crashed since."""
+        self.highest_seen_terms: dict[int, int] = defaultdict(int)
+        """The highest term that each server may have seen in a message."""
+        self.received_requests: set[tuple[int, int, int]] = set()
+        """The receiver, sender and term of each request that has arrived."""
+        self.pre_voters: set[int] = set()
+        """The servers that may hold pre-votes, during which they may call themselves candidates."""
+        self._change_causes: dict[int, Event | None] = {}
+        """The receipt after which each server has last changed its term or its vote."""
+        self._candidacy_terms: dict[int, int] = {}
+        """The last term in which each server was a candidate that had voted for itself."""
+        self._accepted_terms: dict[int, int] = {}
         """The last term in which each server has accepted a leader's request as a candidate."""
 
     def on_crash(self, event: Event) -> None:
-        """Let a server begin anew: what it has to keep is judged by `persistence`."""
+        """Forget the state of a crashed server. What it has to keep is left to `persistence`."""
         super().on_crash(event)
-        self.settled.pop(event.device, None)
+        self.checked_states.pop(event.device, None)
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Note the message after which term or vote have changed."""
+        """Record what has caused a new term or vote, and whether the server is a candidate."""
         if before.term != now.term or before.voted_for != now.voted_for:
-            self._causes[now.device] = self.cause(now)
+            self._change_causes[now.device] = self.find_cause(now)
         if now.role == "candidate" and now.voted_for == now.device:
-            self._stood[now.device] = now.term
+            self._candidacy_terms[now.device] = now.term
 
-    def got_vote(self, server: ServerState, event: Event, got: Any) -> None:
-        """Note the term of a message, and judge a server that has nothing left to change."""
+    # -- received messages
+
+    def _handle_receipt(self, server: ServerState, event: Event, message: _RaftMessage) -> None:
+        """Record the term of a message, and check its receiver unless that may be mid-change.
+
+        It may be if it has yet to adopt a term that it has seen, or to send its vote requests.
+        """
         device = server.device
-        if self.seen[device] <= server.term and server.voted_for != device:
-            self._judge_change(server, None)
-        if got.term > self.seen[device]:
-            self.seen[device] = got.term
+        if self.highest_seen_terms[device] <= server.term and server.voted_for != device:
+            self._check_change(server, send=None)
+        if message.term > self.highest_seen_terms[device]:
+            self.highest_seen_terms[device] = message.term
 
-    got_append_reply = got_vote
+    got_vote = got_append_reply = _handle_receipt
 
-    def got_request_vote(self, server: ServerState, event: Event, got: Any) -> None:
-        """Note a request."""
-        self.got_vote(server, event, got)
-        self.note_request(server, event, got)
-        self.askers.add((server.device, event.envelope.sender, got.term))
+    def _handle_request(self, server: ServerState, event: Event, request: _RaftRequest) -> None:
+        """Handle a request like any other received message, and record it for its reply."""
+        self._handle_receipt(server, event, request)
+        self.record_request(server, event, request)
+        self.received_requests.add((server.device, event.envelope.sender, request.term))
 
-    got_append_entries = got_install_snapshot = got_request_vote
+    got_request_vote = got_append_entries = got_install_snapshot = _handle_request
 
-    def got_other(self, server: ServerState, event: Event, got: object) -> None:
-        """Note a message that may tell of the term of any server."""
-        terms = [other.term for other in self.servers.values()]
-        self.seen[server.device] = max(*terms, *self.seen.values(), 0)
+    def got_other(self, server: ServerState, event: Event, message: object) -> None:
+        """Assume that a message of the program's own design carries the highest term so far."""
+        current_terms = [other.term for other in self.servers.values()]
+        highest_term = max(0, *current_terms, *self.highest_seen_terms.values())
+        self.highest_seen_terms[server.device] = highest_term
 
-    def sent_other(self, server: ServerState, event: Event, sent: object) -> None:
-        """Note a server that may hold trial votes."""
-        self.with_trials.add(server.device)
+    # -- sent messages
 
-    def sent_request_vote(self, server: ServerState, event: Event, sent: Any) -> None:
-        """Judge a server that sends a message."""
-        judge_stored(self, server, event, sent)
-        if sent.term == server.term:
-            self._judge_change(server, event, isinstance(sent, RequestVote))
+    def _handle_send(self, server: ServerState, event: Event, message: _RaftMessage) -> None:
+        """Check the term and vote of a server that sends a message."""
+        check_stored_before_sending(self, server, event, message)
+        if message.term == server.term:
+            self._check_change(server, event)
 
-    sent_append_entries = sent_install_snapshot = sent_request_vote
+    sent_request_vote = sent_append_entries = sent_install_snapshot = _handle_send
 
-    def sent_vote(self, server: ServerState, event: Event, sent: Vote | AppendReply) -> None:
-        """Judge an answer by the terms of the requests that it may be for."""
-        self.sent_request_vote(server, event, sent)
-        if requests := self.note_answer(event, sent):
-            self._judge_answer(event, sent, requests)
+    def _handle_reply(self, server: ServerState, event: Event, reply: _RaftReply) -> None:
+        """Handle a reply like any other sent message, and compare it with the open requests."""
+        self._handle_send(server, event, reply)
+        if requests := self.record_reply(event, reply):
+            self._check_reply(event, reply, requests)
 
-    def sent_append_reply(self, server: ServerState, event: Event, sent: AppendReply) -> None:
-        """Judge an answer, and a candidate that has accepted a leader before."""
-        self.sent_vote(server, event, sent)
-        device, heard = server.device, self._received.get(server.device)
-        if sent.success and sent.term == server.term and server.role == "candidate":
-            if self._accepted.get(device) == sent.term:
-                self.accuse(
-                    f"device {device} hears from the leader of its term, but remains a candidate",
-                    (heard, "hears from the leader"),
-                    (event, "answers"),
-                    rule=7,
-                    about=[about.value(device, "role"), *effects_of(heard)],
-                )
-            self._accepted[device] = sent.term
+    sent_vote = _handle_reply
 
-    def _judge_change(self, now: ServerState, event: Event | None, stands: bool = False) -> None:
-        device, vote = now.device, now.voted_for
-        before, self.settled[device] = self.settled.get(device, now), now
-        if now.term == before.term:
-            if vote == before.voted_for or not self._is_vote(before.voted_for):
-                return
-            verb = "changes" if self._is_vote(vote) else "clears"
-            problem, name = f"{verb} its vote within term {now.term}", "voted_for"
-            hint = "only a later term clears voted_for; otherwise the server could vote twice"
-        elif not before.term < now.term <= max(before.term, self.seen[device]) + (vote == device):
-            problem, name = f"goes from term {before.term} to term {now.term}", "term"
-            hint = (
-                "a server adopts a later term from a message, or adds 1 when it starts an election"
+    def sent_append_reply(self, server: ServerState, event: Event, reply: AppendReply) -> None:
+        """Check a reply, and report a server that accepts its leader twice as a candidate."""
+        self._handle_reply(server, event, reply)
+        if not reply.success or reply.term != server.term or server.role != "candidate":
+            return
+        # Once is allowed, because a server may change its role right after it has replied.
+        device = server.device
+        if self._accepted_terms.get(device) == reply.term:
+            receipt = self._last_receipts.get(device)
+            self.report(
+                f"device {device} hears from the leader of its term, but remains a candidate",
+                (receipt, "hears from the leader"),
+                (event, "answers"),
+                rule=7,
+                about=[about.value(device, "role"), *blame_receipts(receipt)],
             )
-        elif self._is_old_vote(now) and not stands:
-            problem, name = (
-                f"enters term {now.term} with its vote from an earlier term",
-                "voted_for",
-            )
-            hint = "a later term clears voted_for"
-        elif vote != device and self._is_no_follower(now):
-            problem, name = f"adopts term {now.term}, but is still a {now.role}", "role"
-            hint = "a server that sees a later term becomes a follower"
+        self._accepted_terms[device] = reply.term
+
+    def sent_other(self, server: ServerState, event: Event, message: object) -> None:
+        """Assume that a server with messages of its own design holds pre-votes."""
+        self.pre_voters.add(server.device)
+
+    # -- changes of the term and the vote
+
+    def _check_change(self, now: ServerState, send: Event | None) -> None:
+        """Check how a server's term and vote have changed since it was last checked.
+
+        `send` is the event in which the server is sending a message, or None if it is receiving.
+        """
+        device = now.device
+        before = self.checked_states.get(device, now)
+        self.checked_states[device] = now
+        if now.term != before.term:
+            asks_for_votes = send is not None and issubclass(send.envelope.cls, RequestVote)
+            mistake = self._diagnose_new_term(before, now, asks_for_votes)
+            note = "changes its term"
+        elif now.voted_for != before.voted_for:
+            mistake = self._diagnose_new_vote(before, now)
+            note = "changes its vote"
         else:
             return
-        cause = self._causes.get(device)
-        self.accuse(
-            f"device {device} {problem}",
-            (cause, f"changes its {'vote' if now.term == before.term else 'term'}"),
-            (event, "continues"),
+        if mistake is None:
+            return
+        cause = self._change_causes.get(device)
+        self.report(
+            f"device {device} {mistake.description}",
+            (cause, note),
+            (send, "continues"),
             rule=1,
-            hint=hint,
-            about=[about.value(device, name), *effects_of(cause)],
+            hint=mistake.hint,
+            about=[about.value(device, mistake.field), *blame_receipts(cause)],
         )
 
-    def _is_vote(self, voted_for: object) -> bool:
+    def _diagnose_new_vote(self, before: ServerState, now: ServerState) -> ServerMistake | None:
+        """Return the mistake of a server whose `voted_for` has changed within a term, or None."""
+        if not self._is_server(before.voted_for):
+            return None
+        verb = "changes" if self._is_server(now.voted_for) else "clears"
+        return ServerMistake(
+            f"{verb} its vote within term {now.term}",
+            field="voted_for",
+            hint="only a later term clears voted_for; otherwise the server could vote twice",
+        )
+
+    def _diagnose_new_term(
+        self, before: ServerState, now: ServerState, asks_for_votes: bool
+    ) -> ServerMistake | None:
+        """Return the first mistake that a server has made in entering another term, or None."""
+        has_voted_for_itself = now.voted_for == now.device
+        max_term = max(before.term, self.highest_seen_terms[now.device])
+        if has_voted_for_itself:
+            max_term += 1
+        if not before.term < now.term <= max_term:
+            return ServerMistake(
+                f"goes from term {before.term} to term {now.term}",
+                field="term",
+                hint="a server adopts a later term from a message, or adds 1 when it starts an "
+                "election",
+            )
+        if not asks_for_votes and self._has_outdated_vote(now):
+            return ServerMistake(
+                f"enters term {now.term} with its vote from an earlier term",
+                field="voted_for",
+                hint="a later term clears voted_for",
+            )
+        is_real_candidate = now.role == "candidate" and now.device not in self.pre_voters
+        if not has_voted_for_itself and (now.is_leader or is_real_candidate):
+            return ServerMistake(
+                f"adopts term {now.term}, but is still a {now.role}",
+                field="role",
+                hint="a server that sees a later term becomes a follower",
+            )
+        return None
+
+    def _is_server(self, voted_for: object) -> bool:
+        """Return whether a value of `voted_for` names a server, unlike None or -1, for example."""
         return isinstance(voted_for, int) and voted_for in self.servers
 
-    def _is_old_vote(self, server: ServerState) -> bool:
-        vote = server.voted_for
-        if vote == server.device:
-            return server.role == "follower" and self._stood.get(vote) != server.term
-        return self._is_vote(vote) and (server.device, vote, server.term) not in self.askers
+    def _has_outdated_vote(self, server: ServerState) -> bool:
+        """Return whether a server's `voted_for` is a vote that it cannot have cast in its term."""
+        candidate = server.voted_for
+        if candidate == server.device:
+            was_candidate = self._candidacy_terms.get(server.device) == server.term
+            return server.role == "follower" and not was_candidate
+        if not self._is_server(candidate):
+            return False
+        return (server.device, candidate, server.term) not in self.received_requests
 
-    def _is_no_follower(self, server: ServerState) -> bool:
-        return server.leads or (
-            server.role == "candidate" and server.device not in self.with_trials
-        )
+    # -- replies
 
-    def _judge_answer(
-        self, event: Event, sent: Vote | AppendReply, requests: list[Received]
-    ) -> None:
-        for asked in reversed(requests):
-            if asked.message.term == sent.term >= asked.server.term:
+    def _check_reply(self, event: Event, reply: _RaftReply, requests: list[MessageReceipt]) -> None:
+        """Report a reply whose term fits none of the requests that it may answer."""
+        for receipt in reversed(requests):
+            if receipt.message.term == reply.term and not receipt.is_stale:
                 return
-        agrees = sent.granted if isinstance(sent, Vote) else sent.success
-        last = requests[-1]
-        if all(sent.term < max(asked.message.term, asked.server.term) for asked in requests):
-            term = max(last.message.term, last.server.term)
-            problem, rule = f"replies with term {sent.term}, although it has seen term {term}", 1
-            hint, field = "a server first adopts a later term, and then sends its own term", "term"
-        elif agrees:
-            problem, rule = (
-                f"is in term {sent.term}, but accepts a request from term {last.message.term}",
-                2,
-            )
-            hint = "a request from an earlier term must be refused"
-            field = "granted" if isinstance(sent, Vote) else "success"
-        else:
+        mistake = _diagnose_reply(reply, requests)
+        if mistake is None:
             return
-        self.accuse(
-            f"device {event.device} {problem}",
-            (last.event, "is asked"),
+        last_receipt = requests[-1]
+        self.report(
+            f"device {event.device} {mistake.description}",
+            (last_receipt.event, "is asked"),
             (event, "answers"),
-            rule=rule,
-            task=last.task,
-            hint=hint,
-            about=[about.message(event, field), about.ignored(last.event)],
+            rule=mistake.rule,
+            task=last_receipt.task,
+            hint=mistake.hint,
+            about=[about.message(event, mistake.field), about.ignored(last_receipt.event)],
         )
 
     def looked_at(self) -> str:
         """Return how many terms there were."""
-        return f"terms: {max(server.term for server in self.servers.values())}"
+        highest_term = max(server.term for server in self.servers.values())
+        return f"terms: {highest_term}"
+
+
+def _diagnose_reply(reply: _RaftReply, requests: list[MessageReceipt]) -> ServerMistake | None:
+    """Return what is wrong with a reply that answers no valid request of its own term, or None.
+
+    The only correct reply of that kind is the refusal of a request from an earlier term.
+    """
+    due_terms = [max(receipt.message.term, receipt.receiver.term) for receipt in requests]
+    if reply.term < min(due_terms):
+        return ServerMistake(
+            f"replies with term {reply.term}, although it has seen term {due_terms[-1]}",
+            field="term",
+            rule=1,
+            hint="a server first adopts a later term, and then sends its own term",
+        )
+    acceptance_field = "granted" if isinstance(reply, Vote) else "success"
+    if getattr(reply, acceptance_field):
+        request = requests[-1].message
+        return ServerMistake(
+            f"is in term {reply.term}, but accepts a request from term {request.term}",
+            field=acceptance_field,
+            rule=2,
+            hint="a request from an earlier term must be refused",
+        )
+    return None

@@ -1,51 +1,72 @@
-"""Rules 4, 5 and 8 of Raft, with the bounds of timeouts and heartbeats, as a property.
+"""Checks rules 4, 5 and 8 of Raft, with the bounds on election timeouts and heartbeats.
 
-Nobody sees a timer, so the property keeps two times for each: when it was certainly started anew,
-and when it may last have been. A message of the program's own may be a trial vote.
+A property cannot see a server's timers, and has to infer them from its messages. An election is too
+early only if the timer has *certainly* been restarted a short time before, and too late only if the
+timer *cannot* have been restarted for a long time. So the two are recorded apart, as timer starts
+and as deadlines. Any message of the program's own design may be part of a pre-vote.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict, deque
 from math import inf
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from emulators.api.lectures import Event, about, seconds, ticks
 from lectures.lecture18_raft.bounds import ELECTION_TIMEOUT_RANGE, HEARTBEAT_RANGE
-from lectures.lecture18_raft.clocked import ClockedProperty
-from lectures.lecture18_raft.following import effects_of
-from lectures.lecture18_raft.logs import ServerState
+from lectures.lecture18_raft.clocked import NEVER, ClockedProperty
 from lectures.lecture18_raft.messages import RequestVote, Vote
-from lectures.lecture18_raft.tasks import task_of_request
-
-_SHORTEST, _LONGEST = ELECTION_TIMEOUT_RANGE
-_AFTER_RING = ticks(_SHORTEST - 0.05), ticks(_LONGEST + 0.4)
-"""When a timer may ring that was started as it rang. A server that polls notices that late."""
-_AFTER_MESSAGE = ticks(_SHORTEST - 0.11), ticks(2 * _LONGEST + 0.2)
-"""The same after a message. That comes in the middle of a tick, or of a sleep for a timeout."""
-_LONGEST_PAUSE = ticks(HEARTBEAT_RANGE[1] + 0.16)
-_AT_ONCE = ticks(HEARTBEAT_RANGE[1] + 0.01)
-"""A server that polls less often could not send its heartbeats."""
-_STOOD = "started an election"
-_SAME_MOMENT = ticks(0.02)
-"""A timer may ring just as it is started anew."""
+from lectures.lecture18_raft.open_requests import LeaderRequest
+from lectures.lecture18_raft.server_property import blame_receipts
+from lectures.lecture18_raft.server_state import ServerState
+from lectures.lecture18_raft.tasks import find_task_for_request
 
 
-class _Start(NamedTuple):
-    """A start of a timer: what the server has done at a `time`, and from when it is certain."""
+class _TimeoutBounds(NamedTuple):
+    """How soon and how late an election timer may fire after it was started, in ticks."""
+
+    shortest: int
+    longest: int
+
+
+_MIN_TIMEOUT, _MAX_TIMEOUT = ELECTION_TIMEOUT_RANGE
+_MAX_HEARTBEAT_INTERVAL = max(HEARTBEAT_RANGE)
+
+_BOUNDS_AFTER_ELECTION = _TimeoutBounds(ticks(_MIN_TIMEOUT - 0.05), ticks(_MAX_TIMEOUT + 0.4))
+"""For a timer that is restarted as it fires. A server that polls notices a timeout late."""
+_BOUNDS_AFTER_MESSAGE = _TimeoutBounds(ticks(_MIN_TIMEOUT - 0.11), ticks(2 * _MAX_TIMEOUT + 0.2))
+"""For any other start. A message may arrive between two polls, or while the server is sleeping for
+a whole timeout."""
+_MAX_HEARTBEAT_GAP = ticks(_MAX_HEARTBEAT_INTERVAL + 0.16)
+_REACTION_TIME = ticks(_MAX_HEARTBEAT_INTERVAL + 0.01)
+"""What counts as immediately. A server that polls less often could not send its heartbeats."""
+_RACE_WINDOW = ticks(0.02)
+"""A timer may still fire this long after it is restarted, because it was just about to."""
+_MAX_RECORDED_STARTS = 8
+
+_STARTED_ELECTION = "started an election"
+_ELECTION_TIMER = None
+"""The key of the election timer among a server's deadlines. All other keys are destinations."""
+
+
+class _TimerStart(NamedTuple):
+    """An action with which a server has certainly restarted its election timer."""
 
     time: int
-    certain: int
-    deed: str
+    certain_after: int
+    """The time after which the previous timeout can no longer fire."""
+    action: str
+    """What the server has done, as it reads after "it has"."""
     event: Event | None
 
 
-class _Deadline(NamedTuple):
-    """The time by which a server has to send something, after what it has done at another."""
+class _SendDeadline(NamedTuple):
+    """An action after which a server has to send something within `time_limit` ticks."""
 
-    time: int
     since: int
-    deed: str
+    time_limit: int
+    action: str
+    """What the server has done, as it reads after "it has"."""
     event: Event | None
 
 
@@ -59,228 +80,289 @@ class TimerRules(ClockedProperty):
     """
 
     events_only = True
-    vacuous = ("elections", "nobody started an election")
+    vacuous = ("election_count", "nobody started an election")
 
     def __init__(self) -> None:
         super().__init__()
-        self.elections = 0
-        self._starts: dict[int, deque[_Start]] = defaultdict(lambda: deque(maxlen=8))
-        self._deadlines: dict[int, dict[int | None, _Deadline]] = defaultdict(dict)
-        """By server and receiver; None stands for the election timer."""
-        self._next: float = inf
-        self._vote_changed: dict[int, int] = defaultdict(int)
-        self._hurried: dict[int, int] = {}
-        self._stood: dict[int, int] = {}
-        self._voted: dict[int, int] = {}
-        self._trials: dict[int, int] = {}
-        """These three have the last term in which each server has stood, voted, or held a trial."""
+        self.election_count = 0
+        self._timer_starts: dict[int, deque[_TimerStart]] = defaultdict(
+            lambda: deque(maxlen=_MAX_RECORDED_STARTS)
+        )
+        self._deadlines: dict[int, dict[int | None, _SendDeadline]] = defaultdict(dict)
+        """By server, and then by destination or `_ELECTION_TIMER`."""
+        self._next_deadline: float = inf
+        self._vote_change_times: dict[int, int] = defaultdict(int)
+        """When each server has last changed its term or its vote."""
+        self._early_timeout_times: dict[int, int] = {}
+        """When an adversary or a story has last made each server time out early."""
+        # The last term in which each server has asked for votes, voted, or held a pre-vote.
+        self._candidacy_terms: dict[int, int] = {}
+        self._vote_terms: dict[int, int] = {}
+        self._pre_vote_terms: dict[int, int] = {}
 
     def on_timeout(self, event: Event) -> None:
-        """Note that the time of a server has jumped."""
-        self._hurried[event.device] = event.time
+        """Record that a server is made to time out early, which is not its fault."""
+        self._early_timeout_times[event.device] = event.time
 
-    def before_change(self, event: Event) -> None:
-        """Judge the deadlines that have passed, before a change lifts them."""
-        if event.time > self._next:
-            self._judge_deadlines(event.time)
-
-    def before_send(self, event: Event) -> None:
-        """Judge the deadlines that have passed, before a message meets one."""
-        if event.time > self._next:
-            self._judge_deadlines(event.time)
-
-    def before_receive(self, event: Event) -> None:
-        """Judge the deadlines that have passed, before a message moves one."""
-        if event.time > self._next:
-            self._judge_deadlines(event.time)
+    # -- changes of the role, the term and the vote
 
     def changed(self, before: ServerState, now: ServerState) -> None:
-        """Set the deadlines of a new role or term."""
-        device, time = now.device, self._now
+        """Set the deadlines of a server that has started, or has a new role, term or vote."""
         if before is now:
-            self._starts[device].clear()
-            self._deadlines[device].clear()
-            self._stood[device] = max(self._stood.get(device, 0), now.term)
-            self._may_start(now, time, "begun", None)
-        if now.term != before.term or now.voted_for != before.voted_for:
-            self._vote_changed[device] = time
-        elif now.role == before.role:
+            self._handle_start(now)
             return
-        deadlines, cause = self._deadlines[device], self.cause(now)
-        if before.role != now.role or before.term != now.term:
-            self._deadlines[device] = {None: deadlines[None]} if None in deadlines else {}
-        if now.leads and not before.leads:
-            self._deadlines[device].clear()
-            self._expect_all(device, "become the leader", cause)
-        elif before.leads and not now.leads:
-            self._starts[device].append(_Start(time, time + _SAME_MOMENT, "stepped down", cause))
-            self._may_start(now, time, "stepped down", cause)
-        if (
-            now.role == "candidate"
-            and now.voted_for == device
-            and now.term > self._stood.get(device, 0)
-        ):
-            self._expect_all(device, "become a candidate", None)
+        has_new_role = now.role != before.role
+        has_new_term = now.term != before.term
+        has_new_vote = now.voted_for != before.voted_for
+        if has_new_term or has_new_vote:
+            self._vote_change_times[now.device] = self._change_time
+        if has_new_role or has_new_term:
+            self._handle_new_role_or_term(before, now)
+        if (has_new_role or has_new_term or has_new_vote) and self._is_new_candidate(now):
+            self._expect_broadcast(now.device, "become a candidate", event=None)
 
-    def got_append_entries(self, server: ServerState, event: Event, got: Any) -> None:
-        """Note that a server hears its leader."""
-        if got.term >= server.term:
-            time, deed = event.time, "heard from its leader"
-            self._starts[server.device].append(_Start(time, time + _AT_ONCE, deed, event))
-            self._may_start(server, time, deed, event)
+    def _handle_start(self, server: ServerState) -> None:
+        """Reset the timer and the deadlines of a server that has started or restarted."""
+        device = server.device
+        self._timer_starts[device].clear()
+        self._deadlines[device].clear()
+        self._candidacy_terms[device] = max(self._candidacy_terms.get(device, 0), server.term)
+        self._extend_election_deadline(server, self._change_time, "begun", event=None)
+
+    def _handle_new_role_or_term(self, before: ServerState, now: ServerState) -> None:
+        """Drop the messages that a server still owed, and set the deadlines of its new role."""
+        device = now.device
+        time = self._change_time
+        deadlines = self._deadlines[device]
+        for destination in deadlines.keys() - {_ELECTION_TIMER}:
+            del deadlines[destination]
+
+        cause = self.find_cause(now)
+        if now.is_leader and not before.is_leader:
+            deadlines.pop(_ELECTION_TIMER, None)
+            self._expect_broadcast(device, "become the leader", cause)
+        elif before.is_leader and not now.is_leader:
+            action = "stepped down"
+            self._timer_starts[device].append(_TimerStart(time, time + _RACE_WINDOW, action, cause))
+            self._extend_election_deadline(now, time, action, cause)
+
+    def _is_new_candidate(self, server: ServerState) -> bool:
+        """Return whether a server is a candidate that has not asked for votes in its term yet."""
+        return (
+            server.role == "candidate"
+            and server.voted_for == server.device
+            and server.term > self._candidacy_terms.get(server.device, 0)
+        )
+
+    # -- messages
+
+    def got_append_entries(self, server: ServerState, event: Event, request: LeaderRequest) -> None:
+        """Record that a server restarts its timer, unless the request is from an earlier term."""
+        if request.term >= server.term:
+            action = "heard from its leader"
+            start = _TimerStart(event.time, event.time + _REACTION_TIME, action, event)
+            self._timer_starts[server.device].append(start)
+            self._extend_election_deadline(server, event.time, action, event)
 
     got_install_snapshot = got_append_entries
 
-    def sent_append_reply(self, server: ServerState, event: Event, sent: object) -> None:
-        """Note that a server has handled a message of its leader as soon as it has received it."""
-        starts = self._starts[server.device]
+    def sent_append_reply(self, server: ServerState, event: Event, reply: object) -> None:
+        """Record that a server which replies at once has also restarted its timer at once."""
+        starts = self._timer_starts[server.device]
         if starts and starts[-1].time == event.time:
-            starts[-1] = starts[-1]._replace(certain=event.time + _SAME_MOMENT)
+            starts[-1] = starts[-1]._replace(certain_after=event.time + _RACE_WINDOW)
 
     def sent_vote(self, server: ServerState, event: Event, vote: Vote) -> None:
-        """Note a vote. One that is only repeated need not start the timer."""
-        device, deed = server.device, "granted its vote"
-        if vote.granted:
-            self._may_start(server, event.time, deed, event)
-        if vote.granted and self._voted.get(device) != vote.term == server.term:
-            self._voted[device], time = vote.term, self._vote_changed[device]
-            self._starts[device].append(_Start(time, event.time + _SAME_MOMENT, deed, event))
+        """Record that granting a vote restarts the timer. For a repeated vote, that is optional."""
+        if not vote.granted:
+            return
+        action = "granted its vote"
+        self._extend_election_deadline(server, event.time, action, event)
+        if vote.term == server.term and self._vote_terms.get(server.device) != vote.term:
+            self._vote_terms[server.device] = vote.term
+            self._record_start_at_vote(server.device, action, event)
 
-    def sent_other(self, server: ServerState, event: Event, sent: object) -> None:
-        """Note what may be a trial vote, after which the server may stand at any time."""
-        self._may_start(server, event.time, "sent a custom message", event)
-        if self._recent_start(server.device, event.time) is None:
-            self._trials[server.device] = server.term
+    def sent_other(self, server: ServerState, event: Event, message: object) -> None:
+        """Record a possible pre-vote, after which a server may start an election at any time."""
+        self._extend_election_deadline(server, event.time, "sent a custom message", event)
+        if self._find_recent_start(server.device, event.time) is None:
+            self._pre_vote_terms[server.device] = server.term
 
-    def sent_request_vote(self, server: ServerState, event: Event, sent: RequestVote) -> None:
-        """Judge the time at which a server has stood for election."""
-        device, time, deed = server.device, self._vote_changed[server.device], _STOOD
+    def sent_request_vote(self, server: ServerState, event: Event, request: RequestVote) -> None:
+        """Record a request for a vote. If it starts an election, check that it is not too early."""
+        device = server.device
         self._deadlines[device].pop(event.envelope.destination, None)
-        if sent.term <= self._stood.get(device, 0):
+        if request.term <= self._candidacy_terms.get(device, 0):
             return
-        self.elections += 1
-        self._stood[device] = sent.term
-        self._may_start(server, event.time, deed, event)
-        if sent.term != server.term:
-            return
-        start = self._recent_start(device, time)
-        if start and self._trials.get(device) != sent.term - 1:
-            self.accuse(
-                f"device {device} starts an election {seconds(time - start.time):.2f} s after it "
-                f"has {start.deed}",
-                (start.event, "the timer starts"),
-                (event, "starts an election"),
-                rule=4,
-                task=task_of_request(server, start.event and start.event.message),
-                hint=f"that restarts the timer, with a timeout of at least {_SHORTEST} s",
-                about=[*_subjects(start.event), about.message(event)],
-            )
-        self._starts[device].append(_Start(time, event.time + _SAME_MOMENT, deed, event))
+        self.election_count += 1
+        self._candidacy_terms[device] = request.term
+        self._extend_election_deadline(server, event.time, _STARTED_ELECTION, event)
+        if request.term == server.term:
+            self._check_election_time(server, event)
+            self._record_start_at_vote(device, _STARTED_ELECTION, event)
 
-    def sent_append_entries(self, server: ServerState, event: Event, sent: Any) -> None:
-        """Set the deadline for the next heartbeat."""
-        if server.leads:
-            self._expect(
-                server.device,
-                event.envelope.destination,
-                event.time,
-                _LONGEST_PAUSE,
-                "sent the last one",
-                event,
-            )
+    def sent_append_entries(self, server: ServerState, event: Event, request: object) -> None:
+        """Set the deadline for a leader's next heartbeat to the same follower."""
+        if server.is_leader:
+            deadline = _SendDeadline(event.time, _MAX_HEARTBEAT_GAP, "sent the last one", event)
+            self._set_deadline(server.device, event.envelope.destination, deadline)
 
     sent_install_snapshot = sent_append_entries
 
-    def _recent_start(self, device: int, time: int) -> _Start | None:
-        """Return a start of the timer that is so recent that it cannot ring at a time."""
-        hurried = self._hurried.get(device, -inf)
-        for start in reversed(self._starts[device]):
-            if (
-                start.certain < time < start.time + _timeouts(start.deed)[0]
-                and start.time > hurried
-            ):
+    # -- elections that start too early
+
+    def _record_start_at_vote(self, device: int, action: str, send: Event) -> None:
+        """Record a timer start between a server's change of vote and the `send` that shows it."""
+        earliest_time = self._vote_change_times[device]
+        start = _TimerStart(earliest_time, send.time + _RACE_WINDOW, action, send)
+        self._timer_starts[device].append(start)
+
+    def _check_election_time(self, server: ServerState, event: Event) -> None:
+        """Report a candidate whose timer cannot have fired. `event` is its first vote request."""
+        device = server.device
+        time = self._vote_change_times[device]
+        start = self._find_recent_start(device, time)
+        has_held_pre_vote = self._pre_vote_terms.get(device) == server.term - 1
+        if start is None or has_held_pre_vote:
+            return
+        start_message = start.event.message if start.event else None
+        self.report(
+            f"device {device} starts an election {seconds(time - start.time):.2f} s after it "
+            f"has {start.action}",
+            (start.event, "the timer starts"),
+            (event, "starts an election"),
+            rule=4,
+            task=find_task_for_request(server, start_message),
+            hint=f"that restarts the timer, with a timeout of at least {_MIN_TIMEOUT} s",
+            about=[*_blame_message(start.event), about.message(event)],
+        )
+
+    def _find_recent_start(self, device: int, time: int) -> _TimerStart | None:
+        """Return a start of a server's timer that rules out a timeout at `time`, or None."""
+        early_timeout_time = self._early_timeout_times.get(device, NEVER)
+        for start in reversed(self._timer_starts[device]):
+            earliest_timeout = start.time + _get_timeout_bounds(start.action).shortest
+            if start.certain_after < time < earliest_timeout and start.time > early_timeout_time:
                 return start if self.has_kept_time(device, start.time, time) else None
         return None
 
-    def _may_start(self, server: ServerState, time: int, deed: str, event: Event | None) -> None:
-        if not server.leads:
-            self._expect(server.device, None, time, _timeouts(deed)[1], deed, event)
+    # -- messages that are sent too late
 
-    def _expect_all(self, device: int, deed: str, event: Event | None) -> None:
-        for other in self.servers.keys() - {device}:
-            self._expect(device, other, self._now, _AT_ONCE, deed, event)
+    def before_change(self, event: Event) -> None:
+        """Check the deadlines that have passed, before the event can meet, move or lift them."""
+        if event.time > self._next_deadline:
+            self._check_deadlines(event.time)
 
-    def _expect(
-        self,
-        device: int,
-        receiver: int | None,
-        since: int,
-        within: int,
-        deed: str,
-        event: Event | None,
+    before_send = before_receive = before_change
+
+    def _extend_election_deadline(
+        self, server: ServerState, time: int, action: str, event: Event | None
     ) -> None:
-        self._deadlines[device][receiver] = _Deadline(since + within, since, deed, event)
-        if since + within < self._next:
-            self._next = since + within
+        """Allow a whole timeout from `time`, because `action` may have restarted the timer."""
+        if not server.is_leader:
+            deadline = _SendDeadline(time, _get_timeout_bounds(action).longest, action, event)
+            self._set_deadline(server.device, _ELECTION_TIMER, deadline)
 
-    def _judge_deadlines(self, time: int) -> None:
-        self._next = inf
+    def _expect_broadcast(self, device: int, action: str, event: Event | None) -> None:
+        """Require a server to send to every other server right after the change `action`."""
+        deadline = _SendDeadline(self._change_time, _REACTION_TIME, action, event)
+        for destination in self.servers.keys() - {device}:
+            self._set_deadline(device, destination, deadline)
+
+    def _set_deadline(self, device: int, destination: int | None, deadline: _SendDeadline) -> None:
+        """Replace a server's deadline for one destination, or that of its election timer."""
+        self._deadlines[device][destination] = deadline
+        due_time = deadline.since + deadline.time_limit
+        if due_time < self._next_deadline:
+            self._next_deadline = due_time
+
+    def _check_deadlines(self, time: int) -> None:
+        """Report and remove the deadlines that lie before `time`, and find the next one."""
+        self._next_deadline = inf
         for device, deadlines in self._deadlines.items():
-            for receiver, deadline in [*deadlines.items()]:
-                if deadline.time >= time:
-                    self._next = min(self._next, deadline.time)
+            for destination, deadline in list(deadlines.items()):
+                due_time = deadline.since + deadline.time_limit
+                if due_time >= time:
+                    self._next_deadline = min(self._next_deadline, due_time)
                     continue
-                del deadlines[receiver]
-                if self.has_kept_time(device, deadline.since, time):
-                    self._report(self.servers[device], receiver, deadline, time)
+                del deadlines[destination]
+                if not self.has_kept_time(device, deadline.since, time):
+                    continue
+                if destination is _ELECTION_TIMER:
+                    self._report_missing_election(device, deadline, time)
+                else:
+                    self._report_missing_request(device, destination, deadline, time)
 
-    def _report(
-        self, server: ServerState, receiver: int | None, deadline: _Deadline, time: int
-    ) -> None:
-        device, since = (
-            server.device,
-            f"{seconds(time - deadline.since):.2f} s after it has {deadline.deed}",
+    def _report_missing_election(self, device: int, deadline: _SendDeadline, time: int) -> None:
+        """Report a server whose election timer should have fired before `time`."""
+        if deadline.action == _STARTED_ELECTION:
+            omission = "started another election"
+        else:
+            omission = _STARTED_ELECTION
+        # A message that has arrived in the meantime may have wrongly restarted the timer.
+        receipt = self._last_receipts.get(device)
+        suspect = receipt if receipt and receipt.time > deadline.since else None
+        self.report(
+            _describe_missed_deadline(device, omission, deadline, time),
+            (deadline.event, f"has {deadline.action}"),
+            (suspect, "must not restart the timer"),
+            rule=4,
+            hint=f"a timeout is at most {_MAX_TIMEOUT} s, and only the events listed in the rule "
+            "restart the timer",
+            about=[
+                *blame_receipts(suspect),
+                about.missing(device, "RequestVote"),
+                *_blame_message(deadline.event),
+            ],
         )
-        kind, rule, cause = "RequestVote", 5, None
-        if receiver is None:
-            problem, rule = "started another election" if deadline.deed == _STOOD else _STOOD, 4
-            hint = (
-                f"a timeout is at most {_LONGEST} s, and only the events listed in the rule "
-                "restart the timer"
-            )
-            last = self._received.get(device)
-            cause = last if last and last.time > deadline.since else None
-        elif server.leads:
-            problem, kind, rule = f"sent device {receiver} an AppendEntries", "AppendEntries", 8
+
+    def _report_missing_request(
+        self, device: int, destination: int, deadline: _SendDeadline, time: int
+    ) -> None:
+        """Report a leader or a candidate that has not sent to `destination` before `time`."""
+        if self.servers[device].is_leader:
+            omission = f"sent device {destination} an AppendEntries"
+            message_class = "AppendEntries"
+            rule = 8
             hint = (
                 "a leader sends to every follower immediately, and then at least every "
-                f"{HEARTBEAT_RANGE[1]} s"
+                f"{_MAX_HEARTBEAT_INTERVAL} s"
             )
         else:
-            problem, hint = (
-                f"asked device {receiver} for its vote",
-                "a candidate asks every other server immediately",
-            )
-        self.accuse(
-            f"device {device} has not {problem} {since}",
-            (deadline.event, f"has {deadline.deed}"),
-            (cause, "must not restart the timer"),
+            omission = f"asked device {destination} for its vote"
+            message_class = "RequestVote"
+            rule = 5
+            hint = "a candidate asks every other server immediately"
+        self.report(
+            _describe_missed_deadline(device, omission, deadline, time),
+            (deadline.event, f"has {deadline.action}"),
             rule=rule,
             hint=hint,
-            about=[*effects_of(cause), about.missing(device, kind), *_subjects(deadline.event)],
+            about=[about.missing(device, message_class), *_blame_message(deadline.event)],
         )
 
     def looked_at(self) -> str:
-        """Return how often a server has stood for election."""
-        return f"elections: {self.elections}"
+        """Return how many elections were started."""
+        return f"elections: {self.election_count}"
 
 
-def _timeouts(deed: str) -> tuple[int, int]:
-    """Return how soon and how late a timer may ring, by what has started it."""
-    return _AFTER_RING if deed == _STOOD else _AFTER_MESSAGE
+def _get_timeout_bounds(action: str) -> _TimeoutBounds:
+    """Return how soon and how late a timer may fire, given the action that has started it."""
+    return _BOUNDS_AFTER_ELECTION if action == _STARTED_ELECTION else _BOUNDS_AFTER_MESSAGE
 
 
-def _subjects(event: Event | None) -> list[about.Subject]:
+def _describe_missed_deadline(
+    device: int, omission: str, deadline: _SendDeadline, time: int
+) -> str:
+    """Say that a server is still late at `time`. `omission` is what it "has not" done."""
+    delay = seconds(time - deadline.since)
+    return f"device {device} has not {omission} {delay:.2f} s after it has {deadline.action}"
+
+
+def _blame_message(event: Event | None) -> list[about.Subject]:
+    """Return the subject for a sent or received message in a list, or no subject for None."""
     if event is None:
         return []
-    return [about.ignored(event) if event.kind == "receive" else about.message(event)]
+    if event.kind == "receive":
+        return [about.ignored(event)]
+    return [about.message(event)]

@@ -1,4 +1,4 @@
-"""Workload of lecture 18: commands for the log, or operations of the clients of the store."""
+"""The requests that a user can make in a live run: commands for the log, or store operations."""
 
 from __future__ import annotations
 
@@ -9,58 +9,77 @@ from emulators.api.students import request
 from lectures.lecture18_raft.given import PATIENCE, BaseClient, BaseProposer, BaseServer
 from lectures.lecture18_raft.messages import Submit
 
-_LAPS = 4
-"""So often does a proposer ask each server for one command of a person."""
+_ATTEMPTS_PER_SERVER = 4
 
 
 def _submit(device: BaseServer | BaseProposer, command: str) -> str:
-    """Hand a command to a server, or let a proposer look for a leader that takes it."""
-    if isinstance(device, BaseServer):
-        return "" if device.submit(command) else f"refuses {command}, since it does not lead"
-    message, attempts = Submit(device.index, device.server, command), _LAPS * len(device.servers)
-    answer = request(device, message, PATIENCE, device.servers, attempts, lambda said: said.ok)
-    if answer is None:
+    """Submit a command at a server or through a proposer. Return why that failed, or ""."""
+    if not isinstance(device, BaseServer):
+        return _submit_through_proposer(device, command)
+    if device.submit(command):
+        return ""
+    return f"refuses {command}, since it does not lead"
+
+
+def _submit_through_proposer(proposer: BaseProposer, command: str) -> str:
+    """Let a proposer offer a command to the servers in turn. Return why that failed, or ""."""
+    response = request(
+        proposer,
+        Submit(proposer.index, proposer.server, command),
+        PATIENCE,
+        to=proposer.servers,
+        attempts=_ATTEMPTS_PER_SERVER * len(proposer.servers),
+        accepts=lambda reply: reply.ok,
+    )
+    if response is None:
         return f"finds no leader that takes {command}"
-    device.server, device.done = answer.source, device.done + 1
+    proposer.server = response.source
+    proposer.done += 1
     return ""
 
 
-def _operate(name: str, client: BaseClient, key: str, value: str | None = None) -> None:
-    """Do an operation. A client that has restarted goes on with the numbers of its requests."""
-    client.done = max(client.done, peek.attribute(client, "last_request_id", int) or 0)
+def _perform(name: str, client: BaseClient, key: str, value: str | None = None) -> None:
+    """Let a client perform the operation `name`, which is "get", "put" or "append"."""
+    # A restart resets `done`, but the servers would skip an operation whose number they have seen.
+    last_number = peek.attribute(client, "last_request_id", int) or 0
+    client.done = max(client.done, last_number)
     client.do(name, key, value)
 
 
-def _no_server(client: BaseClient, server: int) -> str:
-    servers = client.servers
-    return f"the servers are {servers[0]} to {servers[-1]}" * (server not in servers)
+def _describe_invalid_server(client: BaseClient, server: int) -> str:
+    """Return an error message if a user has chosen a device that is not a server, or else ""."""
+    if server in client.servers:
+        return ""
+    return f"the servers are {client.servers[0]} to {client.servers[-1]}"
 
 
-_KEY = {"key": "x"}
 _CLIENTS = ("BaseClient",)
 
-OF_LOG = Workload({"submit": ClientRequest(_submit, {"command": "XYZWVUTS"})}, clients=("Caller",))
-OF_STORE = Workload(
+LOG_WORKLOAD = Workload(
+    {"submit": ClientRequest(_submit, values={"command": "XYZWVUTS"})},
+    clients=("Caller",),
+)
+STORE_WORKLOAD = Workload(
     {
         "put": ClientRequest(
-            partial(_operate, "put"),
-            {**_KEY, "value": "123456789"},
-            _CLIENTS,
-            "put {value} under {key}",
+            partial(_perform, "put"),
+            values={"key": "x", "value": "123456789"},
+            to=_CLIENTS,
+            words="put {value} under {key}",
         ),
         "append": ClientRequest(
-            partial(_operate, "append"),
-            {**_KEY, "value": "stuvw"},
-            _CLIENTS,
-            "append {value} to {key}",
+            partial(_perform, "append"),
+            values={"key": "x", "value": "stuvw"},
+            to=_CLIENTS,
+            words="append {value} to {key}",
         ),
-        "get": ClientRequest(partial(_operate, "get"), _KEY, _CLIENTS),
+        "get": ClientRequest(partial(_perform, "get"), values={"key": "x"}, to=_CLIENTS),
         "prefer": ClientRequest(
             BaseClient.ask_first,
-            {"server": lambda client: client.servers},
-            _CLIENTS,
-            "try server {server} first",
-            _no_server,
+            values={"server": lambda client: client.servers},
+            to=_CLIENTS,
+            words="try server {server} first",
+            refuses=_describe_invalid_server,
         ),
     },
     clients=("Caller",),

@@ -14,8 +14,9 @@ from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.run import RunConfig
 from emulators.scenarios.network import Network
 from emulators.visualization.sentences import to_plain_text
-from lectures.lecture18_raft.logs import ServerState, logs_of, side_by_side
+from lectures.lecture18_raft.log_table import format_log_table, format_logs
 from lectures.lecture18_raft.messages import Entry
+from lectures.lecture18_raft.server_state import ServerState
 from tests.framework.command_line import command
 from tests.running import run
 
@@ -40,7 +41,7 @@ def test_naive_servers_commit_different_commands_when_the_network_is_split():
 def test_in_a_calm_run_all_apply_the_commands_in_the_order_of_the_alphabet(kind):
     result = run(18, "Replication", kind, devices=4, solution=True, checks=("all",))
     assert result.output.count("has applied A B C D E") == 3
-    assert logs_of(result.devices).count("E:") == 3
+    assert format_logs(result.devices).count("E:") == 3
     assert not result.violations
 
 
@@ -97,14 +98,14 @@ def test_what_the_bounds_leave_free_breaks_no_promise(edit, tmp_path):
 
 def test_the_table_marks_commits_snapshots_and_crashes():
     servers = [server(0, [1, 2], commit=2), server(1, [3], commit=1, start=1)]
-    rows = [row.split() for row in side_by_side(servers, crashed={0}).splitlines()]
+    rows = [row.split() for row in format_log_table(servers, crashed={0}).splitlines()]
     assert rows[0] == ["index", "1", "2"]
     assert rows[1][2:] == ["crashed", "term", "3", "A:1", "B:2", "|"]
     assert rows[2][2:] == ["follower", "term", "3", "snapshot", "|", "B:3"]
 
 
 def test_of_long_logs_the_table_has_the_first_difference():
-    table = side_by_side([server(0, [1] * 16), server(1, [1] * 8 + [2] * 8)])
+    table = format_log_table([server(0, [1] * 16), server(1, [1] * 8 + [2] * 8)])
     assert "I:2" in table
     assert "A:1" not in table
     assert "up to 16" in table
@@ -112,8 +113,8 @@ def test_of_long_logs_the_table_has_the_first_difference():
 
 def test_what_a_snapshot_replaces_is_not_lost():
     before = server(0, [1, 1, 2])
-    assert server(0, [2], start=2).first_lost(before) is None
-    assert server(0, [], start=2).first_lost(before) == 3
+    assert server(0, [2], start=2).find_lost_index(before) is None
+    assert server(0, [], start=2).find_lost_index(before) == 3
 
 
 def test_a_server_with_a_snapshot_shows_its_entries_at_their_indices():

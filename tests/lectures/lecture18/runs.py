@@ -1,0 +1,86 @@
+"""Turns the stories of lecture 18 into runs, and checks runs with the properties of their task."""
+
+from emulators.api.lectures import Limits
+from emulators.api.suites import Bounds
+from tests.lectures.lecture18.checks import (
+    FINAL_OUTCOMES,
+    LINEARIZABILITY,
+    OPTIONAL_RULES,
+    SAFETY_RULES,
+    list_outcomes,
+)
+from tests.lectures.lecture18.cluster import Cluster
+
+ASYNC = ("async",)
+SYNC = ("sync",)
+BOTH_TYPES = (*ASYNC, *SYNC)
+
+STORY_LIMITS = Limits(messages=6_000)
+MAX_CLIENTS_FOR_LINEARIZABILITY = 2
+"""With more clients, the operations have too many orders. `store_rules` checks them by the log."""
+
+READ_STORY_SERVERS = 3
+READ_SEARCH_STATES = 15
+"""A server that blocks needs about 6 states. One that polls has many, and they are slow."""
+
+
+def check_outcomes_and_rules(submission, runs, skipped=()):
+    """Check the outcomes of runs, except those in `skipped`, and the rules of the case's task."""
+    safety_rules = SAFETY_RULES[submission.algorithm]
+    outcomes = list_outcomes(submission, skipped)
+    runs.satisfy(*safety_rules, *outcomes, rules=OPTIONAL_RULES[submission.algorithm])
+
+
+def check_story(submission, story, *, servers, clients=0, seeds=1, types=ASYNC, with_rules=True):
+    """Run a story with each number of `servers`, and check its outcomes and the task's rules.
+
+    `story` is called with the `Stage` of each run, and a `Cluster` for that stage.
+    """
+    runs = submission.runs(
+        story=lambda stage: story(stage, Cluster(stage)),
+        devices=[server_count + clients for server_count in servers],
+        seeds=seeds,
+        types=types,
+        settings=build_idle_settings(clients),
+        limits=STORY_LIMITS,
+    )
+    skipped = list(FINAL_OUTCOMES)
+    if clients > MAX_CLIENTS_FOR_LINEARIZABILITY:
+        skipped.append(LINEARIZABILITY)
+    if with_rules:
+        check_outcomes_and_rules(submission, runs, skipped)
+    else:
+        runs.satisfy(*list_outcomes(submission, skipped))
+
+
+def check_pending_read(submission, story, clients):
+    """Check a get that is still pending at the end of a story, in all orders of the next messages.
+
+    The search lets no timer fire, which keeps it small. So an ordinary run continues the story too,
+    for servers that answer only at a heartbeat, or never. `story` returns that continuation.
+    """
+    devices = READ_STORY_SERVERS + clients
+    settings = build_idle_settings(clients)
+    search = submission.schedules(
+        story=story,
+        devices=devices,
+        settings=settings,
+        states=READ_SEARCH_STATES,
+        timers=0,
+        bounds=Bounds(most=1),  # The length of a timeout does not matter, because none expires.
+    )
+    search.satisfy(LINEARIZABILITY)
+
+    def whole_story(stage):
+        finish = story(stage)
+        finish()
+
+    runs = submission.runs(
+        story=whole_story, devices=(devices,), settings=settings, seeds=1, types=ASYNC
+    )
+    runs.satisfy(LINEARIZABILITY)
+
+
+def build_idle_settings(clients):
+    """Return the settings under which nothing is submitted unless a story says so."""
+    return {"PROPOSERS": 0, "CLIENTS": max(clients, 1), "OPERATIONS": 0}
