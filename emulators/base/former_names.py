@@ -686,6 +686,10 @@ MOVED = {
     "inspection.class_source": "inspection.source",
     "inspection.device_classes": "inspection.source",
     "inspection.own_attributes": "inspection.attributes",
+    "lectures.lecture13_bank.properties": "lectures.lecture13_bank.snapshot_property "
+    "lectures.lecture13_bank.bank_property",
+    "lectures.lecture13_bank.rules": "lectures.lecture13_bank.record_rules",
+    "lectures.lecture13_bank.script_runner": "lectures.lecture13_bank.script_parser",
     "lectures.lecture18_raft.rules": "lectures.lecture18_raft.append_rules",
     "monitor.lost_token_recovery": "monitor.protocol_actions monitor.membership "
     "monitor.pending_commits",
@@ -1822,6 +1826,30 @@ RENAMED = {
         "secrets_in": "parse_secrets",
         "secrets_of": "get_secrets",
         "told": "get_visible_secrets",
+    },
+    "lectures.lecture13_bank.properties": {
+        "Snapshots": "SnapshotProperty",
+        "role_of": "classify_message",
+    },
+    "lectures.lecture13_bank.script_runner": {
+        "nodes": "count_nodes",
+        "parsed": "parse_script",
+        "usage": "format_usage",
+    },
+    "lectures.lecture13_bank.snapshot_property": {
+        "SnapshotProperty.before": "get_traffic_before_cut",
+        "SnapshotProperty.cut": "check_cut",
+        "SnapshotProperty.has_amounts": "require_numbers",
+        "SnapshotProperty.named": "format_node",
+        "SnapshotProperty.recorded": "check_record",
+    },
+    "lectures.lecture15_game.command": {
+        "Level": "LevelResult",
+        "LevelResult.answered": "answered_percentage",
+        "LevelResult.lost": "nonlinearizable_seeds",
+    },
+    "lectures.lecture15_game.stored_value": {
+        "stored_value": "describe_stored_value",
     },
     "lectures.lecture18_raft.append_rules": {
         "AckProperty.note_ack": "record_ack",

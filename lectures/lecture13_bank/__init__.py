@@ -1,4 +1,4 @@
-"""Declaration of lecture 13, snapshots of a bank."""
+"""The declaration of lecture 13: counting the money in a bank with Chandy-Lamport snapshots."""
 
 from __future__ import annotations
 
@@ -20,44 +20,57 @@ from lectures.lecture13_bank.picture import PICTURE
 if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
+_STAFF_COUNT = 2
+"""The last two devices are not nodes, but the observer and the master."""
+_MIN_NODES = 2
 
-def _properties() -> Sequence[Declared]:
-    from lectures.lecture13_bank import properties as own
-    from lectures.lecture13_bank import rules
+
+def _load_properties() -> Sequence[Declared]:
+    """Return the lecture's properties. They are imported late, since many commands need none."""
+    from lectures.lecture13_bank import properties, record_rules, rules
 
     return (
-        *(own.Conservation, own.ConsistentCut, own.ChannelStates, own.CompleteRecords),
-        *(rules.TokenRules, rules.ClosingRule, rules.MoneyRules),
+        properties.Conservation,
+        properties.ConsistentCut,
+        properties.ChannelStates,
+        properties.CompleteRecords,
+        rules.TokenRules,
+        record_rules.ClosingRule,
+        record_rules.MoneyRules,
     )
 
 
-def _workload() -> Workload:
+def _load_workload() -> Workload:
     from lectures.lecture13_bank.workload import WORKLOAD
 
     return WORKLOAD
 
 
-def _devices_of_script(script: str) -> int:
-    from lectures.lecture13_bank.script_runner import nodes
+def _count_script_devices(script: str) -> int:
+    """Return the number of devices that a script needs: its nodes, the observer and the master."""
+    from lectures.lecture13_bank.script_parser import count_nodes
 
-    return nodes(script) + 2
+    return count_nodes(script) + _STAFF_COUNT
 
 
-def _requires(devices: int, module: ModuleType) -> str:
+def _check_device_count(devices: int, module: ModuleType) -> str:
+    """Return why the exercise `module` needs more devices, or an empty string if it has enough."""
     script = getattr(module, "SCRIPT", "")
-    least = _devices_of_script(script) if script else 4
-    if devices >= least:
+    min_devices = _count_script_devices(script) if script else _MIN_NODES + _STAFF_COUNT
+    if devices >= min_devices:
         return ""
-    return f"needs at least {least} devices: {least - 2} nodes, an observer and a master"
+    node_count = min_devices - _STAFF_COUNT
+    return f"needs at least {min_devices} devices: {node_count} nodes, an observer and a master"
 
 
-def _channels(constant: Constant) -> dict[str, Any]:
+def _choose_network(constant: Constant) -> dict[str, Any]:
+    """Return the scenario of a run: channels are FIFO unless the program's `FIFO` is false."""
     return {"fifo": bool(constant("FIFO", True))}
 
 
 LECTURE = Lecture(
     "Snapshots of a bank (Chandy and Lamport)",
-    algorithms={"Bank": Algorithm(requires=_requires)},
+    algorithms={"Bank": Algorithm(requires=_check_device_count)},
     promises=(
         "conservation",
         "consistent_cut",
@@ -70,7 +83,7 @@ LECTURE = Lecture(
     ),
     survives=("delay",),
     assumes=Assumptions(
-        victims=lambda devices, constant: range(devices - 2),
+        victims=lambda devices, constant: range(devices - _STAFF_COUNT),
         devices=(4, 7),
         constants={"SNAPSHOTS": (2, 4), "TRANSFERS": (4, 10)},
         limits=Limits(rounds=2000, time=200.0, messages=20_000),
@@ -85,15 +98,15 @@ LECTURE = Lecture(
         },
     ),
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
-    properties=_properties,
+    properties=_load_properties,
     harness=("Master", "Observer", "TRANSFERS", "SNAPSHOTS", "Bank.master_settings"),
     editable=("Bank.node", "SCRIPT"),
     reads=("Transfer", "balance", "records", "SNAPSHOTS", "TRANSFERS", "SCRIPT", "FIFO"),
     picture=PICTURE,
-    workload=_workload,
-    network=_channels,
+    workload=_load_workload,
+    network=_choose_network,
     data=("exercises/bank.txt",),
-    script=_devices_of_script,
+    script=_count_script_devices,
     commands={
         "bank": Command(
             "command:Bank",

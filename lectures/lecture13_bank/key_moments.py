@@ -1,4 +1,4 @@
-"""Key moments of lecture 13: what the nodes record for a snapshot, and what that adds up to."""
+"""The key moments of lecture 13: what the nodes record for a snapshot, and what that adds up to."""
 
 from __future__ import annotations
 
@@ -8,112 +8,126 @@ from typing import NamedTuple
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 from lectures.lecture13_bank.nodes import Node, Observer, Record
 
-Moments = Iterator[tuple[Event, str]]
+Captions = Iterator[tuple[Event, str]]
+"""Key moments, each as an event and its caption."""
 
 
-class _Recorded(NamedTuple):
-    """A copy of a node's record for one snapshot."""
+class _RecordSummary(NamedTuple):
+    """What a node's record for one snapshot held at the end of a turn."""
 
     balance: int
     in_transit: dict[int, int]
-    """The sum of the recorded amounts, by the sender of the channel."""
+    """The sum of the recorded amounts, by the source of their channel."""
     is_complete: bool
 
 
-def _copy_record(record: object) -> _Recorded | None:
-    """Return a copy of a record, or None if a program keeps something else in it."""
+def _summarize_record(record: object) -> _RecordSummary | None:
+    """Return the summary of a record, or None if the program keeps something else in it."""
     if not isinstance(record, Record) or not isinstance(record.balance, int):
         return None
     try:
-        in_transit = {sender: sum(amounts) for sender, amounts in record.channels.items()}
+        in_transit = {source: sum(amounts) for source, amounts in record.channels.items()}
     except (AttributeError, TypeError):
         return None
-    return _Recorded(record.balance, in_transit, is_complete=not record.open)
+    return _RecordSummary(record.balance, in_transit, is_complete=not record.open)
 
 
 class SnapshotMoments(KeyMoments):
     """Follows each snapshot from its first record to its total."""
 
     def __init__(self) -> None:
-        self._deposits: dict[int, int] = {}  # the first balance of each node
-        self._working_nodes: set[int] = set()
-        self._participants: dict[int, dict[int, int]] = {}  # the deposits, by snapshot
-        self._records: dict[int, dict[int, _Recorded]] = {}  # by snapshot and node
-        self._totals: dict[int, str] = {}  # the sentences that wait for the observer
+        self._opening_balances: dict[int, int] = {}  # by node
+        self._started_nodes: set[int] = set()
+        self._participants: dict[int, dict[int, int]] = {}
+        """For each snapshot, the nodes that existed when it began, with their opening balances."""
+        self._records: dict[int, dict[int, _RecordSummary]] = {}  # by snapshot, and then by node
+        self._pending_captions: dict[int, str] = {}
+        """By snapshot, the captions that wait until the observer has added the records up."""
 
-    def describe(self, turn: Turn) -> Moments:
-        """Yield the key moments of a node, or the total that the observer has added up."""
+    def describe(self, turn: Turn) -> Captions:
+        """Yield the key moments of a node, or the totals that the observer has added up."""
         if isinstance(turn.device, Node):
             yield from self._describe_opening(turn)
-            for snapshot, record in (peek.attribute(turn.device, "records", dict) or {}).items():
+            records = peek.attribute(turn.device, "records", dict) or {}
+            for snapshot, record in records.items():
                 yield from self._describe_record(turn, snapshot, record)
         elif isinstance(turn.device, Observer):
-            for snapshot in sorted(self._totals.keys() & turn.device.totals.keys()):
-                yield turn.last, self._totals.pop(snapshot)
+            for snapshot in sorted(self._pending_captions.keys() & turn.device.totals.keys()):
+                yield turn.last, self._pending_captions.pop(snapshot)
 
-    def _describe_opening(self, turn: Turn) -> Moments:
-        for command in turn.received("Command"):
-            name = command.envelope.field("name")
-            if name == "Create":
-                _number, balance, *_ = command.envelope.field("arguments")
-                self._deposits[turn.actor] = balance
-            elif name == "Go" and turn.actor not in self._working_nodes:
-                self._working_nodes.add(turn.actor)
-                if self._working_nodes == self._deposits.keys():
-                    money = sum(self._deposits.values())
-                    yield command, f"the bank is open, with a total of {money} in its nodes"
+    def _describe_opening(self, turn: Turn) -> Captions:
+        """Note each node's opening balance, and yield a caption when the last node starts."""
+        for receipt in turn.received("Command"):
+            command = receipt.envelope.field("name")
+            if command == "Create":
+                _number, balance, *_ = receipt.envelope.field("arguments")
+                self._opening_balances[turn.actor] = balance
+            elif command == "Go" and turn.actor not in self._started_nodes:
+                self._started_nodes.add(turn.actor)
+                if self._started_nodes == self._opening_balances.keys():
+                    money = sum(self._opening_balances.values())
+                    yield receipt, f"the bank is open, with a total of {money} in its nodes"
 
-    def _describe_record(self, turn: Turn, snapshot: int, record: object) -> Moments:
-        """Describe what has changed in a node's record since its previous turn."""
-        before = self._records.get(snapshot, {}).get(turn.actor)
-        if before is not None and before.is_complete:
+    def _describe_record(self, turn: Turn, snapshot: int, record: object) -> Captions:
+        """Yield captions for what has changed in a node's record since its previous turn."""
+        old_record = self._records.get(snapshot, {}).get(turn.actor)
+        if old_record is not None and old_record.is_complete:
             return
-        after = _copy_record(record)
-        if after is None:
+        new_record = _summarize_record(record)
+        if new_record is None:
             return
-        self._records.setdefault(snapshot, {})[turn.actor] = after
-        self._participants.setdefault(snapshot, dict(self._deposits))
-        if before is None:
-            yield from _describe_cut(turn, snapshot, after)
+        self._records.setdefault(snapshot, {})[turn.actor] = new_record
+        self._participants.setdefault(snapshot, dict(self._opening_balances))
+
+        if old_record is None:
+            yield from _describe_cut(turn, snapshot, new_record.balance)
         else:
-            yield from _describe_caught_money(turn, before, after)
-        if after.is_complete and (total := self._total(snapshot)):
-            if peek.attribute(turn.device, "is_by_hand"):  # the observer is about to add it up
-                self._totals[snapshot] = total
+            yield from _describe_money_in_transit(turn, old_record, new_record)
+        if self._is_complete(snapshot):
+            caption = self._describe_total(snapshot)
+            is_live = peek.attribute(turn.device, "is_by_hand")
+            if is_live:  # The observer is about to add the records up, so show the total then.
+                self._pending_captions[snapshot] = caption
             else:
-                yield turn.last, total
+                yield turn.last, caption
 
-    def _total(self, snapshot: int) -> str:
-        """Return the sentence for the sum of a snapshot, or nothing while it is incomplete."""
+    def _is_complete(self, snapshot: int) -> bool:
+        """Return whether every node that takes part in a snapshot has a complete record."""
         records = self._records[snapshot]
-        deposits = self._participants[snapshot]
-        if records.keys() != deposits.keys():
-            return ""
-        if not all(record.is_complete for record in records.values()):
-            return ""
-        in_nodes = sum(record.balance for record in records.values())
-        in_transit = sum(sum(record.in_transit.values()) for record in records.values())
-        total = in_nodes + in_transit
-        money = sum(deposits.values())
-        verdict = "all the money" if total == money else f"not {money}"
-        equation = f"{in_nodes} in nodes + {in_transit} in transit = {total}"
+        if records.keys() != self._participants[snapshot].keys():
+            return False
+        return all(record.is_complete for record in records.values())
+
+    def _describe_total(self, snapshot: int) -> str:
+        """Return the caption that adds up a complete snapshot, and says whether that is right."""
+        records = self._records[snapshot].values()
+        in_nodes = sum(record.balance for record in records)
+        in_transit = sum(sum(record.in_transit.values()) for record in records)
+        snapshot_total = in_nodes + in_transit
+        bank_total = sum(self._participants[snapshot].values())
+        verdict = "all the money" if snapshot_total == bank_total else f"not {bank_total}"
+        equation = f"{in_nodes} in nodes + {in_transit} in transit = {snapshot_total}"
         return f"snapshot {snapshot}: {equation}, {verdict}"
 
 
-def _describe_cut(turn: Turn, snapshot: int, record: _Recorded) -> Moments:
+def _describe_cut(turn: Turn, snapshot: int, balance: int) -> Captions:
+    """Yield the caption for the event in which a node records its `balance` for a snapshot."""
     markers = turn.received("SnapshotToken")
     has_marker = any(marker.envelope.field("snapshot") == snapshot for marker in markers)
     cause = "receives its first marker" if has_marker else f"starts snapshot {snapshot}"
     for cut in turn.of_kind("cut"):
         if cut.subject == snapshot:
-            yield cut, f"device {turn.actor} {cause} and records its balance, {record.balance}"
+            yield cut, f"device {turn.actor} {cause} and records its balance, {balance}"
 
 
-def _describe_caught_money(turn: Turn, before: _Recorded, after: _Recorded) -> Moments:
+def _describe_money_in_transit(
+    turn: Turn, old_record: _RecordSummary, new_record: _RecordSummary
+) -> Captions:
+    """Yield a caption for each transfer of a turn that the node has added to its record."""
     for transfer in turn.received("Transfer"):
         sender = transfer.envelope.sender
         amount = transfer.envelope.field("amount")
-        caught = after.in_transit.get(sender, 0) - before.in_transit.get(sender, 0)
-        if isinstance(amount, int) and 0 < amount <= caught:
-            records = f"device {turn.actor} records {amount} as in transit"
-            yield transfer, f"{records}: it came before device {sender}'s marker"
+        increase = new_record.in_transit.get(sender, 0) - old_record.in_transit.get(sender, 0)
+        if isinstance(amount, int) and 0 < amount <= increase:
+            action = f"device {turn.actor} records {amount} as in transit"
+            yield transfer, f"{action}: it came before device {sender}'s marker"

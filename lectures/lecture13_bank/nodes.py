@@ -65,10 +65,13 @@ class CommandingDevice(Device):
 
     def next_message(self) -> Any:
         """Return the oldest message that `ask` has set aside, or else wait for a new one."""
-        return self._kept.pop(0) if self._kept else self.medium.wait_for_message()
+        if self._kept:
+            return self._kept.pop(0)
+        return self.medium.wait_for_message()
 
 
 _MAX_AMOUNT = 100
+_EQUAL_AMOUNT = 10  # the amount of most transfers when a test needs equal values
 _BURST = 4  # the number of transfers a node makes at once when a test needs a long backlog
 
 
@@ -139,7 +142,7 @@ class Node(Device):
         self._count_what_is_sent()
         while self._is_open:
             message = self._next()
-            if isinstance(message, Command):
+            if isinstance(message, Command):  # For example, "Send" calls `_send`.
                 getattr(self, f"_{message.name.lower()}")(message, *message.arguments)
             elif message is not None:
                 self._take(message)
@@ -156,12 +159,12 @@ class Node(Device):
         """
         send = self.medium.send
 
-        def counted(message: MessageStub) -> None:
+        def count_and_send(message: MessageStub) -> None:
             if not isinstance(message, (Command, Reply)):
                 self._sent.append(int(message.destination))
             send(message)
 
-        self.medium.send = counted  # type: ignore[method-assign]
+        self.medium.send = count_and_send  # type: ignore[method-assign]
 
     def _next(self) -> Any:
         """Return the next message, or None if there is none and the node has transfers to make.
@@ -182,12 +185,14 @@ class Node(Device):
         """
         amount = getattr(message, "amount", None)
         snapshot = getattr(message, "snapshot", -1)
-        is_first = amount is None and snapshot not in self._seen
+        is_token = amount is None
+        is_first_token = is_token and snapshot not in self._seen
         self.handle(message)
         self._note_cuts()
-        if amount is None:
+        if is_token:
             self._seen.add(snapshot)
-        return [type(message).__name__, snapshot if amount is None else amount, is_first]
+        value = snapshot if is_token else amount
+        return [type(message).__name__, value, is_first_token]
 
     def _note_cuts(self) -> None:
         """Add a cut to the trace for each new record."""
@@ -196,8 +201,12 @@ class Node(Device):
             self.medium.cut(snapshot)
 
     def _reply(self, command: Command, *values: Any) -> None:
-        sent, self._sent = self._sent, []
-        self.medium.send(Reply(self.index, command.source, command.name, list(values), sent))
+        """Reply to a command with `values`, and with where messages went since the last reply."""
+        destinations = self._sent
+        self._sent = []
+        self.medium.send(
+            Reply(self.index, command.source, command.name, list(values), destinations)
+        )
 
     # -- commands (a reply has the same name as its command)
 
@@ -213,6 +222,7 @@ class Node(Device):
         self._reply(command)
 
     def _connect(self, command: Command, other: int) -> None:
+        """Add the channels to and from a new node, whose device index is `other`."""
         self.others.append(other)
         self._reply(command)
 
@@ -230,17 +240,20 @@ class Node(Device):
         self._reply(command, *self._take(message))
 
     def _begin(self, command: Command, snapshot: int) -> None:
+        """Start a snapshot, unless the user of a live run has already started it."""
         is_started_by_user = self._is_by_hand and snapshot in self._seen
         if not is_started_by_user:
             self._begin_here(snapshot)
         self._reply(command)
 
     def _begin_here(self, snapshot: int) -> None:
+        """Let the exercise start a snapshot at this node, and note that it has started."""
         self.begin_snapshot(snapshot)
         self._note_cuts()
         self._seen.add(snapshot)
 
     def _collect(self, command: Command, snapshot: int) -> None:
+        """Reply with this node's record for a snapshot."""
         self._reply(command, *self._record_of(snapshot))
 
     def _record_of(self, snapshot: int) -> list[Any]:
@@ -257,6 +270,7 @@ class Node(Device):
         return [snapshot, True, record.balance, channels, still_open]
 
     def _go(self, command: Command, transfers: int) -> None:
+        """Start making this many random transfers, and report to the master after the last."""
         self._transfers_left = transfers
         self._master = command.source
         self._reply(command)
@@ -264,6 +278,7 @@ class Node(Device):
             self._say_done()
 
     def _kill(self, command: Command) -> None:
+        """Make `run` return. This command has no reply."""
         self._is_open = False
 
     # -- without a script
@@ -273,20 +288,28 @@ class Node(Device):
         if self._is_by_hand:
             self._transfers_left = 0
             self._say_done()
-        elif draw(self, 2):
+        elif draw(self, 2) == 1:
+            # This is a single transfer, or a burst of them if a test needs a long backlog.
             for _ in range(mix.count(1, long=min(self._transfers_left, _BURST))):
                 self._transfer()
             if not self._transfers_left:
                 self._say_done()
 
     def _transfer(self) -> None:
+        """Send a random amount to a random node, if this node has any money.
+
+        A test may ask for edge cases, for which `mix` replaces the random choices.
+        """
         self._transfers_left -= 1
         if self.balance > 0:
-            other = mix.node(self.others[draw(self, len(self.others))], self.others)
-            usual = 1 + draw(self, min(self.balance, _MAX_AMOUNT))
-            self.send_money(other, mix.value(usual, min(self.balance, 10), empty=self.balance))
+            receiver = self.others[draw(self, len(self.others))]
+            receiver = mix.node(receiver, self.others)
+            amount = 1 + draw(self, min(self.balance, _MAX_AMOUNT))
+            amount = mix.value(amount, equal=min(self.balance, _EQUAL_AMOUNT), empty=self.balance)
+            self.send_money(receiver, amount)
 
     def _say_done(self) -> None:
+        """Tell the master that this node has made all its transfers."""
         self.medium.send(Reply(self.index, self._master, "Done", [], []))
 
     # -- in a live run
@@ -306,9 +329,10 @@ class Node(Device):
         self._report_records()
 
     def _report_records(self) -> None:
+        """Send the observer each complete record that it has not been sent yet."""
         for snapshot in sorted(self.records.keys() - self._reported):
             values = self._record_of(snapshot)
-            still_open = values[-1]
+            *_, still_open = values
             if not still_open:
                 self._reported |= {snapshot}
                 observer = self.number_of_devices - 2
@@ -341,6 +365,7 @@ class Observer(CommandingDevice):
                 continue
             if command.name == "Kill":
                 return
+            # For example, "Begin" calls `_begin`, which returns the two fields of the reply.
             values, sent = getattr(self, f"_{command.name.lower()}")(*command.arguments)
             self.medium.send(Reply(self.index, command.source, command.name, values, sent))
 
@@ -351,19 +376,21 @@ class Observer(CommandingDevice):
     def _add_up(self, record: Reply) -> None:
         """Store a node's record. If it completes a snapshot, log the total."""
         self._records += (record,)
-        snapshot = record.values[0]
-        records = {
-            reply.source: reply.values for reply in self._records if reply.values[0] == snapshot
-        }
+        snapshot, *_ = record.values
+        records = {}  # for this snapshot, by node
+        for reply in self._records:
+            reply_snapshot, *_ = reply.values
+            if reply_snapshot == snapshot:
+                records[reply.source] = reply.values
         balances = []
         amounts = []
         for _snapshot, _exists, balance, channels, _still_open in records.values():
             balances.append(balance)
             for _source, *in_transit in channels:
                 amounts += in_transit
-        are_amounts = all(isinstance(amount, Number) for amount in (*balances, *amounts))
+        are_numbers = all(isinstance(value, Number) for value in balances + amounts)
         number_of_nodes = self.index  # the observer comes right after the nodes
-        if len(records) == number_of_nodes and are_amounts:
+        if len(records) == number_of_nodes and are_numbers:
             in_nodes = sum(balances)
             in_channels = sum(amounts)
             self.totals = {**self.totals, snapshot: (in_nodes, in_channels)}

@@ -1,107 +1,23 @@
-"""The bank's master in lecture 13, and the parser for the scripts it executes.
+"""The bank's master in lecture 13, which sets up the nodes and starts the snapshots.
 
-A script has one command per line. ``#`` starts a comment, and blank lines are skipped.
+It either executes a script, which `script_parser` reads, or lets the nodes make random transfers.
 """
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, field, replace
 from itertools import permutations
-from typing import Any, NamedTuple
+from typing import Any
 
 from emulators.api.lectures import StudentError, draw, mix, words
 from lectures.lecture13_bank.nodes import Command, CommandingDevice
-
-
-class Syntax(NamedTuple):
-    """The names of a command's `arguments`, of which the first `least` are required."""
-
-    least: int
-    arguments: tuple[str, ...]
-
-
-COMMANDS = {
-    "StartMaster": Syntax(0, ()),
-    "CreateNode": Syntax(2, ("node", "balance")),
-    "Send": Syntax(3, ("from", "to", "amount")),
-    "Receive": Syntax(1, ("to", "from")),
-    "ReceiveAll": Syntax(0, ()),
-    "BeginSnapshot": Syntax(1, ("node",)),
-    "CollectState": Syntax(0, ("snapshot",)),
-    "PrintSnapshot": Syntax(0, ("snapshot",)),
-    "KillAll": Syntax(0, ()),
-}
-
-
-@dataclass(frozen=True)
-class Line:
-    """A script command, together with its line number and source text.
-
-    `problem` describes the syntax error, if there is one.
-    """
-
-    number: int
-    text: str
-    name: str
-    arguments: tuple[int, ...] = ()
-    problem: str = ""
-
-
-def parsed(script: str) -> list[Line]:
-    """Parse a script and return its commands in order."""
-    lines = []
-    for number, text in enumerate(script.splitlines(), start=1):
-        command = text.lstrip("\ufeff").partition("#")[0].strip()
-        if command:
-            lines.append(_line(number, command))
-    return lines
-
-
-def nodes(script: str) -> int:
-    """Return the number of nodes that a script creates."""
-    numbers = {line.arguments[0] for line in parsed(script) if _creates(line)}
-    return len(numbers)
-
-
-def _creates(line: Line) -> bool:
-    return line.name == "CreateNode" and not line.problem
-
-
-def _line(number: int, text: str) -> Line:
-    name, *operands = text.split()
-    syntax = COMMANDS.get(name)
-    if syntax is None:
-        hint = words.closest_match(name, COMMANDS)
-        problem = f"there is no command {name}"
-        problem += (
-            f"; did you mean {hint}?" if hint else f"; the commands are {', '.join(COMMANDS)}"
-        )
-        return Line(number, text, name, problem=problem)
-    if not syntax.least <= len(operands) <= len(syntax.arguments):
-        return Line(number, text, name, problem=f"the syntax is {usage(name)}")
-    arguments = []
-    for word, meaning in zip(operands, syntax.arguments, strict=False):
-        if not _is_number(word):
-            problem = f"'{meaning}' must be a whole number, 0 or more, not {word}"
-            return Line(number, text, name, problem=problem)
-        arguments.append(int(word))
-    return Line(number, text, name, tuple(arguments))
-
-
-def _is_number(word: str) -> bool:
-    return word.isascii() and word.isdecimal() and len(word) <= 15
-
-
-def usage(name: str) -> str:
-    """Return a command's usage string, such as ``Receive to [from]``."""
-    least, arguments = COMMANDS[name]
-    needed = arguments[:least]
-    optional = [f"[{meaning}]" for meaning in arguments[least:]]
-    return " ".join([name, *needed, *optional])
-
+from lectures.lecture13_bank.script_parser import Line, parse_script
 
 PATIENCE = 500
 """The number of rounds the observer waits for a snapshot's records if there is no script."""
+_PAUSE_LIMIT = 5
+"""Without a script, the master waits for fewer than this many rounds before each snapshot."""
 
 Lack = tuple[int, bool, list[int]]
 """An incomplete record: its node, whether it exists at all, and the channels that are open."""
@@ -132,15 +48,15 @@ class Snapshot:
 
     def collect(self, replies: list[Any]) -> list[Lack]:
         """Store every node's record and return the incomplete ones."""
-        incomplete = []
+        incomplete_records = []
         for node, exists, balance, channels, still_open in replies:
             if not exists or still_open:
-                incomplete.append((node, exists, still_open))
+                incomplete_records.append((node, exists, still_open))
             self.balances[node] = balance
             for source, *amounts in channels:
                 self.channels[source, node] = sum(amounts)
-        self.is_collected = not incomplete
-        return incomplete
+        self.is_collected = not incomplete_records
+        return incomplete_records
 
     @property
     def is_complete(self) -> bool:
@@ -198,6 +114,7 @@ class Master(CommandingDevice):
             self._do_script()
         else:
             self._run_freely(*self._free)
+        # In a live run, the bank stays open for the user's requests.
         while self._is_by_hand and not self._script:
             self.has_opened_bank = True
             self.next_message()
@@ -217,18 +134,21 @@ class Master(CommandingDevice):
             self._script = ""
 
     def _close(self) -> None:
+        """Tell all other devices to stop."""
         self._is_over = True
         for device in self.medium.ids:
             if device != self.index:
                 self.medium.send(Command(self.index, device, "Kill", []))
 
     def _draw(self, count: int) -> int:
+        """Return a random integer from 0 to `count` - 1."""
         return draw(self, count)
 
     # -- the script
 
     def _do_script(self) -> None:
-        for line in parsed(self._script):
+        """Print and execute each command of the script, and report those that are invalid."""
+        for line in parse_script(self._script):
             print(line.text)
             try:
                 self._do(line)
@@ -240,6 +160,7 @@ class Master(CommandingDevice):
                     return
 
     def _do(self, line: Line) -> None:
+        """Execute a command by calling its method, such as `_create_node` for CreateNode."""
         if self._is_over:
             raise CommandError(
                 f"{line.name} cannot follow KillAll, which has closed the bank", ends=True
@@ -248,14 +169,17 @@ class Master(CommandingDevice):
             raise CommandError(line.problem)
         if not self._is_started and line.name != "StartMaster":
             raise CommandError(f"StartMaster has to come first, not {line.name}", ends=True)
-        getattr(self, f"_{_snake_case(line.name)}")(*line.arguments)
+        method = getattr(self, f"_{_to_snake_case(line.name)}")
+        method(*line.arguments)
 
     def _start_master(self) -> None:
+        """Execute StartMaster, which a script may do only once."""
         if self._is_started:
             raise CommandError("the master has already been started")
         self._is_started = True
 
     def _create_node(self, number: int, balance: int) -> None:
+        """Set up the next free device as the node `number`, connected to all other nodes."""
         if number in self._nodes:
             raise CommandError(f"node {number} already exists")
         self._check_nothing_is_open()
@@ -272,17 +196,19 @@ class Master(CommandingDevice):
     def _check_nothing_is_open(self) -> None:
         """Raise `CommandError` if a snapshot is incomplete, because no node can join then."""
         for number, snapshot in enumerate(self._snapshots, start=1):
+            # Collect into a copy, so that the script still has to use CollectState.
             if not snapshot.is_collected and self._lacking(number, replace(snapshot)):
                 raise CommandError(f"snapshot {number} is not complete, so no node can join yet")
 
     def _node(self, number: int) -> int:
         """Return a node's device index. Raise `CommandError` if there is no such node."""
         if number not in self._nodes:
-            known = ", ".join(map(str, sorted(self._nodes))) or "none"
-            raise CommandError(f"there is no node {number}; existing nodes: {known}")
+            choices = ", ".join(map(str, sorted(self._nodes))) if self._nodes else "none"
+            raise CommandError(f"there is no node {number}; existing nodes: {choices}")
         return self._nodes[number]
 
     def _ends(self, sender: int, receiver: int) -> tuple[int, int]:
+        """Return the device indices at both ends of the channel between two numbered nodes."""
         source = self._node(sender)
         destination = self._node(receiver)
         if source == destination:
@@ -290,12 +216,14 @@ class Master(CommandingDevice):
         return source, destination
 
     def _note_sent(self, source: int, sent: list[int]) -> None:
+        """Count one more message in the channel from `source` to each destination in `sent`."""
         for destination in sent:
             if destination in self._numbers:  # only nodes have channels
                 channel = (source, destination)
                 self._waiting[channel] = self._waiting.get(channel, 0) + 1
 
     def _send(self, sender: int, receiver: int, amount: int) -> None:
+        """Execute Send: tell a node to transfer money, and print an error if it has too little."""
         source, destination = self._ends(sender, receiver)
         if amount < 1:
             raise CommandError(f"the amount must be at least 1, not {amount}")
@@ -306,6 +234,7 @@ class Master(CommandingDevice):
             print(f"ERR_SEND node {sender} has {balance}, not {amount}")
 
     def _receive(self, receiver: int, sender: int | None = None) -> None:
+        """Execute Receive: deliver one message from `sender`, or else from a random channel."""
         destination = self._node(receiver)
         if sender is not None:
             source, _ = self._ends(sender, receiver)
@@ -313,14 +242,16 @@ class Master(CommandingDevice):
                 raise CommandError(f"channel {sender} -> {receiver} is empty")
             self._take(source, destination)
             return
-        channels = [channel for channel in self._full() if channel[1] == destination]
+        channels = [(start, end) for start, end in self._full() if end == destination]
         if not channels:
             raise CommandError(f"all channels to node {receiver} are empty")
-        self._take(*channels[self._draw(len(channels))])
+        choice = self._draw(len(channels))
+        self._take(*channels[choice])
 
     def _receive_all(self) -> None:
-        while full := self._full():
-            self._take(*full[self._draw(len(full))])
+        """Execute ReceiveAll: deliver messages from random channels until all are empty."""
+        while channels := self._full():
+            self._take(*channels[self._draw(len(channels))])
 
     def _full(self) -> list[tuple[int, int]]:
         """Return the channels that contain messages."""
@@ -331,29 +262,31 @@ class Master(CommandingDevice):
         reply = self.ask(destination, "Receive", source)
         self._waiting[source, destination] -= 1
         self._note_sent(destination, reply.sent)
-        kind, value, is_first = reply.values
+        kind, value, is_first = reply.values  # `value` is an amount, or the number of a snapshot.
         sender = self._numbers[source]
         if kind != "SnapshotToken":
             print(f"{sender} {kind} {value}")
             return
         self._snapshots[value - 1].tokens += 1
-        if is_first:
-            print(f"{sender} {kind} -1{_suffix_of(value)}")
+        if is_first:  # A token has no amount, so -1 is printed in its place.
+            print(f"{sender} {kind} -1{_format_suffix(value)}")
 
     # -- snapshots, which are numbered from 1
 
     def _begin_snapshot(self, number: int) -> None:
+        """Execute BeginSnapshot: have the observer start a snapshot at the node `number`."""
         node = self._node(number)
         self._snapshots.append(Snapshot(node, list(self._nodes.values()), self._money))
         reply = self.ask(self._observer, "Begin", len(self._snapshots), node)
         self._note_sent(node, reply.sent)
-        print(f"Started by Node {number}{_suffix_of(len(self._snapshots))}")
+        print(f"Started by Node {number}{_format_suffix(len(self._snapshots))}")
 
     def _snapshot(self, number: int | None) -> tuple[int, Snapshot]:
         """Return the requested snapshot (by default, the latest) together with its number."""
         if not self._snapshots:
             raise CommandError("no snapshot has been started: use BeginSnapshot first")
-        number = len(self._snapshots) if number is None else number
+        if number is None:
+            number = len(self._snapshots)
         if not 1 <= number <= len(self._snapshots):
             raise CommandError(
                 f"there is no snapshot {number}; the last one is {len(self._snapshots)}"
@@ -361,11 +294,12 @@ class Master(CommandingDevice):
         return number, self._snapshots[number - 1]
 
     def _collect_state(self, number: int | None = None) -> None:
+        """Execute CollectState: collect a snapshot's records, which all have to be complete."""
         number, snapshot = self._snapshot(number)
-        lacking = self._lacking(number, snapshot)
-        if lacking:
-            lack = self._lack(*lacking[0])
-            raise CommandError(f"snapshot {number} is not complete: {lack}; use ReceiveAll first")
+        incomplete_records = self._lacking(number, snapshot)
+        if incomplete_records:
+            reason = self._lack(*incomplete_records[0])
+            raise CommandError(f"snapshot {number} is not complete: {reason}; use ReceiveAll first")
 
     def _lacking(self, number: int, snapshot: Snapshot, rounds: int = 0) -> list[Lack]:
         """Collect a snapshot, waiting up to `rounds` rounds. Return the incomplete records."""
@@ -374,19 +308,18 @@ class Master(CommandingDevice):
 
     def _lack(self, node: int, exists: bool, still_open: list[int]) -> str:
         """Describe what an incomplete record is missing."""
-        name = self._numbers[node]
+        number = self._numbers[node]
         if not exists:
-            return f"node {name} has not recorded its balance"
-        return (
-            f"node {name} waits for the token on channel {self._numbers[still_open[0]]} -> {name}"
-        )
+            return f"node {number} has not recorded its balance"
+        source_number = self._numbers[still_open[0]]
+        return f"node {number} waits for the token on channel {source_number} -> {number}"
 
     def _print_snapshot(self, number: int | None = None) -> None:
+        """Execute PrintSnapshot: print the balances and channels of a collected snapshot."""
         number, snapshot = self._snapshot(number)
         if not snapshot.is_collected:
             raise CommandError(f"snapshot {number} has not been collected: use CollectState first")
-        devices = [self._nodes[name] for name in sorted(self._nodes)]
-        devices = [device for device in devices if device in snapshot.nodes]
+        devices = [device for _, device in sorted(self._nodes.items()) if device in snapshot.nodes]
         print("---Node states")
         for device in devices:
             print(f"Node {self._numbers[device]} = {snapshot.balances[device]}")
@@ -396,33 +329,40 @@ class Master(CommandingDevice):
             print(f"channel({self._numbers[source]}->{self._numbers[destination]}) = {amount}")
 
     def _kill_all(self) -> None:
+        """Execute KillAll: close the bank."""
         self._close()
 
     # -- without a script
 
     def _run_freely(self, balance: int, transfers: int, snapshots: int) -> None:
-        for node in range(self.number_of_devices - 2):
-            self._create_node(node, mix.value(balance, equal=balance) if node else balance)
+        """Open the bank, start snapshots at random nodes and times, and finally collect them."""
+        for node in range(self.number_of_devices - 2):  # all but the observer and the master
+            if node == 0:
+                self._create_node(node, balance)
+            else:  # In an edge case, this node may start without money.
+                self._create_node(node, mix.value(balance, equal=balance))
         for node in self._nodes:
             self.ask(node, "Go", 0 if self._is_by_hand else transfers)
         for _ in range(snapshots):
-            for _ in range(0 if mix.has("equal_times") else self._draw(5)):
-                self.medium.wait_for_next_round()
+            if not mix.has("equal_times"):
+                for _ in range(self._draw(_PAUSE_LIMIT)):
+                    self.medium.wait_for_next_round()
             if self._is_by_hand:
                 break
             node = mix.node(self._draw(len(self._nodes)), list(self._nodes))
             self._snapshots.append(Snapshot(node, list(self._nodes.values()), self._money))
-            start = [len(self._snapshots), node]
-            self.medium.send(Command(self.index, self._observer, "Start", start))
+            arguments = [len(self._snapshots), node]
+            self.medium.send(Command(self.index, self._observer, "Start", arguments))
         self._wait_until_all_are_done()
         for number, snapshot in enumerate(self._snapshots, start=1):
             self._lacking(number, snapshot, PATIENCE)
 
     def _wait_until_all_are_done(self) -> None:
-        done = 0
-        while done < len(self._nodes):
+        """Wait until every node has reported that it has made all its transfers."""
+        done_count = 0
+        while done_count < len(self._nodes):
             if getattr(self.next_message(), "name", "") == "Done":
-                done += 1
+                done_count += 1
 
     def appearance(self) -> dict[str, str]:
         """Return the master's label and shape for the window."""
@@ -433,8 +373,10 @@ class Master(CommandingDevice):
         for number, snapshot in enumerate(self._snapshots, start=1):
             print(f"Snapshot {number}, begun by node {self._numbers[snapshot.starter]}: ", end="")
             if not snapshot.is_collected:
-                complete = "complete, but not collected (use CollectState)"
-                print(complete if snapshot.is_complete else "not complete")
+                if snapshot.is_complete:
+                    print("complete, but not collected (use CollectState)")
+                else:
+                    print("not complete")
                 continue
             in_nodes = sum(snapshot.balances.values())
             in_channels = snapshot.total - in_nodes
@@ -444,11 +386,11 @@ class Master(CommandingDevice):
             )
 
 
-def _suffix_of(snapshot: int) -> str:
+def _format_suffix(snapshot: int) -> str:
     """Return a suffix that names a snapshot, or an empty string for the first snapshot."""
     return "" if snapshot == 1 else f" (snapshot {snapshot})"
 
 
-def _snake_case(name: str) -> str:
+def _to_snake_case(name: str) -> str:
     """Convert a name such as ``CreateNode`` to ``create_node``."""
-    return "".join(f"_{letter.lower()}" if letter.isupper() else letter for letter in name)[1:]
+    return "_".join(re.findall("[A-Z][a-z]*", name)).lower()

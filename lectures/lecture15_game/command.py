@@ -1,55 +1,75 @@
-"""Command `game`: plays the replication game on all its levels, with several seeds each.
+"""The `game` command, which plays all levels of the replication game with several seeds each.
 
-Options that are not given are as in the text of lecture 15.
+Its defaults are those in the text of lecture 15.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 from typing import Any
 
 from emulators.api.lectures import UsageError, commands, textbook, words
 from lectures.lecture15_game.score import FULL_POINTS, GameResult, Score
 
 LECTURE = 15
-BAD, OPEN, GOOD = TONES = ("bad", "open", "good")
+
+# The tones in which a result is shown.
+BAD = "bad"
+OPEN = "open"
+GOOD = "good"
+_TONES_FROM_WORST = (BAD, OPEN, GOOD)
+
+_MIN_AVAILABLE_SHARE = 0.5
+"""For a level to be good, the register has to be available in this share of its runs."""
 _COLUMNS = ("Level", "Linearizable", "Answered", "Rounds each", "Messages each", "Points")
 
 
 @dataclass
-class Level:
-    """Result of one level of the game: points and failures of all its runs."""
+class LevelResult:
+    """The results and the failures of all runs on one level of the game."""
 
     number: int
     title: str
     runs: dict[int, GameResult] = field(default_factory=dict)
+    """The result of each run, by seed."""
     failures: list[str] = field(default_factory=list)
-    todos: dict[str, None] = field(default_factory=dict)
-    failed: list[int] = field(default_factory=list)
-    """Seeds of the runs that have `failures`."""
+    todos: list[str] = field(default_factory=list)
+    """The unfinished parts of the program that the runs have reached."""
+    failed_seeds: list[int] = field(default_factory=list)
+    """The seeds of the runs that have `failures`."""
 
     @property
     def tone(self) -> str:
-        """Bad if a run is lost or has failed; good if the program is whole and mostly answers."""
-        if self.lost or self.failed:
+        """`BAD` if a run went wrong, `GOOD` if a finished program mostly answers, or `OPEN`."""
+        if self.nonlinearizable_seeds or self.failed_seeds:
             return BAD
-        return GOOD if not self.todos and self.mean("is_available") >= 0.5 else OPEN
+        if self.todos or self.mean("is_available") < _MIN_AVAILABLE_SHARE:
+            return OPEN
+        return GOOD
 
     @property
-    def lost(self) -> list[int]:
-        """Seeds of the runs that were not linearizable."""
-        return [seed for seed, points in self.runs.items() if points.conflict]
+    def nonlinearizable_seeds(self) -> list[int]:
+        """The seeds of the runs that were not linearizable."""
+        return [seed for seed, result in self.runs.items() if result.conflict]
+
+    @property
+    def answered_percentage(self) -> float:
+        """The percentage of the operations in all runs that got a response."""
+        operation_count = sum(result.operations for result in self.runs.values())
+        answered_count = sum(result.answered for result in self.runs.values())
+        return 100 * answered_count / operation_count if operation_count else 0.0
 
     def mean(self, name: str) -> float:
-        """Return the mean of one kind of points over all runs."""
-        return sum(float(getattr(points, name)) for points in self.runs.values()) / len(self.runs)
+        """Return the mean over all runs of the `GameResult` attribute with this name."""
+        values = [float(getattr(result, name)) for result in self.runs.values()]
+        return sum(values) / len(values)
 
-    @property
-    def answered(self) -> float:
-        """Percentage of all operations that got a response."""
-        asked = sum(points.operations for points in self.runs.values())
-        return 100 * sum(points.answered for points in self.runs.values()) / asked if asked else 0.0
+    def format_linearizable_share(self) -> str:
+        """Return how many runs were linearizable, as in "9 of 10"."""
+        linearizable_count = len(self.runs) - len(self.nonlinearizable_seeds)
+        return f"{linearizable_count} of {len(self.runs)}"
 
     def as_dict(self) -> dict[str, Any]:
         """Return the result of the level as a dictionary for JSON."""
@@ -57,8 +77,8 @@ class Level:
             "level": self.number,
             "title": self.title,
             "runs": len(self.runs),
-            "not_linearizable": self.lost,
-            "answered": self.answered,
+            "not_linearizable": self.nonlinearizable_seeds,
+            "answered": self.answered_percentage,
             "latency": self.mean("mean_latency"),
             "messages": self.mean("messages_each"),
             "points": self.mean("points"),
@@ -70,7 +90,8 @@ class Level:
 class Game(commands.LectureCommand):
     """Plays all levels of the replication game from lecture 15."""
 
-    command, what = "game", "a game"
+    command = "game"
+    what = "a game"
     statuses = "0 success; 1 a run failed or was not linearizable"
     helps = {
         "lecture": "always 15",
@@ -78,7 +99,10 @@ class Game(commands.LectureCommand):
         "type": "the network model: async (default) or sync",
         "devices": "the number of devices (default: 8)",
         "seed": "the first seed (default: 1)",
-        **dict.fromkeys(("checks", "load", "script"), ""),
+        # An empty text hides an option that does not apply to a game.
+        "checks": "",
+        "load": "",
+        "script": "",
     }
 
     lecture: int | None = LECTURE
@@ -91,106 +115,139 @@ class Game(commands.LectureCommand):
     )
 
     def do(self, listener: commands.Listener) -> commands.CommandResult:
-        """Play each level with all seeds."""
-        if self.lecture != LECTURE:
-            raise UsageError(f"the game belongs to lecture {LECTURE}: omit --lecture")
-        if self.type not in ("sync", "async"):
-            raise UsageError("a game is simulated and runs unattended: use --type sync or async")
-        self.warn_of(("checks", "load"), "in a game")
-        levels = self._levels()
+        """Play each level with all seeds, and return the verdict with a table of the levels."""
+        self._check_options()
+        levels = self._select_levels()
         with commands.Progress("Playing", len(levels) * self.seeds, "runs") as progress:
             for level in levels:
                 for seed in range(self.seed, self.seed + self.seeds):
                     self._play(level, seed)
                     progress.update()
-        runs = "1 run" if self.seeds == 1 else f"{self.seeds} runs"
         listener.announce(
-            f"The replication game: {self.algorithm}, {self.devices} devices, "
-            f"{self.type} network, {runs} of each level, seeds from {self.seed}"
+            f"The replication game: {self.algorithm}, {self.devices} devices, {self.type} network, "
+            f"{words.plural(self.seeds, 'run')} of each level, seeds from {self.seed}"
         )
+        worst_tone = min((level.tone for level in levels), key=_TONES_FROM_WORST.index)
         return commands.CommandResult(
-            _verdict(levels),
-            min((level.tone for level in levels), key=TONES.index),
-            report=[*_report(levels)],
-            table=commands.Table(_COLUMNS, [*map(self._row, levels)]),
+            f"{_format_total(levels)}. {_describe_outcome(levels)}",
+            worst_tone,
+            report=_build_report(levels),
+            table=commands.Table(_COLUMNS, [self._build_row(level) for level in levels]),
             data=[level.as_dict() for level in levels],
         )
 
-    def _levels(self) -> list[Level]:
+    def _check_options(self) -> None:
+        """Raise `UsageError` for options that rule out a game, and warn of those it ignores."""
+        if self.lecture != LECTURE:
+            raise UsageError(f"the game belongs to lecture {LECTURE}: omit --lecture")
+        if self.type not in ("sync", "async"):
+            raise UsageError("a game is simulated and runs unattended: use --type sync or async")
+        self.warn_of(("checks", "load"), "in a game")
+
+    def _select_levels(self) -> list[LevelResult]:
+        """Return an empty result for each level to play: all, unless `--set level=…` names one."""
         titles: dict[int, str] = self.constant("LEVELS")
         if not titles:
             raise UsageError(f"{self.algorithm} has no LEVELS: the game is played in exercise15.py")
-        asked = self.settings.get("level")
-        if asked is not None and asked not in titles:
-            raise UsageError(f"there is no level {asked}; there are {', '.join(map(str, titles))}")
-        return [Level(number, title) for number, title in titles.items() if asked in (None, number)]
+        levels = [LevelResult(number, title) for number, title in titles.items()]
+        chosen_number = self.settings.get("level")
+        if chosen_number is None:
+            return levels
+        if chosen_number not in titles:
+            choices = ", ".join(str(number) for number in titles)
+            raise UsageError(f"there is no level {chosen_number}; there are {choices}")
+        return [level for level in levels if level.number == chosen_number]
 
-    def _options(self, level: Level, seed: int) -> dict[str, Any]:
+    def _build_run_options(self, level: LevelResult, seed: int) -> dict[str, Any]:
+        """Return the options in which one run differs from those of the whole command."""
         return {"seed": seed, "settings": {**self.settings, "level": level.number}, "load": None}
 
-    def _play(self, level: Level, seed: int) -> None:
-        """Do one run of a level, and enter its results."""
-        result = self.run(**self._options(level, seed), checks="none")
-        level.failures += [failure.text for failure in result.failures]
-        level.failed += [seed] if result.failures else []
-        level.todos.update(dict.fromkeys(result.todos))
+    def _play(self, level: LevelResult, seed: int) -> None:
+        """Perform one run, and add its score and its failures to the result of its level."""
+        result = self.run(**self._build_run_options(level, seed), checks="none")
+        if result.failures:
+            level.failures.extend(failure.text for failure in result.failures)
+            level.failed_seeds.append(seed)
+        level.todos.extend(result.todos)
         scores = [observer for observer in result.observers if isinstance(observer, Score)]
         if not scores:
             raise UsageError(f"{self.algorithm} has no Gateway that keeps the score")
         level.runs[seed] = scores[0].points()
 
-    def _row(self, level: Level) -> commands.Row:
-        """Return the row of a level. It leads to the first run that went wrong, if one did."""
-        runs, seed = len(level.runs), min(level.lost + level.failed or level.runs)
+    def _build_row(self, level: LevelResult) -> commands.Row:
+        """Return a level's row. It links to the first run that went wrong, or else to the first."""
+        if len(level.runs) > 1:
+            linearizability = level.format_linearizable_share()
+        else:
+            linearizability = "no" if level.nonlinearizable_seeds else "yes"
         cells = (
             f"{level.number} {level.title}",
-            f"{runs - len(level.lost)} of {runs}" if runs > 1 else "no" if level.lost else "yes",
-            f"{level.answered:.0f} %",
-            *(f"{level.mean(name):.1f}" for name in ("mean_latency", "messages_each")),
+            linearizability,
+            f"{level.answered_percentage:.0f} %",
+            f"{level.mean('mean_latency'):.1f}",
+            f"{level.mean('messages_each'):.1f}",
             f"{level.mean('points'):.0f}",
         )
-        return commands.Row(
-            cells, level.tone, self.one_run(**self._options(level, seed), checks=())
-        )
+        bad_seeds = level.nonlinearizable_seeds + level.failed_seeds
+        seed = min(bad_seeds) if bad_seeds else min(level.runs)
+        request = self.one_run(**self._build_run_options(level, seed), checks=())
+        return commands.Row(cells, level.tone, request)
 
 
-def _verdict(levels: Sequence[Level]) -> str:
-    """Return the total, and the first thing that is wrong with the program."""
-    todos = dict.fromkeys(text for level in levels for text in level.todos)
-    findings = {
-        "A run fails": [level for level in levels if level.failed],
-        "Not linearizable": [level for level in levels if level.lost],
-        "Too few reads or writes are answered": [level for level in levels if level.tone == OPEN],
-    }
-    if todos:
-        return f"{_total(levels)}. Not implemented yet: {'; '.join(todos)}"
-    for finding, found in findings.items():
-        if found:
-            numbers = words.listed(str(level.number) for level in found)
-            return f"{_total(levels)}. {finding} on level{'s' * (len(found) > 1)} {numbers}"
-    return f"{_total(levels)}. Every run is linearizable"
-
-
-def _total(levels: Sequence[Level]) -> str:
+def _format_total(levels: Sequence[LevelResult]) -> str:
+    """Return the sum of the levels' mean points, as in "Total: 540 of 600 points"."""
     total = sum(level.mean("points") for level in levels)
     return f"Total: {total:.0f} of {FULL_POINTS * len(levels)} points"
 
 
-def _report(levels: Sequence[Level]) -> Iterator[str]:
-    """Return the table of all levels, the first conflict, and the first failure."""
-    runs = len(levels[0].runs)
+def _describe_outcome(levels: Sequence[LevelResult]) -> str:
+    """Return the most serious problem of the program, or say that every run is linearizable."""
+    todos = chain.from_iterable(level.todos for level in levels)
+    if distinct_todos := list(dict.fromkeys(todos)):
+        return f"Not implemented yet: {'; '.join(distinct_todos)}"
+    levels_by_problem = {
+        "A run fails": [level for level in levels if level.failed_seeds],
+        "Not linearizable": [level for level in levels if level.nonlinearizable_seeds],
+        "Too few reads or writes are answered": [level for level in levels if level.tone == OPEN],
+    }
+    for problem, affected_levels in levels_by_problem.items():
+        if affected_levels:
+            noun = "levels" if len(affected_levels) > 1 else "level"
+            numbers = words.listed(level.number for level in affected_levels)
+            return f"{problem} on {noun} {numbers}"
+    return "Every run is linearizable"
+
+
+def _build_report(levels: Sequence[LevelResult]) -> list[str]:
+    """Return the lines for the terminal: a table, the first conflict, and the first failure."""
+    lines = list(_format_table(levels))
+    nonlinearizable_levels = [level for level in levels if level.nonlinearizable_seeds]
+    if nonlinearizable_levels:
+        lines.extend(_describe_first_conflict(nonlinearizable_levels[0]))
+    failed_levels = [level for level in levels if level.failures]
+    if failed_levels:
+        lines.append(failed_levels[0].failures[0])
+    return lines
+
+
+def _format_table(levels: Sequence[LevelResult]) -> Iterator[str]:
+    """Yield the lines of a plain-text table with a row for each level."""
     yield "level                   linearizable  answered   latency  messages  points"
     for level in levels:
-        good = f"{runs - len(level.lost)} of {runs}"
         yield (
-            f"{level.number} {level.title:22}{good:>12}{level.answered:>8.1f} %"
-            f"{level.mean('mean_latency'):>10.1f}{level.mean('messages_each'):>10.1f}"
+            f"{level.number} {level.title:22}"
+            f"{level.format_linearizable_share():>12}"
+            f"{level.answered_percentage:>8.1f} %"
+            f"{level.mean('mean_latency'):>10.1f}"
+            f"{level.mean('messages_each'):>10.1f}"
             f"{level.mean('points'):>8.0f}"
         )
     yield "(latency in rounds, messages per operation)"
-    for level in [level for level in levels if level.lost][:1]:
-        seed = level.lost[0]
-        conflict = textbook.explain(level.runs[seed].conflict)
-        yield f"Level {level.number}, seed {seed}, is not linearizable: {conflict}"
-        yield f"To see it again, add --set level={level.number} --seed {seed} to a run"
-    yield from [text for level in levels for text in level.failures][:1]
+
+
+def _describe_first_conflict(level: LevelResult) -> Iterator[str]:
+    """Yield lines that explain a level's first run that is not linearizable, and how to see it."""
+    seed = level.nonlinearizable_seeds[0]
+    conflict = textbook.explain(level.runs[seed].conflict)
+    yield f"Level {level.number}, seed {seed}, is not linearizable: {conflict}"
+    yield f"To see it again, add --set level={level.number} --seed {seed} to a run"

@@ -71,6 +71,7 @@ class QuitAnswer(ServerMessage):
 
 
 def _node_indices(number_of_devices: int) -> list[int]:
+    """Return the indices of the nodes, which come after the gateway and the clients."""
     return list(range(1 + NUMBER_OF_CLIENTS, number_of_devices))
 
 
@@ -234,8 +235,8 @@ class Client(Server):
 
     def print_result(self) -> None:
         """Print the number of answered operations and the outcome of the last one."""
-        answered = f"{self.answered} of {OPERATIONS_PER_CLIENT} operations answered"
-        print(f"Client {self.index}: {answered} (most recent: {self.last})")
+        summary = f"{self.answered} of {OPERATIONS_PER_CLIENT} operations answered"
+        print(f"Client {self.index}: {summary} (most recent: {self.last})")
 
     def appearance(self) -> dict[str, str]:
         """Show the client as a square labeled with its latest operation."""

@@ -1,4 +1,4 @@
-"""Key moments of lecture 15: a write is on a majority, and a read finds a write that it missed.
+"""The key moments of lecture 15: a write reaches a majority, or a read finds a missed write.
 
 Students invent the messages between nodes, so only the answers to the gateway and the template's
 attribute `value` are read. A node that keeps its value elsewhere has no key moments.
@@ -12,18 +12,20 @@ from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
 
-_NO_CONTENT = ("number", "answers", "_source", "_destination")
-"""The fields that every message of a server has."""
+_SERVER_FIELDS = ("number", "answers", "_source", "_destination")
+"""The fields that a server fills in when it sends a message."""
 
 
 class _OpenRequest(NamedTuple):
+    """A request from the gateway that a node has not answered yet."""
+
     receipt: Event
-    stored: object
+    stored_value: object
     """The node's value when the request arrived."""
 
 
-class _Write(NamedTuple):
-    """When a node received the request for a write, and when it confirmed it."""
+class _WriteInterval(NamedTuple):
+    """The times at which a node received the request for a write, and confirmed it."""
 
     start: int
     end: int
@@ -33,92 +35,120 @@ class RegisterMoments(KeyMoments):
     """Follows each request from its arrival at a node to that node's answer."""
 
     def __init__(self) -> None:
-        self._open: dict[tuple[int, object], _OpenRequest] = {}  # by node and number
-        self._heard: defaultdict[tuple[int, int], dict[int, int]] = defaultdict(dict)
-        """By node and value: when each other node has last sent it that value."""
-        self._writes: dict[object, _Write] = {}  # by value
-        self._reads: dict[int, Event] = {}
+        self._open_requests: dict[tuple[int, object], _OpenRequest] = {}  # by node and number
+        self._arrival_times: defaultdict[tuple[int, int], dict[int, int]] = defaultdict(dict)
+        """By node and value: when that value has last arrived from each other node."""
+        self._confirmed_writes: dict[object, _WriteInterval] = {}  # by value
+        self._current_reads: dict[int, Event] = {}
         """By node: the receipt of its latest read, until that finds a write or is answered."""
 
     def read(self, device: Any) -> object:
-        """Return the value that a node stores."""
+        """Return the value that a node stores. A `Turn` has that in `before` and `after`."""
         return peek.attribute(device, "value", int)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report a read that finds a newer value, and the answers that other nodes explain."""
+        """Yield captions for a read that finds a newer value, and for a node's answers."""
         nodes = peek.attribute(turn.device, "nodes", list)
         if not nodes or turn.actor not in nodes:
             return
-        for event in turn.received():
-            self._note_receipt(event, turn, nodes)
-            if sentence := self._explain_discovery(event, turn, nodes):
-                del self._reads[turn.actor]
-                yield event, sentence
-        for event in turn.sent("ClientWriteResponse", "ClientReadResponse"):
-            request = self._open.pop((turn.actor, event.envelope.field("answers")), None)
-            if request is None:
+        for receipt in turn.received():
+            if receipt.envelope.sender not in nodes:
+                self._note_request(turn, receipt)
                 continue
-            if event.envelope.is_a("ClientWriteResponse"):
-                value = request.receipt.envelope.field("value")
-                if type(value) is int:
-                    self._writes[value] = _Write(request.receipt.time, event.time)
-                sentence = self._explain_write(turn, request, nodes)
-            else:
-                self._reads.pop(turn.actor, None)
-                sentence = self._explain_read(turn, request, event)
-            if sentence:
-                yield event, sentence
+            self._note_values(receipt)
+            if caption := self._describe_discovery(turn, receipt):
+                del self._current_reads[turn.actor]
+                yield receipt, caption
+        for answer in turn.sent("ClientWriteResponse", "ClientReadResponse"):
+            if caption := self._close_request(turn, answer, nodes):
+                yield answer, caption
 
-    def _note_receipt(self, event: Event, turn: Turn, nodes: list[int]) -> None:
-        envelope = event.envelope
-        if envelope.sender not in nodes:
-            if envelope.is_a("ClientWriteRequest", "ClientReadRequest"):
-                self._open[turn.actor, envelope.field("number")] = _OpenRequest(event, turn.before)
-            if envelope.is_a("ClientReadRequest"):
-                self._reads[turn.actor] = event
-        elif envelope.sender != turn.actor:
-            for value in _numbers_in(event):
-                self._heard[turn.actor, value][envelope.sender] = event.time
+    def _note_request(self, turn: Turn, receipt: Event) -> None:
+        """If a node receives a client's read or write, note it as an open request."""
+        message = receipt.envelope
+        if message.is_a("ClientWriteRequest", "ClientReadRequest"):
+            request = _OpenRequest(receipt, stored_value=turn.before)
+            self._open_requests[turn.actor, message.field("number")] = request
+        if message.is_a("ClientReadRequest"):
+            self._current_reads[turn.actor] = receipt
 
-    def _explain_discovery(self, receipt: Event, turn: Turn, nodes: list[int]) -> str:
-        """Say that a reading node hears of a write that was complete before the read began."""
+    def _note_values(self, receipt: Event) -> None:
+        """Note which values a node receives from another node, and when."""
+        node = receipt.device
         sender = receipt.envelope.sender
-        read = self._reads.get(turn.actor)
-        if read is None or sender not in nodes:
-            return ""
-        value = self.read(turn.devices[sender])
-        write = self._writes.get(value)
-        if write is None or write.end > read.time or value not in _numbers_in(receipt):
-            return ""
-        own_write = self._writes.get(turn.before)
-        is_behind = turn.before is None or (own_write is not None and own_write.end < write.start)
-        if not is_behind:
-            return ""
-        missed = f"device {turn.actor} missed the write of {value}"
-        return f"{missed}, but its read finds it at device {sender}"
+        if sender != node:
+            for value in _list_possible_values(receipt):
+                self._arrival_times[node, value][sender] = receipt.time
 
-    def _explain_write(self, turn: Turn, request: _OpenRequest, nodes: list[int]) -> str:
-        value = request.receipt.envelope.field("value")
-        copies = sum(self.read(turn.devices[node]) == value for node in nodes)
-        if 2 * copies <= len(nodes):  # a later write may have replaced it, so this proves nothing
+    def _close_request(self, turn: Turn, answer: Event, nodes: list[int]) -> str:
+        """Note that a node answers a request. Return a caption for that, or an empty string."""
+        request_number = answer.envelope.field("answers")
+        request = self._open_requests.pop((turn.actor, request_number), None)
+        if request is None:
             return ""
-        share = "every node" if copies == len(nodes) else f"a majority, {copies} of {len(nodes)},"
+        if not answer.envelope.is_a("ClientWriteResponse"):
+            self._current_reads.pop(turn.actor, None)
+            return self._describe_read(turn, request, answer)
+        value = request.receipt.envelope.field("value")
+        if type(value) is int:
+            self._confirmed_writes[value] = _WriteInterval(request.receipt.time, answer.time)
+        return self._describe_write(turn, value, nodes)
+
+    def _describe_discovery(self, turn: Turn, receipt: Event) -> str:
+        """Return a caption if a message shows a reading node a write that it has missed.
+
+        That write must have been confirmed before the read began. Otherwise the result is empty.
+        """
+        read_receipt = self._current_reads.get(turn.actor)
+        if read_receipt is None:
+            return ""
+        sender = receipt.envelope.sender
+        value = self.read(turn.devices[sender])
+        write = self._confirmed_writes.get(value)
+        if write is None or write.end > read_receipt.time:
+            return ""
+        if value not in _list_possible_values(receipt) or not self._is_older(turn.before, write):
+            return ""
+        return (
+            f"device {turn.actor} missed the write of {value}, "
+            f"but its read finds it at device {sender}"
+        )
+
+    def _is_older(self, value: object, write: _WriteInterval) -> bool:
+        """Return whether a value is the initial one, or was confirmed before `write` began."""
+        if value is None:
+            return True
+        earlier_write = self._confirmed_writes.get(value)
+        return earlier_write is not None and earlier_write.end < write.start
+
+    def _describe_write(self, turn: Turn, value: object, nodes: list[int]) -> str:
+        """Return a caption if a majority stores the value that a node confirms, or else nothing."""
+        holders = [node for node in nodes if self.read(turn.devices[node]) == value]
+        if 2 * len(holders) <= len(nodes):
+            return ""  # This need not be a bug, because a later write may have replaced the value.
+        if len(holders) == len(nodes):
+            share = "every node"
+        else:
+            share = f"a majority, {len(holders)} of {len(nodes)},"
         return f"device {turn.actor} confirms the write: {share} stores {value}"
 
-    def _explain_read(self, turn: Turn, request: _OpenRequest, answer: Event) -> str:
+    def _describe_read(self, turn: Turn, request: _OpenRequest, answer: Event) -> str:
+        """Return a caption if a node answers a read with a value from others, or else nothing."""
         value = answer.envelope.field("value")
-        if type(value) is not int or value == request.stored:
+        if type(value) is not int or value == request.stored_value:
             return ""
-        heard = self._heard[turn.actor, value]
-        sources = [source for source, time in heard.items() if time >= request.receipt.time]
+        arrival_times = self._arrival_times[turn.actor, value]
+        sources = [source for source, time in arrival_times.items() if time >= request.receipt.time]
         # Unless a source has it in `value`, the nodes may store their values somewhere else.
         if not any(self.read(turn.devices[source]) == value for source in sources):
             return ""
-        missed = f"device {turn.actor} missed the write of {value}"
-        return f"{missed}, but reads it from {words.devices(sources)}"
+        return (
+            f"device {turn.actor} missed the write of {value}, "
+            f"but reads it from {words.devices(sources)}"
+        )
 
 
-def _numbers_in(event: Event) -> list[int]:
-    """Return the fields of a message that may be the register's value."""
+def _list_possible_values(event: Event) -> list[int]:
+    """Return the integer fields of an event's message, any of which may be the register's value."""
     fields = event.envelope.fields.items()
-    return [value for name, value in fields if type(value) is int and name not in _NO_CONTENT]
+    return [value for name, value in fields if type(value) is int and name not in _SERVER_FIELDS]

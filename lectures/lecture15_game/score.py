@@ -44,17 +44,20 @@ class GameResult:
     @property
     def score(self) -> ShownScore:
         """The result as the picture and the web site show it."""
-        answered = f"{self.answered} of {self.operations}"
+        share = f"{self.answered} of {self.operations}"
         if self.conflict:
-            return ShownScore(0, FULL_POINTS, f"not linearizable; {answered} answered", "bad")
+            return ShownScore(0, FULL_POINTS, f"not linearizable; {share} answered", "bad")
         tone = "good" if self.is_available else "open"
-        return ShownScore(self.points, FULL_POINTS, f"{answered} operations answered", tone)
+        return ShownScore(self.points, FULL_POINTS, f"{share} operations answered", tone)
 
 
 def _is_available(operations: Sequence[textbook.Operation]) -> bool:
-    answered = [operation.name for operation in operations if operation.end is not None]
-    kinds = {operation.name for operation in operations}
-    return 2 * len(answered) >= len(operations) > 0 and set(answered) == kinds
+    """Return whether at least half of the operations were answered, including one of each kind."""
+    if not operations:
+        return False
+    invoked_kinds = {operation.name for operation in operations}
+    answered_kinds = [operation.name for operation in operations if operation.end is not None]
+    return 2 * len(answered_kinds) >= len(operations) and set(answered_kinds) == invoked_kinds
 
 
 class Score(textbook.History):
@@ -64,7 +67,7 @@ class Score(textbook.History):
         super().__init__()
         self._ignored = frozenset(ignored)
         self._messages = 0
-        self._judged: tuple[int, ShownScore] | None = None
+        self._judged: tuple[int, ShownScore] | None = None  # `steps`, and the score back then
 
     @classmethod
     def of(cls, device: Device, ignored: Iterable[type] = ()) -> Score:
@@ -84,27 +87,33 @@ class Score(textbook.History):
     def points(self) -> GameResult:
         """Compute the result of the run so far."""
         operations = self.operations
-        unanswered = [operation._replace(end=None) for operation in self.refused]
+        # An operation that was refused counts as one without an answer.
+        refusals = [operation._replace(end=None) for operation in self.refused]
         latencies = [
             operation.returned - operation.invoked
             for operation in operations
             if operation.returned is not None
         ]
+        mean_latency = sum(latencies) / len(latencies) if latencies else 0.0
         return GameResult(
-            operations=len(operations) + len(self.refused),
+            operations=len(operations) + len(refusals),
             answered=len(latencies),
-            mean_latency=sum(latencies) / len(latencies) / ROUND if latencies else 0.0,
+            mean_latency=mean_latency / ROUND,
             longest_latency=max(latencies, default=0) / ROUND,
             messages=self._messages,
             conflict=textbook.linearize(operations).conflict,
-            is_available=_is_available([*operations, *unanswered]),
+            is_available=_is_available([*operations, *refusals]),
         )
 
     def so_far(self) -> ShownScore:
         """Return the score so far. It is recomputed only after an invocation or a response."""
-        if self._judged is None or self._judged[0] != self.steps:
-            self._judged = self.steps, self.points().score
-        return self._judged[1]
+        if self._judged is not None:
+            cached_steps, cached_score = self._judged
+            if cached_steps == self.steps:
+                return cached_score
+        score = self.points().score
+        self._judged = (self.steps, score)
+        return score
 
     def written(self) -> list[object]:
         """Return the values that clients have started to write, oldest first."""
@@ -112,21 +121,21 @@ class Score(textbook.History):
 
     def lines(self) -> Iterator[str]:
         """Return the score as lines of text."""
-        points = self.points()
-        if not points.operations:
+        result = self.points()
+        if not result.operations:
             yield "Score: unknown, as no operation was seen (a real process sees only its own)"
             return
-        if points.conflict:
-            yield f"Consistency: NOT linearizable: {textbook.explain(points.conflict)}"
-        elif not points.answered:
+        if result.conflict:
+            yield f"Consistency: NOT linearizable: {textbook.explain(result.conflict)}"
+        elif not result.answered:
             yield "Consistency: nothing was answered, so there is nothing to check"
         else:
-            yield f"Consistency: linearizable, {points.operations} operations fit one order"
-        share = 100 * points.answered / points.operations
-        yield f"Availability: {points.answered} of {points.operations} answered, {share:.1f} %"
+            yield f"Consistency: linearizable, {result.operations} operations fit one order"
+        share = 100 * result.answered / result.operations
+        yield f"Availability: {result.answered} of {result.operations} answered, {share:.1f} %"
         yield (
-            f"Latency: {points.mean_latency:.1f} rounds on average, "
-            f"{points.longest_latency:.1f} at most"
+            f"Latency: {result.mean_latency:.1f} rounds on average, "
+            f"{result.longest_latency:.1f} at most"
         )
-        yield f"Messages: {points.messages_each:.1f} per operation"
-        yield f"Score: {points.points} of 100"
+        yield f"Messages: {result.messages_each:.1f} per operation"
+        yield f"Score: {result.points} of 100"

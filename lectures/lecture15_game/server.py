@@ -48,8 +48,8 @@ class ServerMessage(_Unaddressed):
         self.answers = 0  # in a reply, the number of the request being answered
 
     def __str__(self) -> str:
-        hidden = ("_source", "_destination", "number", "answers")
-        fields = [f"{name} {value}" for name, value in vars(self).items() if name not in hidden]
+        omitted = ("_source", "_destination", "number", "answers")
+        fields = [f"{name} {value}" for name, value in vars(self).items() if name not in omitted]
         route = f"{type(self).__name__} {self.source} -> {self.destination}"
         return f"{route}: {', '.join(fields)}" if fields else route
 
@@ -183,10 +183,11 @@ class Server(Device):
         request = Request(self, timeout)
         message.number = len(self._requests) + 1
         self._requests[message.number] = request
-        self._send(receiver, message, 0)
+        self._send(receiver, message, answers=0)
         return request
 
     def _send(self, receiver: int, message: ServerMessage, answers: int) -> None:
+        """Address and send a message. `answers` is a reply's request number, or else 0."""
         message.source = self.index
         message.destination = receiver
         message.answers = answers
@@ -220,6 +221,7 @@ class Server(Device):
         self._send(message.source, reply, message.number)
 
     def _repeat(self, name: str, rounds: float) -> None:
+        """Call the method `name` until the server stops, pausing `rounds` before each call."""
         while not self.stopped:
             self.pause(rounds)
             getattr(self, name)()

@@ -1,7 +1,8 @@
-"""The rule of task 2, as a property: two different values never have the same stamp.
+"""Rule 1 of lecture 15 as a property: two different values never have the same stamp.
 
-The stamp of a value is all else in a message that carries it. Equal stamps alone prove nothing: the
-values themselves may break the tie. So this takes two nodes that break it in different ways.
+The stamp of a value is everything else in a message that carries it. Equal stamps alone prove
+nothing, because the values themselves may break the tie. So a violation takes two nodes that have
+confirmed both values, and that later answer with different ones.
 """
 
 from __future__ import annotations
@@ -10,20 +11,42 @@ from collections.abc import Hashable
 from typing import NamedTuple
 
 from emulators.api.lectures import Envelope, Event, about
-from lectures.lecture15_game.contents import all_but, numbers_in
+from lectures.lecture15_game.contents import extract_numbers, extract_stamp
 from lectures.lecture15_game.node_rule import NodeRule
 
 
-class Stamped(NamedTuple):
-    """What a message with one written value says: that, all the `rest`, and the numbers in it."""
+class StampedValue(NamedTuple):
+    """The contents of a message that carries exactly one written value."""
 
     value: int
-    rest: Hashable
-    numbers: frozenset[float]
+    stamp: Hashable
+    """Everything else in the message, including its class."""
+    stamp_numbers: frozenset[float]
+    """The numbers in the stamp, by which it is recognized in a message of another class."""
 
 
-Tie = tuple[int, int, frozenset[float]]
-"""Two values that came with the same stamp, and the numbers in that stamp."""
+class StampTie(NamedTuple):
+    """Two values that a node has confirmed with the same stamp, in that order."""
+
+    first_value: int
+    second_value: int
+    stamp_numbers: frozenset[float]
+
+
+class _PendingRequest(NamedTuple):
+    """A request from another node that has not been answered yet."""
+
+    contents: StampedValue | None
+    """The value in the request, or None if it has none, as in a query."""
+    earlier_ties: tuple[StampTie, ...]
+    """The ties that the receiver had to break before the request arrived."""
+
+
+class _Choice(NamedTuple):
+    """The value that a node has kept in a tie, and the reply that shows this."""
+
+    value: int
+    reply: Event
 
 
 class OwnStamps(NodeRule):
@@ -37,78 +60,122 @@ class OwnStamps(NodeRule):
 
     name = "own_stamps"
     sentence = "Two different values never have the same stamp."
-    vacuous = ("confirmed", "no node has answered a message with a value and a stamp")
+    vacuous = ("confirmed_values", "no node has answered a message with a value and a stamp")
     events_only = True
 
     def __init__(self, clients: int) -> None:
         super().__init__(clients)
-        self.asked: dict[tuple[int, int, int], tuple[Stamped | None, tuple[Tie, ...]]] = {}
-        self.confirmed: dict[tuple[int, Hashable], set[int]] = {}
-        self.ties: dict[int, tuple[Tie, ...]] = {}
-        self.keepers: dict[tuple[Hashable, int, int], set[int]] = {}
-        self._answers: dict[tuple[Hashable, int, int], Event] = {}
-        self._origins: dict[tuple[frozenset[float], int], Event] = {}
+        self.pending_requests: dict[tuple[int, int, int], _PendingRequest] = {}
+        """By receiver, sender and request number."""
+        self.confirmed_values: dict[tuple[int, Hashable], set[int]] = {}
+        """By node and stamp, the values in the requests to which the node has replied."""
+        self.ties: dict[int, tuple[StampTie, ...]] = {}  # by node
+        self.deciders: dict[tuple[Hashable, int, int], set[int]] = {}
+        """By stamp, winning value and losing value, the nodes that have broken a tie that way."""
+        self._first_replies: dict[tuple[Hashable, int, int], Event] = {}
+        """By stamp, winning value and node, the first reply that shows the node's choice."""
+        self._first_receipts: dict[tuple[frozenset[float], int], Event] = {}
+        """By the numbers in a stamp and a value, the first request with them that has arrived."""
 
     def on_receive(self, event: Event) -> None:
         """Note a request from a node, and the ties that its receiver has had to break by now."""
-        node, message = event.device, event.envelope
+        node = event.device
+        message = event.envelope
         number = message.fields.get("number")
-        if message.sender < self.first or type(number) is not int or message.fields.get("answers"):
+        is_reply = bool(message.fields.get("answers"))
+        if message.sender < self.first_node or is_reply or type(number) is not int:
             return
-        request = self._stamped(message)
-        if request is not None:
-            self._origins.setdefault((request.numbers, request.value), event)
-        self.asked.setdefault((node, message.sender, number), (request, self.ties.get(node, ())))
+        contents = self._read_stamped_value(message)
+        if contents is not None:
+            self._first_receipts.setdefault((contents.stamp_numbers, contents.value), event)
+        request = _PendingRequest(contents, self.ties.get(node, ()))
+        self.pending_requests.setdefault((node, message.sender, number), request)
 
     def on_send(self, event: Event) -> None:
-        """Note what a node confirms, and judge which value of a tie it says that it has."""
-        node, message = event.device, event.envelope
-        number, asker = message.fields.get("answers"), message.destination
-        if type(number) is not int or not isinstance(asker, int):
+        """For a reply to a node, check the value in it, and note the value that it confirms."""
+        node = event.device
+        number = event.envelope.fields.get("answers")
+        requester = event.envelope.destination
+        if type(number) is not int or not isinstance(requester, int):
             return
-        request, ties = self.asked.pop((node, asker, number), (None, ()))
-        answer = self._stamped(message) if ties else None
-        if answer is not None and (request is None or request.value != answer.value):  # no echo
-            for tie in ties:
-                self._judge(event, answer, tie)
-        if request is not None:
-            values = self.confirmed.setdefault((node, request.rest), set())
-            if request.value not in values:
-                new = ((value, request.value, request.numbers) for value in sorted(values))
-                self.ties[node] = (*self.ties.get(node, ()), *new)
-                values.add(request.value)
+        request = self.pending_requests.pop((node, requester, number), None)
+        if request is None:
+            return
+        if request.earlier_ties:
+            self._check_reply(event, request)
+        if request.contents is not None:
+            self._note_confirmation(node, request.contents)
 
-    def _stamped(self, message: Envelope) -> Stamped | None:
-        numbers = numbers_in(message) or set()
-        values = self.written & numbers
-        if len(values) != 1 or len(numbers) == 1:
+    def _read_stamped_value(self, message: Envelope) -> StampedValue | None:
+        """Return a message's value and stamp, if it has one written value and other numbers."""
+        numbers = extract_numbers(message)
+        if numbers is None:
+            return None
+        values = self.written_values & numbers
+        stamp_numbers = frozenset(numbers - values)
+        if len(values) != 1 or not stamp_numbers:
             return None
         (value,) = values
-        return Stamped(value, all_but(message, value), frozenset(numbers - values))
+        return StampedValue(value, extract_stamp(message, value), stamp_numbers)
 
-    def _judge(self, event: Event, answer: Stamped, tie: Tie) -> None:
-        first, second, stamp = tie
-        if answer.value not in (first, second) or not stamp <= answer.numbers:
+    def _note_confirmation(self, node: int, contents: StampedValue) -> None:
+        """Note a value that a node confirms. It ties with each earlier one of the same stamp."""
+        earlier_values = self.confirmed_values.setdefault((node, contents.stamp), set())
+        if contents.value in earlier_values:
             return
-        kept, dropped = (first, second) if answer.value == first else (second, first)
-        self.keepers.setdefault((answer.rest, kept, dropped), set()).add(event.device)
-        self._answers.setdefault((answer.rest, kept, event.device), event)
-        others = self.keepers.get((answer.rest, dropped, kept), set()) - {event.device}
-        if not others:
+        new_ties = tuple(
+            StampTie(earlier_value, contents.value, contents.stamp_numbers)
+            for earlier_value in sorted(earlier_values)
+        )
+        self.ties[node] = self.ties.get(node, ()) + new_ties
+        earlier_values.add(contents.value)
+
+    def _check_reply(self, event: Event, request: _PendingRequest) -> None:
+        """Check each earlier tie of which a node's reply to a request shows the winner."""
+        reply = self._read_stamped_value(event.envelope)
+        if reply is None:
             return
-        other = self._answers[answer.rest, dropped, min(others)]
-        origins = [self._origins[stamp, value] for value in (first, second)]
+        if request.contents is not None and request.contents.value == reply.value:
+            return  # The reply may only echo the request, and says nothing about the node's copy.
+        for tie in request.earlier_ties:
+            has_tied_value = reply.value in (tie.first_value, tie.second_value)
+            if has_tied_value and tie.stamp_numbers <= reply.stamp_numbers:
+                self._check_winner(event, reply, tie)
+
+    def _check_winner(self, event: Event, reply: StampedValue, tie: StampTie) -> None:
+        """Note that the value in a node's reply has won a tie. Report a node where it has lost."""
+        node = event.device
+        if reply.value == tie.first_value:
+            winner = tie.first_value
+            loser = tie.second_value
+        else:
+            winner = tie.second_value
+            loser = tie.first_value
+        self.deciders.setdefault((reply.stamp, winner, loser), set()).add(node)
+        self._first_replies.setdefault((reply.stamp, winner, node), event)
+        dissenters = self.deciders.get((reply.stamp, loser, winner), set()) - {node}
+        if dissenters:
+            other_event = self._first_replies[reply.stamp, loser, min(dissenters)]
+            self._report_tie(tie, _Choice(loser, other_event), _Choice(winner, event))
+
+    def _report_tie(self, tie: StampTie, earlier: _Choice, later: _Choice) -> None:
+        """Report a tie that two nodes have broken differently, as their two choices show."""
+        first, second, stamp_numbers = tie
+        first_receipt = self._first_receipts[stamp_numbers, first]
+        second_receipt = self._first_receipts[stamp_numbers, second]
         self.violated(
-            f"{first} and {second} have the same stamp: after both, node {other.device} "
-            f"has {dropped}, and node {event.device} has {kept}",
-            *origins,
-            other,
-            event,
+            f"{first} and {second} have the same stamp: after both, node {earlier.reply.device} "
+            f"has {earlier.value}, and node {later.reply.device} has {later.value}",
+            first_receipt,
+            second_receipt,
+            earlier.reply,
+            later.reply,
             hint="rule 1 (task 2): no two writes may get the same stamp, even at the same node",
-            notes=[f"gets {first}", f"gets {second}", f"has {dropped}", f"has {kept}"],
-            about=[about.message(origin) for origin in reversed(origins)],
+            notes=[f"gets {first}", f"gets {second}", f"has {earlier.value}", f"has {later.value}"],
+            about=[about.message(second_receipt), about.message(first_receipt)],
         )
 
     def looked_at(self) -> str:
         """Return how many stamps were compared."""
-        return f"{len({stamp for _, stamp in self.confirmed}):,} stamps"
+        stamps = {stamp for _node, stamp in self.confirmed_values}
+        return f"{len(stamps):,} stamps"

@@ -1,63 +1,98 @@
-"""Workload of lecture 15: the reads and writes of the clients, and the node that gets the next."""
+"""What the user can ask for while stepping: a read, a write, or the node for the next request.
+
+In a live run, these requests replace the random operations of the provided clients.
+"""
 
 from __future__ import annotations
 
 import threading
-from functools import partial
 from typing import Any
 
 from emulators.api.lectures import ClientRequest, Workload, live, peek
 
-_DEEDS = ("read", "write", "say_goodbye")
-"""The methods that the given `Client.work` calls."""
+_CLIENT_ACTIONS = ("read", "write", "say_goodbye")
+"""The methods that the provided `Client.work` calls."""
+_VALUES_PER_CLIENT = 100
+"""The provided client 3 writes the values 301, 302 and so on."""
+
+
+# -- clients
 
 
 def _is_client(device: object) -> bool:
     return peek.is_a(device, "Client")
 
 
-def _stop_work(device: object) -> None:
-    """Let the thread in which a client works stand still before its next deed."""
-    for deed in _DEEDS if _is_client(device) else ():
-        setattr(device, deed, lambda: threading.Event().wait())
+def _is_waiting(client: Any) -> bool:
+    """Return whether a client waits for a response, in which case its `last` ends with "…"."""
+    return bool(client.last.endswith("…"))
 
 
-def _do(deed: str, client: Any) -> None:
-    getattr(type(client), deed)(client)
+def _check_client_is_idle(client: Any) -> str:
+    """Return why a client cannot start an operation now, or an empty string if it can."""
+    if _is_waiting(client):
+        return f"client {client.index} has no answer to its last operation yet"
+    return ""
+
+
+def _stop_automatic_work(device: object) -> None:
+    """Make a client's working thread block at its next action, by shadowing the methods for it."""
+    if _is_client(device):
+        for name in _CLIENT_ACTIONS:
+            setattr(device, name, _block_forever)
+
+
+def _block_forever() -> None:
+    threading.Event().wait()
+
+
+def _call_class_method(client: Any, name: str) -> None:
+    """Call the method `name` of a client's class, even if a live run has shadowed it."""
+    method = getattr(type(client), name)
+    method(client)
+
+
+def _read(client: Any) -> None:
+    _call_class_method(client, "read")
 
 
 def _write(client: Any, value: int) -> None:
-    """Write a value. The given client computes it from the number of its writes."""
-    writes, client.writes = client.writes, value - 100 * client.index - 1
+    """Make a client write a value that the user has chosen."""
+    # `Client.write` takes no value. It adds 1 to `writes`, and computes the value from that.
+    write_count = client.writes
+    client.writes = value - _VALUES_PER_CLIENT * client.index - 1
     try:
-        _do("write", client)
+        _call_class_method(client, "write")
     finally:
-        client.writes = writes + 1
-
-
-def _is_busy(client: Any) -> str:
-    reason = f"client {client.index} has no answer to its last operation yet"
-    return reason if client.last.endswith("…") else ""
+        client.writes = write_count + 1
 
 
 def _finish(device: Any) -> None:
-    if _is_client(device):
-        while _is_busy(device):
-            device.pause(1)
-        _do("say_goodbye", device)
+    """At the end of a live run, let a client complete its operation and then leave the game."""
+    if not _is_client(device):
+        return
+    while _is_waiting(device):
+        device.pause(1)
+    _call_class_method(device, "say_goodbye")
 
 
-def _route(gateway: Any, node: int) -> None:
+# -- the gateway
+
+
+def _route_next_request(gateway: Any, node: int) -> None:
+    """Make the gateway choose `node` next. It adds 1 to `forwarded`, and uses that as an index."""
     gateway.forwarded = gateway.nodes.index(node) - 1
 
 
-def _follows_leader(gateway: Any) -> str:
+def _check_routing_is_free(gateway: Any) -> str:
+    """Return why the user cannot choose the next node, or an empty string if that is possible."""
     if gateway.leader is not None and live.defined(gateway, "ROUTING") == "leader":
         return "the gateway sends every request to the leader, because of ROUTING"
     return ""
 
 
-def _is_no_node(gateway: Any, node: int) -> str:
+def _check_node_exists(gateway: Any, node: int) -> str:
+    """Return which nodes there are if `node` is not one of them, or else an empty string."""
     nodes = gateway.nodes
     return "" if node in nodes else f"the nodes are {nodes[0]} to {nodes[-1]}"
 
@@ -65,20 +100,24 @@ def _is_no_node(gateway: Any, node: int) -> str:
 WORKLOAD = Workload(
     {
         "write": ClientRequest(
-            _write, {"value": range(11, 100, 11)}, _is_client, unavailable=_is_busy, only_live=True
+            _write,
+            values={"value": range(11, 100, 11)},
+            to=_is_client,
+            unavailable=_check_client_is_idle,
+            only_live=True,
         ),
         "read": ClientRequest(
-            partial(_do, "read"), to=_is_client, words="read", unavailable=_is_busy, only_live=True
+            _read, to=_is_client, words="read", unavailable=_check_client_is_idle, only_live=True
         ),
         "route": ClientRequest(
-            _route,
-            {"node": lambda gateway: gateway.nodes},
-            ("Gateway",),
-            "send the next request to node {node}",
-            refuses=_is_no_node,
-            unavailable=_follows_leader,
+            _route_next_request,
+            values={"node": lambda gateway: gateway.nodes},
+            to=("Gateway",),
+            words="send the next request to node {node}",
+            refuses=_check_node_exists,
+            unavailable=_check_routing_is_free,
         ),
     },
-    stop=_stop_work,
+    stop=_stop_automatic_work,
     finish=_finish,
 )
