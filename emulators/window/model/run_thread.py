@@ -203,7 +203,7 @@ class RunThread(QObject):
             getattr(self._walk, name)(*arguments)
         if name == "run":
             self._due = 0.0
-        elif position not in (None, self._walk.stepper.position) and self._walk.goal is not None:
+        elif name in ACTING and position != self._walk.stepper.position and self._walk.goal:
             self._due = time.monotonic() + _TO_READ
 
     def _is_wanted_elsewhere(self) -> bool:

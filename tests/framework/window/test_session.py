@@ -6,10 +6,11 @@ import threading
 
 import pytest
 
+from emulators.runs.run import in_steps, save_recording
 from emulators.simulation import watchdog
 from emulators.window.model.run_thread import RunThread
 from emulators.window.model.session import NONE, Session, garbage_collector
-from tests.framework.window.walking import LOOP, TALK, Heard, config, settled, wait
+from tests.framework.window.walking import LOOP, TALK, Heard, config, sending, settled, wait
 
 
 @pytest.fixture
@@ -224,3 +225,20 @@ def test_python_collects_again_when_the_last_run_has_ended(begin):
         assert seen == [False, False, True]
     finally:
         garbage_collector().hold()
+
+
+def test_a_window_that_starts_with_a_recording_of_another_program_says_only_that(app, tmp_path):
+    recording = tmp_path / "run.jsonl"
+    recorded_config, stepper = in_steps(config(tmp_path))
+    stepper.go_to(4)
+    save_recording(recorded_config, stepper, recording)
+    stepper.close()
+
+    session = Session(config(tmp_path, sending((2, 1, "other"))), recording)
+    problems, missing = Heard(session.failed), Heard(session.program_missing)
+    session.start()
+    wait(lambda: not session.is_busy)
+    session.close()
+    assert missing.values == [str(recording)]
+    (problem,) = problems.values
+    assert "is not a run of" in problem
