@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from docs.tools.markdown import document, prose, table
-from emulators.cli.stepping.step_commands import COMMANDS, KEYS
+from emulators.cli.stepping.step_commands import KEY_HELP
+from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
 from emulators.window.action_table import ACTIONS
 
 _WITHIN_PANES = """\
@@ -26,14 +27,14 @@ def page() -> str:
         for action in ACTIONS
         if action.keys
     )
-    in_terminal = ((f"`{key}`", prose(effect)) for key, effect in KEYS)
+    in_terminal = ((f"`{key}`", prose(effect)) for key, effect in KEY_HELP)
     commands = (
         (
-            f"`{command.word} {command.takes}`".replace(" `", "`"),
-            prose(command.does),
-            command.as_in and f"`{command.as_in}`",
+            f"`{command.keyword} {command.usage}`".replace(" `", "`"),
+            prose(command.description),
+            command.example and f"`{command.example}`",
         )
-        for command in COMMANDS.values()
+        for command in COMMAND_SYNTAX.values()
     )
     return document(
         [

@@ -168,6 +168,16 @@ class Action:
         return ""
 
 
+LIVE_FROM_START = Action(0, "live")
+"""The action with which a run begins if it is live from its first step, as with ``--live``."""
+
+
+def stays_live(actions: Iterable[Action]) -> bool:
+    """Return whether a run is live after these actions: one is "live", and no "end" follows it."""
+    mode_changes = [action.kind for action in actions if action.kind in ("live", "end")]
+    return bool(mode_changes) and mode_changes[-1] == "live"
+
+
 def _normalize_details(kind: str, details: dict[str, Any]) -> dict[str, Any]:
     """Validate the details of an action, and give them the types that they will have in a replay.
 

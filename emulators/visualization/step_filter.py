@@ -5,9 +5,12 @@ player/src/step_filter.ts does the same for the HTML page.
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.visualization.description import NOBODY, EventRow, Step
+
+if TYPE_CHECKING:
+    from emulators.runs.stepping.command_syntax import MessageSelection
 
 
 class StepFilter(NamedTuple):
@@ -25,6 +28,16 @@ class StepFilter(NamedTuple):
     """Stop only at the steps that involve this device."""
     type: str = ""
     """Stop only at messages of the class with this name."""
+
+    @property
+    def skips_steps(self) -> bool:
+        """Whether the user has chosen anything, so that playback does not stop at every step."""
+        return self != StepFilter()
+
+    def with_selection(self, selection: MessageSelection) -> StepFilter:
+        """Return a copy that stops only at the messages that the command ``only`` has named."""
+        device = NOBODY if selection.device is None else selection.device
+        return self._replace(device=device, type=selection.class_name)
 
     def stops_at(self, step: Step, event: EventRow | None) -> bool:
         """Return whether playback stops at a step. `event` is the one that the step is about."""

@@ -8,9 +8,9 @@ from emulators.base.device_names import capitalize_first, device_name
 from emulators.visualization.description import Step
 from emulators.visualization.failure.failures import DEADLOCK
 from emulators.window.actions import Actions
-from emulators.window.model.session import NONE, Session
+from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.model.why_navigation import Questions
+from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.open_questions import has_pending_question
 from emulators.window.widgets.theme import short
 
@@ -21,7 +21,7 @@ _FAULT_OF_ACTION = {"crash": "crash", "revive": "restart", "isolate": "isolate"}
 class ActionStates(QObject):
     """Updates the actions whenever the run moves or the selection changes."""
 
-    def __init__(self, session: Session, questions: Questions, actions: Actions) -> None:
+    def __init__(self, session: Session, questions: WhyNavigator, actions: Actions) -> None:
         super().__init__(actions)
         self._session = session
         self._questions = questions
@@ -44,7 +44,7 @@ class ActionStates(QObject):
         refusals = _refusals_to_move(session, snapshot)
         if session.story is None:
             refusals |= _refusals_to_act(session, snapshot) | self._refusals_to_explain(snapshot)
-            actions.mirror("clients", snapshot.by_hand)
+            actions.mirror("clients", snapshot.has_been_live)
             self._name_undo_and_redo(snapshot)
         refusals["properties"] = _unless(snapshot.lights, "No properties are checked in this run")
         for name, reason in refusals.items():
@@ -97,12 +97,14 @@ def _refusals_to_move(session: Session, snapshot: Snapshot) -> dict[str, str]:
             is_at_end &= caption == snapshot.captions[-1] and not is_question
     backwards = _unless(not is_at_start, "This is the start of the run")
     forwards = _unless(not is_at_end, "This is the end of the run")
-    has_selection = session.selected_device != NONE
+    has_selection = session.selected_device != NO_SELECTION
     return {
         **dict.fromkeys(("back", "single-back", "change-back", "start"), backwards),
         **dict.fromkeys(("step", "single", "change", "round", "until", "run"), forwards),
         "next": forwards or _unless(has_selection, SELECT_A_DEVICE),
-        "only": _unless(has_selection or session.step_filter.device != NONE, SELECT_A_DEVICE),
+        "only": _unless(
+            has_selection or session.step_filter.device != NO_SELECTION, SELECT_A_DEVICE
+        ),
     }
 
 
@@ -115,16 +117,16 @@ def _refusals_to_act(session: Session, snapshot: Snapshot) -> dict[str, str]:
         **dict.fromkeys(("drop", "duplicate", "delay", "hold"), no_message),
     }
     for kind in ("heal", "release", "swap"):
-        refusals[kind] = capitalize_first(session.refusal(kind))
+        refusals[kind] = capitalize_first(session.find_refusal(kind))
     for name, kind in _FAULT_OF_ACTION.items():
         refusals[name] = _refusal_of_fault(session, kind)
     return refusals
 
 
 def _refusal_of_fault(session: Session, kind: str) -> str:
-    if session.selected_device == NONE:
+    if session.selected_device == NO_SELECTION:
         return SELECT_A_DEVICE
-    if reason := session.refusal(kind):
+    if reason := session.find_refusal(kind):
         return f"Cannot {kind} {device_name(session.selected_device, session.names)}: {reason}"
     return ""
 

@@ -20,9 +20,9 @@ from emulators.window.action_states import SELECT_A_DEVICE, ActionStates
 from emulators.window.actions import ActionEntry, Actions
 from emulators.window.keyboard_focus import KeyboardFocus
 from emulators.window.menus import add_menus
-from emulators.window.model.session import NONE, Session
+from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.model.why_navigation import Questions
+from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.notices import Notices
 from emulators.window.run_files import RunFiles
 from emulators.window.views.action_forms import PartitionForm
@@ -58,7 +58,7 @@ class MainWindow(QMainWindow):
         session.theme_changed.connect(_apply_theme)  # before all views, which measure their text
         _apply_theme(session.theme)
         self.actions_table = Actions(self._call, self, session.story is not None)
-        self.questions = Questions(session)
+        self.questions = WhyNavigator(session)
         self._action_states = ActionStates(session, self.questions, self.actions_table)
         self._hidden_in_full_screen: list[QWidget] = []
         self._lists_before_queue: tuple[bool, int] | None = None
@@ -184,7 +184,7 @@ class MainWindow(QMainWindow):
 
     def act_on_device(self, kind: str) -> None:
         """Crash, restart or isolate the selected device."""
-        if self.session.selected_device == NONE:
+        if self.session.selected_device == NO_SELECTION:
             self.session.noted.emit(SELECT_A_DEVICE)
         else:
             self.session.request("act", kind, self.session.selected_device)
@@ -215,7 +215,7 @@ class MainWindow(QMainWindow):
             self._hidden_in_full_screen = [part for part in parts if part and not part.isHidden()]
         for part in self._hidden_in_full_screen:
             part.setVisible(not on)
-        self.questions.keep_quiet(on)
+        self.questions.set_quiet(on)
         self.area.make_room()
         self.session.set_presentation(on)
         if on:
@@ -368,7 +368,7 @@ class MainWindow(QMainWindow):
 
     def _announce_step(self) -> None:
         """Let a screen reader say the step, unless Play goes on faster than anybody can speak."""
-        if not self.session.is_hurried:
+        if not self.session.is_too_fast_to_animate:
             step = self.headline.spoken_text
             notice = self.banner.text
             self.keyboard.announce(f"{notice}. {step}" if notice else step)
@@ -437,9 +437,9 @@ class MainWindow(QMainWindow):
         elif self.actions_table["present"].isChecked():
             self.actions_table["present"].setChecked(False)
         else:
-            self.session.select(NONE)
+            self.session.select(NO_SELECTION)
             self.session.select_message(0)
-            self.session.select_device(NONE)
+            self.session.select_device(NO_SELECTION)
             self.keyboard.go_home()
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802

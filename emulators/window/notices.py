@@ -7,7 +7,7 @@ from PyQt6.QtCore import QObject, QTimer
 from emulators.base.device_names import capitalize_first, device_name
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.model.why_navigation import Questions
+from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.widgets.basic import Banner, signal
 
 _BUSY_DELAY = 700
@@ -24,7 +24,7 @@ class Notices(QObject):
     said = signal(str)
     busy_text_changed = signal(str)
 
-    def __init__(self, session: Session, questions: Questions, banner: Banner) -> None:
+    def __init__(self, session: Session, questions: WhyNavigator, banner: Banner) -> None:
         super().__init__(banner)
         self._session = session
         self._questions = questions
@@ -35,7 +35,7 @@ class Notices(QObject):
         self._busy_timer.timeout.connect(self._say_busy)
         session.failed.connect(self._say_error)
         session.noted.connect(self._say_remark)
-        session.going_on.connect(self._drop_remark)
+        session.move_requested.connect(self._drop_remark)
         session.playback.switched.connect(self._add_remark)
         session.theme_changed.connect(banner.dress)
         session.opened.connect(self._on_opened)
@@ -103,7 +103,7 @@ class Notices(QObject):
             return f"Searching from this step: {session.searched_states:,} states … Escape cancels"
         if self._questions.is_waiting:
             return "Looking for the answer … Escape cancels"
-        current_line = session.current_line()
+        current_line = session.find_current_line()
         if current_line is None:
             return "Working … Escape cancels"
         device, location = current_line

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from emulators.cli.handlers.watch import config_of_watched
-from emulators.cli.stepping.step_text import mark_in_words
+from emulators.cli.stepping.step_text import format_mark
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.watch_file import read_watch_file
 from emulators.runs.run import in_steps
@@ -38,7 +38,7 @@ def test_a_device_shows_what_it_knows_in_the_run_to_watch(lecture, step, device,
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
         view = lookahead.describe_step(config, stepper, step).devices[device]
-    assert "; ".join(map(mark_in_words, view.marks)) == marks
+    assert "; ".join(map(format_mark, view.marks)) == marks
 
 
 class Unusual:

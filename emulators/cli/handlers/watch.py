@@ -25,7 +25,12 @@ from emulators.cli.options.parser import (
     warn_of_ignored,
 )
 from emulators.cli.slide_export import export_slides
-from emulators.cli.stepping.step_text import CHANGED, device_lines, headline, in_colors
+from emulators.cli.stepping.step_text import (
+    CHANGE_MARKER,
+    format_device_lines,
+    format_headline,
+    format_sentence,
+)
 from emulators.cli.terminal.display_check import has_window
 from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.result import CommandResult
@@ -177,13 +182,13 @@ def _play(story: Story, gui: bool | None) -> int:
 def _print(story: Story) -> None:
     """Print the captions with their steps. A person at a terminal goes on with Enter."""
     is_asked = sys.stdin is not None and sys.stdin.isatty() and sys.stdout.isatty()
-    print(f"{story.title}: {story.about}\n{CHANGED} marks what a step changed")
+    print(f"{story.title}: {story.about}\n{CHANGE_MARKER} marks what a step changed")
     for number, caption in enumerate(story.captions, 1):
         step = story.steps[caption.step]
-        print(f"\n{headline(step, together=not step.is_inner)}")
+        print(f"\n{format_headline(step, together=not step.is_inner)}")
         if step.above:
-            print(f"  ({in_colors(step.above)})")
-        for line in device_lines(step, step.devices):
+            print(f"  ({format_sentence(step.above)})")
+        for line in format_device_lines(step, step.devices):
             print(line)
         count = f"{number}/{len(story.captions)}"
         if caption.answer:
@@ -196,7 +201,7 @@ def _print(story: Story) -> None:
             is_asked = is_asked and _waited("Enter continues ")
     end = story.steps[-1]
     if all(caption.step != end.number for caption in story.captions):
-        print(f"\n{headline(end)}", *device_lines(end, end.devices), sep="\n")
+        print(f"\n{format_headline(end)}", *format_device_lines(end, end.devices), sep="\n")
 
 
 def _say(text: str) -> None:

@@ -1,7 +1,7 @@
 """Lets the debugger stop at a program's ``breakpoint()`` before its run is stepped through.
 
-A stepping view repeats its run many times in the background, where nobody can answer a prompt. So
-the debugger gets one plain repetition of its own, in the terminal.
+Stepping repeats a run many times in the background, where nobody can answer a prompt. So the
+debugger gets one ordinary repetition of its own, in the terminal.
 """
 
 from __future__ import annotations
@@ -28,14 +28,14 @@ def replay_for_debugger(
 ) -> None:
     """Do a run in the terminal if its program calls a debugger. Otherwise do nothing.
 
-    `config` must have a seed. `afterward` says what follows, as in "the window opens".
+    `config` must have a seed. `afterward` tells the user what follows, as in "the window opens".
     """
-    is_pipe = recording is not None and not recording.is_file()  # it can be read only once
+    is_pipe = recording is not None and not recording.is_file()  # A pipe can be read only once.
     if is_pipe or config.is_live:
         return
     config = replace(config, checks=())
-    with contextlib.suppress(UsageError, ReplayDiverged):  # the stepping view reports these
-        location = _first_debugger_call(config, recording)
+    with contextlib.suppress(UsageError, ReplayDiverged):  # Stepping reports these itself.
+        location = _find_first_debugger_call(config, recording)
         if location is None:
             return
         print(
@@ -43,28 +43,34 @@ def replay_for_debugger(
             f"p NAME prints a value, n runs one line, c continues, q quits. Then {afterward}.",
             flush=True,
         )
-        with contextlib.suppress(KeyboardInterrupt):  # which is how the debugger quits
-            _run(config, recording, is_quiet)
+        with contextlib.suppress(KeyboardInterrupt):  # This is how the debugger quits.
+            _run_once(config, recording, is_quiet)
 
 
-def _first_debugger_call(config: RunConfig, recording: Path | None) -> SourceLocation | None:
-    """Return the line at which a run first calls a debugger, or None."""
-    program: ProgramCode = {}
-    simulated = replace(config, type="async") if config.type in REAL_PROCESS_TYPES else config
+def _find_first_debugger_call(config: RunConfig, recording: Path | None) -> SourceLocation | None:
+    """Return the line at which a run first calls a debugger, or None if it never does."""
     with Progress("Loading"), skipping_debuggers() as locations, suppress_output():
-        with prepared(simulated, quiet=True, program=program):
-            names_debugger = any(map(may_call_debugger, program.values()))
-        if names_debugger:  # most programs are spared the run
-            _run(config, recording, is_quiet=True)
+        if _mentions_debugger(config):  # This spares most programs the extra run.
+            _run_once(config, recording, is_quiet=True)
     return next(iter(locations), None)
 
 
-def _run(config: RunConfig, recording: Path | None, is_quiet: bool) -> None:
+def _mentions_debugger(config: RunConfig) -> bool:
+    """Load the program of a run, and return whether any of its files might call a debugger."""
+    if config.type in REAL_PROCESS_TYPES:  # Their devices would be loaded in other processes.
+        config = replace(config, type="async")
+    program: ProgramCode = {}
+    with prepared(config, quiet=True, program=program):
+        return any(may_call_debugger(code) for code in program.values())
+
+
+def _run_once(config: RunConfig, recording: Path | None, is_quiet: bool) -> None:
+    """Do a run, or replay a recording, without stepping and without a report."""
     with contextlib.ExitStack() as stack:
-        recorded = None
+        replay = None
         if recording is not None:
-            recorded = read_recording(recording, config.exercises)
-            stack.callback(recorded.close)
+            replay = read_recording(recording, config.exercises)
+            stack.callback(replay.close)
         console = ConsolePrinter(messages=not is_quiet, reports=False)
-        with prepared(config, quiet=is_quiet, replay=recorded, console=console) as run:
+        with prepared(config, quiet=is_quiet, replay=replay, console=console) as run:
             run.go_in_series()

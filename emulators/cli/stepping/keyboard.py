@@ -1,4 +1,4 @@
-"""The keyboard of a terminal, whose keys act at once."""
+"""Reads single keys from the terminal, without waiting for the user to press Enter."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from emulators.base.errors import UsageError
 from emulators.bootstrap.status_line import hide_status_line
 from emulators.stand_ins import debuggers
 
-_NAMES = {
+_KEY_BY_BLESSED_NAME = {
     "KEY_ENTER": "enter",
     "KEY_TAB": "tab",
     "KEY_ESCAPE": "escape",
@@ -22,7 +22,7 @@ _NAMES = {
     "KEY_PGUP": "page up",
     "KEY_PGDOWN": "page down",
 }
-_CHARACTERS = {
+_KEY_BY_CHARACTER = {
     " ": "space",
     "\n": "enter",
     "\r": "enter",
@@ -30,12 +30,12 @@ _CHARACTERS = {
     "\x1b": "escape",
     "\x7f": "backspace",
     "\b": "backspace",
-    "\x04": "end",
+    "\x04": "end",  # Ctrl-D, the end of the input
 }
 
 
-def terminal_stream() -> TextIO | None:
-    """Return the stream to write to if keys can be read from a terminal, else None."""
+def find_terminal_stream() -> TextIO | None:
+    """Return an output stream of the terminal, or None if keys cannot be read from a terminal."""
     if sys.stdin is None or not sys.stdin.isatty() or sys.stdin is not sys.__stdin__:
         return None
     for stream in (sys.__stdout__, sys.__stderr__):
@@ -44,10 +44,11 @@ def terminal_stream() -> TextIO | None:
     return None
 
 
-class Keys:
-    """Context manager: a terminal that returns keys at once, and does not show them."""
+class TerminalKeyboard:
+    """A context manager in which the terminal passes on each key at once, and does not echo it."""
 
     def __init__(self, stream: TextIO) -> None:
+        """Raises `UsageError` if the package that reads keys is not installed."""
         try:
             from blessed import Terminal
         except ImportError:
@@ -55,43 +56,47 @@ class Keys:
                 "single keys need the package blessed, which is not installed: type commands "
                 "instead"
             ) from None
-        # None: else it asks the terminal for its abilities, and swallows what is typed meanwhile.
+        # With styling, blessed would query the terminal, and swallow what is typed meanwhile.
         self._terminal = Terminal(stream=stream, force_styling=None)
-        self._stack = contextlib.ExitStack()
+        self._exit_stack = contextlib.ExitStack()
 
-    def __enter__(self) -> Keys:  # noqa: PYI034  (Self is younger than Python 3.10)
-        self._take_terminal()
+    def __enter__(self) -> TerminalKeyboard:  # noqa: PYI034  (Python 3.10 has no `Self`)
+        self._acquire()
         return self
 
-    def __exit__(self, *problem: object) -> None:
+    def __exit__(self, *exception_info: object) -> None:
         self.release()
 
-    def _take_terminal(self) -> None:
-        self._stack.enter_context(self._terminal.cbreak())
-        debuggers.around_prompt.append(self._released)
-        self._stack.callback(debuggers.around_prompt.remove, self._released)
+    def _acquire(self) -> None:
+        """Switch the terminal to single keys, except while a debugger shows its prompt."""
+        self._exit_stack.enter_context(self._terminal.cbreak())
+        debuggers.around_prompt.append(self._in_line_mode)
+        self._exit_stack.callback(debuggers.around_prompt.remove, self._in_line_mode)
 
     @contextlib.contextmanager
-    def _released(self) -> Iterator[None]:
-        """Context manager: the terminal shows and edits whole lines, as a debugger needs it."""
+    def _in_line_mode(self) -> Iterator[None]:
+        """Context manager: let the terminal echo and edit whole lines, as a debugger needs it."""
         self.release()
         try:
             yield
         finally:
-            self._take_terminal()
+            self._acquire()
 
     def release(self) -> None:
         """Restore the usual mode of the terminal."""
-        self._stack.close()
+        self._exit_stack.close()
 
     def read(self, timeout: float | None = None) -> str:
-        """Wait for a key and return its name, or an empty text after `timeout` seconds.
+        """Wait for a key and return its name, or an empty string after `timeout` seconds.
 
-        Keys without a name are called by their character; raises EOFError when there is no more.
+        An ordinary key is named by its character, and an unknown special key is called "other".
+        Raises `EOFError` at the end of the input.
         """
         with hide_status_line():
-            stroke = self._terminal.inkey(timeout=timeout)
-        text = str(stroke)
-        if stroke.is_sequence:
-            return _NAMES.get(stroke.name or "", _CHARACTERS.get(text, "other"))
-        return _CHARACTERS.get(text, text)
+            keystroke = self._terminal.inkey(timeout=timeout)
+        characters = str(keystroke)
+        if not keystroke.is_sequence:
+            return _KEY_BY_CHARACTER.get(characters, characters)
+        if keystroke.name in _KEY_BY_BLESSED_NAME:
+            return _KEY_BY_BLESSED_NAME[keystroke.name]
+        return _KEY_BY_CHARACTER.get(characters, "other")

@@ -1,4 +1,4 @@
-"""Steps through a run: in a window if there is a display, else in the terminal."""
+"""Starts stepping through a run: in a window if there is a display, and else in the terminal."""
 
 from __future__ import annotations
 
@@ -18,47 +18,52 @@ from emulators.commands.run_request import RunRequest
 from emulators.kernel.decisions import draw_seed
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, validate_config
-from emulators.scenarios.actions import Action
+from emulators.scenarios.actions import LIVE_FROM_START
 
 
 def run_stepped(request: RunRequest, options: argparse.Namespace) -> int:
-    """Let the user step through a run, in a window or the terminal; return the exit status."""
-    if _in_window(options):
+    """Let the user step through a run, in a window or the terminal. Return the exit status."""
+    if _should_open_window(options):
         status = _run_in_window(request, options)
         if status is not None:
             return status
-    return run_in_terminal(options, lambda: with_default_checks(_config(request, options)))
+    return run_in_terminal(options, lambda: with_default_checks(_build_config(request, options)))
 
 
-def _config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
-    """Return the configuration of the run to step through, from the options or a recording."""
-    with opened(request) as recorded:
-        config = config_for(request.without("type") if recorded else request, recorded)
+def _build_config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
+    """Return the configuration of the run, with a seed, from the options or from a recording."""
+    with opened(request) as recording:
+        if recording:  # It has its own network type. "stepping" only says how it is shown.
+            request = request.without("type")
+        config = config_for(request, recording)
     prepare_data(config)
     validate_config(config)
     if options.live:
-        config = replace(config.for_stepping(), actions=(Action(0, "live"),), operation_steps=True)
-    return replace(config, seed=draw_seed() if config.seed is None else config.seed)
+        config = replace(config.for_stepping(), actions=(LIVE_FROM_START,), operation_steps=True)
+    seed = draw_seed() if config.seed is None else config.seed
+    return replace(config, seed=seed)
 
 
-def _in_window(options: argparse.Namespace) -> bool:
-    """Return whether to open a window; print the reason if that is impossible."""
+def _should_open_window(options: argparse.Namespace) -> bool:
+    """Return whether a window is wanted and possible. If it is impossible, print the reason."""
     if options.gui is False or options.json or options.json_file:
         return False
-    return has_window(bool(options.gui), "stepping")
+    is_demanded = bool(options.gui)
+    return has_window(is_demanded, "stepping")
 
 
 def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | None:
-    """Open a window to step through the run; return None if that fails."""
+    """Step through the run in a window. Return the exit status, or None if Qt cannot be loaded."""
     try:
         from emulators.window.app import run_stepping
     except ImportError as error:
         print(f"No window, stepping in the terminal: {error}", file=sys.stderr)
         return None
-    config = _config(request, options)
+    config = _build_config(request, options)
     if not options.replay:
         run_summary.announce(config, None)
-    if sys.stdin is not None and sys.stdin.isatty():  # else nobody could answer a debugger
+    can_answer_debugger = sys.stdin is not None and sys.stdin.isatty()
+    if can_answer_debugger:
         replay_for_debugger(config, options.replay, options.quiet, "the window opens")
     warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")
     warn_of_ignored(options, ("remote",), "in the window, where F9 switches the remote on")

@@ -1,75 +1,53 @@
-"""Commands of the stepping terminal that set, list and remove bookmarks."""
+"""The commands of the stepping terminal that set, list and remove bookmarks."""
 
 from __future__ import annotations
 
-from emulators.base.usage_error import UsageError
-from emulators.cli.stepping.step_navigation import Walk
-from emulators.runs.stepping.bookmarks import Bookmark
+from emulators.cli.stepping.step_navigation import TerminalStepper
+from emulators.runs.stepping.bookmarks import Bookmark, BookmarksView
+from emulators.runs.stepping.refusals import NO_BOOKMARKS
 from emulators.runs.stepping.stepper import Stepper
 
 
-def _bookmark(walk: Walk, text: str) -> None:
-    branch = walk.stepper.branch
-    position = walk.stepper.position
-    old = walk.stepper.bookmarks.at(branch, position) or Bookmark.at(branch, position)
-    _put(walk, old.with_caption(text or old.text, old.answer))
+def set_caption(terminal: TerminalStepper, text: str) -> None:
+    """Bookmark the current step with this caption, or change the caption of its bookmark."""
+    bookmark = _view_bookmarks(terminal.stepper).make_captioned_bookmark(text)
+    terminal.edits.put_bookmark(bookmark)
+    print(_format_bookmark(bookmark))
 
 
-def _answer(walk: Walk, text: str) -> None:
-    old = _present(walk.stepper)
-    _put(walk, old.with_caption(old.text, text))
+def set_answer(terminal: TerminalStepper, answer: str) -> None:
+    """Turn the caption of the current step into a question with this answer."""
+    bookmark = _view_bookmarks(terminal.stepper).make_answered_bookmark(answer)
+    terminal.edits.put_bookmark(bookmark)
+    print(_format_bookmark(bookmark))
 
 
-def _put(walk: Walk, bookmark: Bookmark) -> None:
-    walk.edits.put_bookmark(bookmark)
-    print(_line(bookmark))
+def remove_bookmark(terminal: TerminalStepper) -> None:
+    """Remove the bookmark of the current step. Raises `UsageError` if it has none."""
+    bookmark = _view_bookmarks(terminal.stepper).require_bookmark()
+    terminal.edits.remove_bookmark(bookmark)
+    print(f"Removed the bookmark at step {bookmark.step}")
 
 
-def _unbookmark(walk: Walk, text: str) -> None:
-    walk.edits.remove_bookmark(_present(walk.stepper))
-    print(f"Removed the bookmark at step {walk.stepper.position}")
-
-
-def _list(walk: Walk, text: str) -> None:
-    print_all(walk.stepper)
-
-
-def _present(stepper: Stepper) -> Bookmark:
-    bookmark = stepper.bookmarks.at(stepper.branch, stepper.position)
-    if bookmark is None:
-        raise UsageError(f"step {stepper.position} has no bookmark; bookmark TEXT sets one")
-    return bookmark
-
-
-def print_all(stepper: Stepper) -> None:
+def print_bookmarks(stepper: Stepper) -> None:
     """Print the bookmarks of all branches."""
-    for bookmark in stepper.bookmarks:
-        print(_line(bookmark, "" if bookmark.is_on(stepper.branch) else " of another branch"))
     if not stepper.bookmarks:
-        print("There are no bookmarks; bookmark TEXT sets one")
+        print(NO_BOOKMARKS)
+    for bookmark in stepper.bookmarks:
+        print(_format_bookmark(bookmark, is_on_other_branch=not bookmark.is_on(stepper.branch)))
 
 
-def _line(bookmark: Bookmark, where: str = "") -> str:
-    answer = bookmark.answer and f" (answer: {bookmark.answer})"
-    return f"Bookmark at step {bookmark.step}{where}: {bookmark.text}{answer}".removesuffix(": ")
+def _view_bookmarks(stepper: Stepper) -> BookmarksView:
+    return BookmarksView.from_step(stepper.bookmarks, stepper.branch, stepper.position)
 
 
-COMMANDS = (
-    (
-        "bookmark",
-        "[TEXT]",
-        "bookmark this step, with TEXT as its caption",
-        _bookmark,
-        "bookmark Who wins?",
-    ),
-    (
-        "answer",
-        "[TEXT]",
-        "turn this step's caption into a question, with TEXT as its answer",
-        _answer,
-        "answer Nobody",
-    ),
-    ("unbookmark", "", "remove the bookmark from this step", _unbookmark, ""),
-    ("bookmarks", "", "list the bookmarks", _list, ""),
-)
-"""Each command's word, argument, help text, function and example."""
+def _format_bookmark(bookmark: Bookmark, is_on_other_branch: bool = False) -> str:
+    """Return a line such as "Bookmark at step 5: Who wins? (answer: Nobody)"."""
+    line = f"Bookmark at step {bookmark.step}"
+    if is_on_other_branch:
+        line += " of another branch"
+    if bookmark.text or bookmark.answer:
+        line += f": {bookmark.text}"
+    if bookmark.answer:
+        line += f" (answer: {bookmark.answer})"
+    return line

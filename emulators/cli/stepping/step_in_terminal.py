@@ -1,4 +1,4 @@
-"""Steps through a run in the terminal, records it, and prints its results."""
+"""Runs a stepping session in the terminal: opens the run, lets the user step, and reports."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from types import ModuleType
 from emulators.base.errors import UsageError
 from emulators.base.outcomes import BAD
 from emulators.cli.handlers import run_summary
-from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
-from emulators.cli.stepping.keyboard import Keys, terminal_stream
-from emulators.cli.stepping.step_commands import say
-from emulators.cli.stepping.step_input import PAUSE, ByKeys, by_lines
-from emulators.cli.stepping.step_navigation import Walk
+from emulators.cli.stepping.keyboard import TerminalKeyboard, find_terminal_stream
+from emulators.cli.stepping.step_bookmarks import print_bookmarks
+from emulators.cli.stepping.step_commands import print_notice
+from emulators.cli.stepping.step_input import FAST_FORWARD_PAUSE, KeyDispatcher, read_commands
+from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.cli.terminal.presenter import conclude
 from emulators.commands.run_result import RunResult
 from emulators.events.recording_reader import Recorded
@@ -39,168 +39,195 @@ from emulators.visualization.lookahead import build_current_result
 from emulators.window.presenter_remote import PresenterRemote
 
 
-class _Stepped:
-    """Adapter that gives a stepped run the interface of an ordinary one."""
+class _SteppedRun:
+    """Gives a stepper the interface of a `Run`, for the code that handles Ctrl-C and stuck runs."""
 
     def __init__(self, config: RunConfig, stepper: Stepper) -> None:
         self._config = config
-        self.stepper = stepper
+        self._stepper = stepper
 
     @property
     def emulator(self) -> Simulation:
-        """The present emulator of the run; every step back creates a new one."""
-        return self.stepper.emulator
+        """The current emulator of the run. Each step back creates a new one."""
+        return self._stepper.emulator
 
     def result(self, interrupted: bool = False, departure: str = "") -> Result:
-        """Return the result of the run so far."""
-        branch = self.stepper.branch
+        """Return the result of the current branch so far. The parameters are as for `Run`."""
+        branch = self._stepper.branch
         config = replace(self._config, seed=branch.seed, actions=tuple(branch.actions))
-        made = Run(config, self.emulator, ModuleType(config.algorithm))
-        return made.result(interrupted, departure)
+        run = Run(config, self.emulator, ModuleType(config.algorithm))
+        return run.result(interrupted, departure)
 
 
 def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConfig]) -> int:
-    """Let the user step through the run that `configure` returns; return the exit status."""
-    stdout = sys.stdout
+    """Let the user step through the run that `configure` returns. Return the exit status."""
+    original_stdout = sys.stdout
     with contextlib.ExitStack() as stack:
-        if options.json:
+        if options.json:  # Nothing but the JSON may go to standard output.
             stack.enter_context(contextlib.redirect_stdout(sys.stderr))
-        config, stepper = _begun(options, configure())
-        walk = Walk(config, stepper, options.show_all)
-        stack.callback(walk.close)
+        config, stepper = _open_run(options, configure())
+        terminal = TerminalStepper(config, stepper, options.show_all)
+        stack.callback(terminal.close)
         if options.record:
-            _begin_record(options, config, stepper)
-        stepped = _Stepped(config, stepper)
-        keyboard = stack.enter_context(_keyboard())
+            _check_recording_file(options, config, stepper)
+        run = _SteppedRun(config, stepper)
+        keyboard = stack.enter_context(_open_keyboard())
 
-        def finish(ended: Result, repetition: RunConfig | None = None) -> RunResult:
+        def report(result: Result, config_to_explain: RunConfig | None = None) -> RunResult:
+            """Print the report. A run that is stuck ends here too, and is not explained."""
             if keyboard is not None:
                 keyboard.release()
-            result = RunResult(ended, is_replay=bool(options.replay))
-            result.explain = None if repetition is None else partial(explain, repetition)
+            run_result = RunResult(result, is_replay=bool(options.replay))
+            run_result.explain = None
+            if config_to_explain is not None:
+                run_result.explain = partial(explain, config_to_explain)
             if not options.json:
-                run_summary.print_report(result, options.show_all, with_code=walk.teller.shows_code)
-            with redirect_output(stdout if options.json else sys.stdout):
-                conclude(result, options)
-            return result
+                shows_code = terminal.printer.shows_code
+                run_summary.print_report(run_result, options.show_all, with_code=shows_code)
+            with redirect_output(original_stdout if options.json else sys.stdout):
+                conclude(run_result, options)
+            return run_result
 
-        with interruptible(stepped), finish_if_stuck(stepped, finish):
-            interrupted = _interrupted(options, walk, keyboard)
+        with interruptible(run), finish_if_stuck(run, report):
+            was_interrupted = _step_and_finish(options, terminal, keyboard)
         if options.record:
-            _end_record(options.record, config, stepper)
-        if not stepper.bookmarks.are_saved:
-            print("These bookmarks were not saved (save FILE saves them):", file=sys.stderr)
-            with contextlib.redirect_stdout(sys.stderr):
-                step_bookmarks.print_all(stepper)
-        repetition = config_of_branch(config, stepper)
-        walk.close()
-        result = finish(stepped.result(interrupted), repetition)
-    raise_first_mistake(result.run.emulator.properties)
-    return result.status
+            _write_recording(options.record, config, stepper)
+        _warn_of_unsaved_bookmarks(stepper)
+        branch_config = config_of_branch(config, stepper)
+        terminal.close()
+        final_result = report(run.result(was_interrupted), branch_config)
+    raise_first_mistake(final_result.run.emulator.properties)
+    return final_result.status
 
 
-def _begin_record(options: argparse.Namespace, config: RunConfig, stepper: Stepper) -> None:
-    """Try to write the recording at the start, so that errors of the file are found at once."""
-    record, replay = options.record, options.replay
-    if replay and record.exists() and record.samefile(replay):
-        raise UsageError(f"{record} cannot be both replayed and recorded to")
-    if record.is_file():
-        with open_recording_for_writing(record):  # the old one stays until the new one is whole
-            return
-    save_recording(config, stepper, record)
+def _open_run(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, Stepper]:
+    """Announce the run, and return its final configuration and its stepper.
 
-
-def _end_record(record: Path, config: RunConfig, stepper: Stepper) -> None:
-    """Write the complete recording; report an error with the results of the run."""
-    try:
-        save_run(config, stepper, record)
-    except UsageError as error:
-        report_recording_error(stepper.emulator, str(error))
-
-
-def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, Stepper]:
-    """Return the configuration and the stepper of a run, at its beginning or the recorded
-    position.
+    The stepper is at the start of a new run, or at the end of a recording.
     """
     if not options.replay:
         run_summary.announce(config, None)
         return in_steps(config, quiet=options.quiet, operations=True)
     replay_for_debugger(config, options.replay, options.quiet, "stepping begins")
-    config, stepper = open_recording(
+    recorded_config, stepper = open_recording(
         options.replay,
         options.exercises,
         quiet=options.quiet,
         checks=config.checks,
         operations=True,
     )
-    with contextlib.closing(Recorded(options.replay)) as recorded:
-        run_summary.announce(config, recorded)
-    return config, stepper
+    with contextlib.closing(Recorded(options.replay)) as recording:
+        run_summary.announce(recorded_config, recording)
+    return recorded_config, stepper
 
 
-def _open_replay(walk: Walk) -> None:
-    """Say where a replay stands: at its failure, if it has one."""
-    stepper = walk.stepper
-    has_failed = verdict_of(build_current_result(walk.config, stepper.emulator)).tone == BAD
-    where = (
-        "the failure, " if has_failed and walk.open_at_failure() else "the end, " * stepper.ended
-    )
-    print(f"Stopped at {where}step {stepper.position}; b or back goes back")
-    if stepper.bookmarks:
-        step_bookmarks.print_all(stepper)
+def _check_recording_file(options: argparse.Namespace, config: RunConfig, stepper: Stepper) -> None:
+    """Raise `UsageError` now, and not after all the stepping, if ``--record`` cannot be written."""
+    path = options.record
+    if options.replay and path.exists() and path.samefile(options.replay):
+        raise UsageError(f"{path} cannot be both replayed and recorded to")
+    if path.is_file():
+        with open_recording_for_writing(path):
+            pass  # Nothing is committed, so the old recording stays until the new one is complete.
+    else:
+        save_recording(config, stepper, path)
+
+
+def _write_recording(path: Path, config: RunConfig, stepper: Stepper) -> None:
+    """Write the complete recording. An error is reported together with the results of the run."""
+    try:
+        save_run(config, stepper, path)
+    except UsageError as error:
+        report_recording_error(stepper.emulator, str(error))
+
+
+def _warn_of_unsaved_bookmarks(stepper: Stepper) -> None:
+    if not stepper.bookmarks.are_saved:
+        with contextlib.redirect_stdout(sys.stderr):
+            print("These bookmarks were not saved (save FILE saves them):")
+            print_bookmarks(stepper)
 
 
 @contextlib.contextmanager
-def _keyboard() -> Iterator[Keys | None]:
-    """Context manager: return the keyboard of the terminal, or None if input comes from a pipe."""
-    stream = terminal_stream()
-    if stream is None:
+def _open_keyboard() -> Iterator[TerminalKeyboard | None]:
+    """Context manager: provide the terminal's keyboard, or None if only lines can be read."""
+    keyboard = None
+    stream = find_terminal_stream()
+    if stream is not None:
+        try:
+            keyboard = TerminalKeyboard(stream)
+        except UsageError as error:
+            print_notice(error)
+    if keyboard is None:
         yield None
-        return
-    try:
-        keys = Keys(stream)
-    except UsageError as error:
-        say(error)
-        yield None
-        return
-    with keys:
-        yield keys
+    else:
+        with keyboard:
+            yield keyboard
 
 
-def _interrupted(options: argparse.Namespace, walk: Walk, keyboard: Keys | None) -> bool:
-    """Let the user step, then finish the run; return whether Ctrl-C interrupted it."""
+def _step_and_finish(
+    options: argparse.Namespace, terminal: TerminalStepper, keyboard: TerminalKeyboard | None
+) -> bool:
+    """Let the user step, and then let the run finish. Return whether they have interrupted it."""
     try:
         if options.replay:
-            _open_replay(walk)
+            _show_replay_position(terminal)
         else:
-            walk.skip_set_up()
-        if keyboard is None:
+            terminal.skip_set_up()
+        if keyboard is not None:
+            _read_keys(options, terminal, keyboard)
+        else:
             if options.remote:
-                say("--remote: a remote works only in an interactive terminal or a window")
-            by_lines(walk, sys.stdin)
-        else:
-            _by_keys(options, walk, keyboard)
-        walk.finish()
+                print_notice("--remote: a remote works only in an interactive terminal or a window")
+            read_commands(terminal, sys.stdin)
+        terminal.finish()
     except KeyboardInterrupt:
         return True
-    return walk.stepper.emulator.stopped_by == "interrupted"
+    return terminal.stepper.emulator.stopped_by == "interrupted"
 
 
-def _by_keys(options: argparse.Namespace, walk: Walk, keyboard: Keys) -> None:
-    control = ByKeys(walk, keyboard, PAUSE if options.pace is None else options.pace)
+def _show_replay_position(terminal: TerminalStepper) -> None:
+    """Go back to the failure of a replay, if it has one, and say where the run now is."""
+    stepper = terminal.stepper
+    verdict = verdict_of(build_current_result(terminal.config, stepper.emulator))
+    is_at_failure = False
+    if verdict.tone == BAD:
+        is_at_failure = terminal.go_to_failure()
+
+    location = f"step {stepper.position}"
+    if is_at_failure:
+        location = f"the failure, {location}"
+    elif stepper.ended:
+        location = f"the end, {location}"
+    print(f"Stopped at {location}; b or back goes back")
+    if stepper.bookmarks:
+        print_bookmarks(stepper)
+
+
+def _read_keys(
+    options: argparse.Namespace, terminal: TerminalStepper, keyboard: TerminalKeyboard
+) -> None:
+    """Carry out keys until the user leaves. With ``--remote``, listen to a presenter remote too."""
+    pause = FAST_FORWARD_PAUSE if options.pace is None else options.pace
+    dispatcher = KeyDispatcher(terminal, keyboard, pause)
     if not options.remote:
-        control.run()
+        dispatcher.run()
         return
-    asked: SimpleQueue[str] = SimpleQueue()
-    remote = PresenterRemote(step=lambda: asked.put("step"), back=lambda: asked.put("back"))
+
+    remote_requests: SimpleQueue[str] = SimpleQueue()
+    remote = PresenterRemote(
+        step=lambda: remote_requests.put("step"), back=lambda: remote_requests.put("back")
+    )
     try:
         remote.start()
     except UsageError as error:
-        say(error)
+        print_notice(error)
     else:
-        control.remote = asked
-        say("Remote on: page down, right and space step, page up and left go back, in any window")
+        dispatcher.remote_requests = remote_requests
+        print_notice(
+            "Remote on: page down, right and space step, page up and left go back, in any window"
+        )
     try:
-        control.run()
+        dispatcher.run()
     finally:
         remote.stop()

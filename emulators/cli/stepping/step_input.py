@@ -1,220 +1,269 @@
-"""What a person types to step through a run: single keys in a terminal, or lines from a pipe."""
+"""Reads what the user types while stepping: single keys in a terminal, or lines from a pipe."""
 
 from __future__ import annotations
 
-import contextlib
 import sys
 import time
 from collections.abc import Callable
-from queue import Empty, SimpleQueue
+from functools import partial
+from queue import SimpleQueue
 from typing import Protocol, TextIO
 
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import MAX_ARGUMENT_LENGTH
 from emulators.bootstrap.status_line import hide_status_line
-from emulators.cli.stepping.step_commands import completed, do, print_keys, say
-from emulators.cli.stepping.step_navigation import Walk
+from emulators.cli.stepping.step_commands import (
+    complete_command,
+    execute_line,
+    print_keys,
+    print_notice,
+)
+from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.window.presenter_remote import DuplicateKeys
 
-_LOOK = 0.05
-"""Seconds between two looks for what came from elsewhere than the keyboard."""
-PAUSE = 0.03
-"""Seconds between two steps of a fast-forward."""
-_FIRST_REPEAT = 0.8
-"""Seconds after which a key that is held has surely repeated itself."""
-_GAP = 0.25
-"""Seconds between two repetitions of a key that is held, at most."""
-_SHORT = "Keys: space step, b back, enter finish, q quit, : command, ? all keys"
-_MEANING = {
-    **dict.fromkeys(("space", "right", "page down"), "step"),
-    **dict.fromkeys(("left", "page up"), "back"),
+FAST_FORWARD_PAUSE = 0.03
+"""The default number of seconds between two steps of a fast-forward."""
+_REMOTE_POLL_INTERVAL = 0.05
+"""The seconds for which the keyboard is read before the presenter remote is checked again."""
+_MAX_KEY_REPEAT_DELAY = 0.8
+"""The seconds after which a key that is held down has certainly begun to repeat."""
+_MAX_KEY_REPEAT_INTERVAL = 0.25
+"""The longest time, in seconds, between two repetitions of a key that is held down."""
+
+_MAX_ANSWER_LENGTH = 1000
+_MAX_INDEX_DIGITS = 9
+_KEY_SUMMARY = "Keys: space step, b back, enter finish, q quit, : command, ? all keys"
+_DIRECTION_BY_KEY = {
+    "space": "step",
+    "right": "step",
+    "page down": "step",
+    "left": "back",
+    "page up": "back",
 }
+"""The keys that a presenter remote reports too, with its word for each."""
 
 
-def by_lines(walk: Walk, stream: TextIO | None) -> None:
-    """Read commands line by line, and carry them out, until the user leaves."""
+def read_commands(walk: TerminalStepper, stream: TextIO | None) -> None:
+    """Carry out each line of a stream on the terminal's stepper, `walk`, until the user leaves."""
     if stream is None:
         return
     if hasattr(stream, "reconfigure"):
         stream.reconfigure(errors="replace")
-    interactive = not stream.closed and stream.isatty()
-    if interactive:
+    is_interactive = not stream.closed and stream.isatty()
+    if is_interactive:
         print("An empty line takes one step; help shows the commands")
-    while not walk.left:
-        if interactive:
+
+    while not walk.has_user_left:
+        if is_interactive:
             print("> ", end="", flush=True)
-        try:
-            with hide_status_line():
-                line = stream.readline(MAX_ARGUMENT_LENGTH)
-        except (OSError, ValueError):
-            line = ""
+        line = _read_line(stream)
         if not line:
             return
         if not line.strip() and walk.stepper.ended:
-            return  # so that a stream of empty lines comes to an end
+            return  # Otherwise, an endless stream of empty lines would be read forever.
         try:
-            do(walk, line)
+            execute_line(walk, line)
         except UsageError as error:
-            say(error)
+            print_notice(error)
         sys.stdout.flush()
 
 
-class Keyboard(Protocol):
-    """Interface of an input device that returns single keys."""
+def _read_line(stream: TextIO) -> str:
+    """Return the next line, or an empty string if the stream has ended or cannot be read."""
+    try:
+        with hide_status_line():
+            return stream.readline(MAX_ARGUMENT_LENGTH)
+    except (OSError, ValueError):
+        return ""
+
+
+class KeySource(Protocol):
+    """Anything from which single keys can be read, such as a `TerminalKeyboard`."""
 
     def read(self, timeout: float | None = None) -> str:
-        """Wait for a key and return its name, or an empty text after `timeout` seconds."""
+        """Wait for a key and return its name, or an empty string after `timeout` seconds."""
 
 
-class ByKeys:
-    """Reads single keys, and carries out their commands. `remote` holds what a presenter remote
-    asks for, where one is on.
+class KeyDispatcher:
+    """Reads single keys from `keys`, and carries them out on the terminal's stepper, `walk`.
+
+    `pause` is the number of seconds between two steps of a fast-forward.
     """
 
     def __init__(
         self,
-        walk: Walk,
-        keys: Keyboard,
-        pause: float = PAUSE,
+        walk: TerminalStepper,
+        keys: KeySource,
+        pause: float = FAST_FORWARD_PAUSE,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
-        self.remote: SimpleQueue[str] | None = None
-        self._walk = walk
-        self._over = False
+        self.remote_requests: SimpleQueue[str] | None = None
+        """The queue into which a presenter remote puts "step" and "back", if one is on."""
+        self._terminal = walk
         self._keys = keys
         self._pause = pause
         self._clock = clock
-        self._doubles = DuplicateKeys(clock)
-        step, back = self._step, walk.back
-        self._actions: dict[str, Callable[[], object]] = {
-            **dict.fromkeys(("space", "right", "page down"), step),
-            **dict.fromkeys(("b", "left", "page up"), back),
-            "n": lambda: walk.step(to_change=True),
-            "t": walk.switch_broadcasts,
-            "o": self._only,
+        self._duplicate_keys = DuplicateKeys(clock)
+        self._has_reported_end = False
+        self._handlers: dict[str, Callable[[], object]] = {
+            "space": self._step,
+            "right": self._step,
+            "page down": self._step,
+            "b": walk.back,
+            "left": walk.back,
+            "page up": walk.back,
+            "n": partial(walk.step, to_change=True),
+            "t": walk.toggle_broadcasts,
+            "o": self._prompt_for_filter,
             "f": self._fast_forward,
-            **dict.fromkeys(("enter", "c", "end"), walk.leave),
+            "enter": walk.leave,
+            "c": walk.leave,
+            "end": walk.leave,
             "q": walk.quit,
-            "tab": walk.queue,
-            "s": self._pick,
-            "e": lambda: walk.act("swap"),
-            "p": self._state,
-            "w": self._why,
-            ":": self._command,
+            "tab": walk.print_queue,
+            "s": self._prompt_for_message,
+            "e": partial(walk.act, "swap"),
+            "p": self._prompt_for_device,
+            "w": self._prompt_for_question,
+            ":": self._prompt_for_command,
             "?": print_keys,
         }
 
     def run(self) -> None:
-        """Read keys and carry out their commands, until the user leaves."""
-        print(_SHORT, flush=True)
+        """Read keys and carry them out, until the user leaves or the input ends."""
+        print(_KEY_SUMMARY, flush=True)
         try:
-            while not self._walk.left:
-                self._do(self._next())
+            while not self._terminal.has_user_left:
+                self._handle_key(self._read_key())
         except EOFError:
             return
 
-    def _do(self, key: str) -> None:
-        action = self._actions.get(key)
-        try:
-            if action is not None:
-                action()
-            elif key not in ("other", "escape"):
-                say(f"{key} does nothing; ? shows the keys")
-        except UsageError as error:
-            say(error)
+    def _handle_key(self, key: str) -> None:
+        """Do what a key stands for, or print why that is not possible."""
+        handler = self._handlers.get(key)
+        if handler is not None:
+            try:
+                handler()
+            except UsageError as error:
+                print_notice(error)
+        elif key not in ("other", "escape"):
+            print_notice(f"{key} does nothing; ? shows the keys")
         sys.stdout.flush()
 
-    def _next(self) -> str:
-        """Return the next key, from the keyboard or a presenter remote."""
-        if self.remote is None:
+    def _read_key(self) -> str:
+        """Return the next key of the keyboard or the remote. If both report it, it counts once."""
+        if self.remote_requests is None:
             return self._keys.read()
         while True:
-            with contextlib.suppress(Empty):
-                asked = self.remote.get_nowait()
-                if self._doubles.is_new("remote", asked):
-                    return "space" if asked == "step" else "b"
-                continue
-            key = self._keys.read(_LOOK)
-            if key and self._doubles.is_new("keyboard", _MEANING.get(key, key)):
-                return key
+            if not self.remote_requests.empty():
+                direction = self.remote_requests.get()
+                if self._duplicate_keys.is_new("remote", direction):
+                    return "space" if direction == "step" else "b"
+            elif key := self._keys.read(_REMOTE_POLL_INTERVAL):
+                meaning = _DIRECTION_BY_KEY.get(key, key)
+                if self._duplicate_keys.is_new("keyboard", meaning):
+                    return key
 
     def _step(self) -> bool:
-        """Make one step; at the end of the run, say so only once."""
-        if not self._walk.stepper.ended:
-            self._over = False
-        elif self._over:
+        """Take one step, and return whether the run can go on. Its end is reported only once."""
+        is_over = self._terminal.stepper.ended
+        if is_over and self._has_reported_end:
             return False
-        else:
-            self._over = True
-        return self._walk.step()
+        self._has_reported_end = is_over
+        return self._terminal.step()
 
     def _fast_forward(self) -> None:
-        """Step through the run while ``f`` is held, or until another key is pressed."""
-        began = last = self._clock()
-        repeats = False
+        """Take steps while ``f`` is held down, or after a tap until another key is pressed.
+
+        A terminal does not report the release of a key. So ``f`` counts as held if it soon repeats,
+        and as released when the repetitions stop.
+        """
+        start_time = self._clock()
+        last_repeat_time = start_time
+        is_held = False
         while self._step():
             sys.stdout.flush()
             key = self._keys.read(self._pause)
             now = self._clock()
-            if key == "f" and (repeats or now - began < _FIRST_REPEAT):
-                repeats, last = True, now
-                while key == "f":
-                    key = self._keys.read(0)
-            if key or (repeats and now - last > _GAP):
+            may_be_repeat = is_held or now - start_time < _MAX_KEY_REPEAT_DELAY
+            if key == "f" and may_be_repeat:
+                is_held = True
+                last_repeat_time = now
+                while key == "f":  # Skip the repetitions that have piled up during the step.
+                    key = self._keys.read(timeout=0)
+            is_released = is_held and now - last_repeat_time > _MAX_KEY_REPEAT_INTERVAL
+            if key or is_released:
                 return
 
-    def _pick(self) -> None:
-        self._walk.queue()
-        first = self._walk.first_waiting()
-        answer = self._ask(f"Pick which message? (enter: {first}) ")
+    # -- keys that ask for the argument of a command
+
+    def _prompt_for_message(self) -> None:
+        """List the messages in transit, and ask which one to deliver next."""
+        self._terminal.print_queue()
+        default = self._terminal.find_first_message()
+        answer = self._prompt(f"Pick which message? (enter: {default}) ")
         if answer is not None:
-            do(self._walk, f"pick {answer or first}")
+            execute_line(self._terminal, f"pick {answer or default}")
 
-    def _state(self) -> None:
-        device = self._walk.acting_device()
-        few = len(self._walk.stepper.emulator.ids) <= 10
-        answer = self._ask(f"State of which device? (enter: {device}) ", most=1 if few else 9)
+    def _prompt_for_device(self) -> None:
+        """Ask for a device and print its state. If one digit is enough, Enter is not needed."""
+        default = self._terminal.get_acting_device()
+        last_index = len(self._terminal.stepper.emulator.ids) - 1
+        max_length = 1 if last_index < 10 else _MAX_INDEX_DIGITS
+        answer = self._prompt(f"State of which device? (enter: {default}) ", max_length)
         if answer is not None:
-            do(self._walk, f"state {answer or device}")
+            execute_line(self._terminal, f"state {answer or default}")
 
-    def _only(self) -> None:
-        answer = self._ask("Show only which device or message class? (enter: all) ")
+    def _prompt_for_filter(self) -> None:
+        answer = self._prompt("Show only which device or message class? (enter: all) ")
         if answer is not None:
-            do(self._walk, f"only {answer}")
+            execute_line(self._terminal, f"only {answer}")
 
-    def _why(self) -> None:
-        answer = self._ask("Why what? (such as 1 table[5], or not; enter: this) ", after="why ")
+    def _prompt_for_question(self) -> None:
+        prompt = "Why what? (such as 1 table[5], or not; enter: this) "
+        answer = self._prompt(prompt, command_prefix="why ")
         if answer is not None:
-            do(self._walk, f"why {answer}")
+            execute_line(self._terminal, f"why {answer}")
 
-    def _command(self) -> None:
-        answer = self._ask(":", after="")
-        if answer:
-            do(self._walk, answer)
+    def _prompt_for_command(self) -> None:
+        line = self._prompt(":", command_prefix="")
+        if line:
+            execute_line(self._terminal, line)
 
-    def _ask(self, question: str, most: int = 1000, after: str | None = None) -> str | None:
-        """Print a question, and return the text that the user types; None after escape.
+    def _prompt(
+        self, prompt: str, max_length: int = _MAX_ANSWER_LENGTH, command_prefix: str | None = None
+    ) -> str | None:
+        """Print a prompt, and return the text that the user types, or None if they cancel.
 
-        Tab completes a text that is the rest of a command, `after` its first words.
+        The answer ends by itself at `max_length` characters. With a `command_prefix`, Tab completes
+        it as the rest of a command that begins with that text.
         """
-        print(question, end="", flush=True)
+        print(prompt, end="", flush=True)
         answer = ""
-        while len(answer) < most:
+        is_canceled = False
+        while len(answer) < max_length:
             key = self._keys.read()
             if key in ("enter", "escape", "end"):
+                is_canceled = key != "enter"
                 break
-            if key == "backspace":
-                if answer:
-                    answer = answer[:-1]
-                    print("\b \b", end="", flush=True)
-            elif key == "tab" and after is not None:
-                rest = completed(self._walk, after + answer)
-                answer += rest
-                print(rest, end="", flush=True)
-            elif key == "space" or len(key) == 1:
-                answer += " " if key == "space" else key
-                print(answer[-1], end="", flush=True)
-        else:
-            key = ""
+            answer = self._edit_answer(answer, key, command_prefix)
         print(flush=True)
-        return None if key in ("escape", "end") else answer
+        return None if is_canceled else answer
+
+    def _edit_answer(self, answer: str, key: str, command_prefix: str | None) -> str:
+        """Return an answer as it is after one more key, and echo the change."""
+        if key == "backspace":
+            if answer:
+                print("\b \b", end="", flush=True)  # Overwrite the last character with a space.
+            return answer[:-1]
+
+        if key == "tab" and command_prefix is not None:
+            addition = complete_command(self._terminal, command_prefix + answer)
+        elif key == "space":
+            addition = " "
+        elif len(key) == 1:
+            addition = key
+        else:  # Other special keys, such as the arrows, do nothing here.
+            addition = ""
+        print(addition, end="", flush=True)
+        return answer + addition

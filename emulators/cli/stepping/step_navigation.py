@@ -1,7 +1,7 @@
-"""Carries out the commands of the stepping terminal, such as step, back, goto, act and inspect.
+"""Carries out the commands of the stepping terminal, and prints what they have done.
 
-A method raises `UsageError` if it cannot be carried out. The run prints messages, rounds and
-actions itself, as they happen.
+The run prints its messages, rounds and actions itself, as they happen. While a filter is on, that
+output is suppressed, and the steps that pass the filter are printed instead.
 """
 
 from __future__ import annotations
@@ -14,414 +14,408 @@ from pathlib import Path
 
 from emulators.base.device_names import Names, device_name, with_names
 from emulators.base.errors import UsageError
-from emulators.base.time_units import seconds
 from emulators.bootstrap.progress import Progress
-from emulators.cli.stepping.step_printer import Teller
-from emulators.cli.stepping.step_why import Answers
+from emulators.cli.stepping.step_printer import StepPrinter
+from emulators.cli.stepping.step_queue import list_messages_to, print_messages_in_transit
+from emulators.cli.stepping.step_why import WhyCommand
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import RawEvent
-from emulators.events.text_output import byzantine_sender_note
-from emulators.events.value_text import format_message
 from emulators.export.saved_run import describe_unplayed_bookmarks, save_run
 from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
 from emulators.runs.signal_handlers import handle_signals
-from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.breakpoints import parse_condition, parse_mark_name
+from emulators.runs.stepping.command_syntax import parse_message_selection
+from emulators.runs.stepping.refusals import NO_MESSAGE_IN_TRANSIT, check_device_index
 from emulators.runs.stepping.stepper import Stepper, check_message_class
+from emulators.runs.stepping.typed_actions import perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
-from emulators.runs.untolerated_faults import describe_untolerated_action
-from emulators.simulation.stepping_emulator import PendingMessage
 from emulators.stand_ins.output_capture import suppress_output
-from emulators.visualization.description import NOBODY
 from emulators.visualization.device_menu import list_offers
 from emulators.visualization.mark_search import seek_mark
-from emulators.visualization.step_filter import StepFilter
 
-_MOST_SHOWN = 50
-OVER = "The run is over"
-WAITS = "The run is waiting for you: menu lists what a device can do, exit (c) lets the run end"
+RUN_IS_OVER = "The run is over"
+_RUN_IS_WAITING = (
+    "The run is waiting for you: menu lists what a device can do, exit (c) lets the run end"
+)
 
 
-class Walk:
-    """Commands with which a user steps through a run in the terminal. `left` is set when the
-    person leaves it. Long output is folded, unless `show_all`.
+class TerminalStepper:
+    """The commands with which the user steps through a run in the terminal.
+
+    A method raises `UsageError` if it cannot be carried out. Repetitive output is folded, unless
+    `show_all` is set.
     """
 
     def __init__(self, config: RunConfig, stepper: Stepper, show_all: bool = False) -> None:
         self.config = config
         self.stepper = stepper
-        self.teller = Teller(config, stepper)
+        self.printer = StepPrinter(config, stepper)
         self.edits = UndoHistory(stepper)
-        self.left = False
-        self._answers = Answers(stepper, self.teller)
+        self.has_user_left = False
+        self._why_command = WhyCommand(stepper, self.printer)
         self._show_all = show_all
 
     def close(self) -> None:
-        """End the run and its copy."""
-        self.teller.close()
+        """End the run, and the copy from which its steps are described."""
+        self.printer.close()
         self.stepper.close()
 
     # -- moving
 
     def step(self, to_change: bool = False) -> bool:
-        """Go to the next step that is told, or `to_change`; return False at the end of the run."""
+        """Go to the next step that passes the filter. Return whether the run can go on from there.
+
+        With `to_change`, the step must also change a mark of a device.
+        """
         stepper = self.stepper
-        if self.stepper.ended:
-            print(f"{OVER}; back (b) goes back, exit (c) shows the results")
+        if stepper.ended:
+            print(f"{RUN_IS_OVER}; back (b) goes back, exit (c) shows the results")
             return False
         if stepper.is_waiting:
-            print(WAITS)
+            print(_RUN_IS_WAITING)
             return False
-        if to_change or self._is_filtered:
-            self._jump(range(stepper.position + 1, sys.maxsize), to_change)
+        if to_change or self.printer.filter.skips_steps:
+            later_steps = range(stepper.position + 1, sys.maxsize)
+            stop = self._go_to_first_stop(later_steps, to_change=to_change)
+            self.printer.print_step(stop)
         else:
-            with self._folded():
+            with self._folding_output():
                 stepper.step()
-        if stepper.ended:
-            print(OVER)
-        return not stepper.ended
+        if self.stepper.ended:
+            print(RUN_IS_OVER)
+        return not self.stepper.ended
 
     def back(self) -> None:
-        """Go back to the step before that is told."""
+        """Go back to the previous step that passes the filter."""
         if self.stepper.position == 0:
             raise UsageError("this is the beginning")
-        if self._is_filtered:
-            self._jump(range(self.stepper.position - 1, -1, -1), how="Back: ")
-            return
-        with self._progress():
-            self.stepper.back()
-        self._say_where("Back to")
+        if self.printer.filter.skips_steps:
+            earlier_steps = range(self.stepper.position - 1, -1, -1)
+            stop = self._go_to_first_stop(earlier_steps)
+            print("Back: ", end="")
+            self.printer.print_step(stop)
+        else:
+            with self._showing_progress():
+                self.stepper.back()
+            print(f"Back to {self._describe_position()}")
 
-    def _jump(self, steps: range, to_change: bool = False, how: str = "") -> None:
-        """Go to the first of some steps that is told, and print only that one."""
-        with self._progress():
-            stop = next(self.teller.stops(steps, to_change))  # beginning and end are always told
+    def _go_to_first_stop(self, steps: range, to_change: bool = False) -> int:
+        """Go silently to the first of these steps that passes the filter, and return its number."""
+        with self._showing_progress():
+            # There is always one, because the beginning and the end pass every filter.
+            stop = next(self.printer.iter_stops(steps, changes=to_change))
             with suppress_output():
                 self.stepper.go_to(stop)
-        print(end=how)
-        self.teller.tell(stop)
+        return stop
 
     def skip_set_up(self) -> None:
         """Go to the end of the set-up of a live run, and say so if it has one."""
-        with self._progress():
+        with self._showing_progress():
             self.stepper.skip_set_up()
         if self.stepper.position > 0:
             print(f"The set-up is over at step {self.stepper.position}; back (b) goes into it")
 
-    def open_at_failure(self) -> bool:
-        """Go back to the first failure so far, and print it; return False if there is none."""
-        with self._progress():
-            failure = self.teller.step().failure
+    def go_to_failure(self) -> bool:
+        """Go back to the first failure so far, and print it. Return False if there is none."""
+        with self._showing_progress():
+            failure = self.printer.describe_step().failure
             if failure is None:
                 return False
             self.stepper.go_to(min(failure.step, self.stepper.position))
-        self.teller.tell(failure.step)
-        with self._progress():
-            lines = self._answers.failure_with_output()
+        self.printer.print_step(failure.step)
+        with self._showing_progress():
+            lines = self._why_command.explain_failure_if_it_prints()
         for line in lines:
             print(line)
         return True
 
     def go_to(self, step: int) -> None:
-        """Move to a step of the present branch, or to its end."""
-        backwards = step < self.stepper.position
-        with self._told():
+        """Go to a step of the current branch, or to its end if it has fewer steps."""
+        is_backward = step < self.stepper.position
+        with self._printing_steps():
             self.stepper.go_to(step)
-        if backwards or self.stepper.position != step:
-            self._say_where("Now at")
+        if is_backward or self.stepper.position != step:
+            print(f"Now at {self._describe_position()}")
 
-    def until(self, condition: str) -> None:
-        """Run until a condition that the user typed is true."""
-        if word := parse_mark_name(condition):
-            with self._progress():
-                found = next(filter(None, seek_mark(self.config, self.stepper, word)))
-            with self._told():
-                self.stepper.go_to(found)
-            self._say_where("Stopped at", f" ({word})")
-            return
-        predicate = parse_condition(condition)
-        emulator = self.stepper.emulator
-        predicate.validate(emulator)
-        with self._told():
-            held = self.stepper.run_until(lambda event: predicate(emulator, event))
-        trouble = predicate.describe_error(emulator)
-        if held and not predicate.is_broken:
-            self._say_where("Stopped at", f" ({predicate.text})")
-        elif predicate.is_broken:
-            raise UsageError(f"{predicate.text} cannot be evaluated: {trouble}")
+    def run_until(self, condition: str) -> None:
+        """Run until a typed condition holds, or until the mark that it names changes."""
+        if mark_name := parse_mark_name(condition):
+            self._run_to_mark(mark_name)
         else:
-            where = OVER if self.stepper.ended else f"Step {self.stepper.position}"
-            print(f"{where}: {predicate.text} never held" + (f"; {trouble}" if trouble else ""))
+            self._run_to_condition(condition)
+
+    def _run_to_mark(self, mark_name: str) -> None:
+        """Run to the next step that changes a mark of a device, such as ``leader``."""
+        with self._showing_progress():
+            search = seek_mark(self.config, self.stepper, mark_name)
+            target = next(step for step in search if step is not None)
+        with self._printing_steps():
+            self.stepper.go_to(target)
+        print(f"Stopped at {self._describe_position()} ({mark_name})")
+
+    def _run_to_condition(self, text: str) -> None:
+        """Run until a typed condition holds, and say where the run has stopped and why."""
+        stepper = self.stepper
+        emulator = stepper.emulator
+        condition = parse_condition(text)
+        condition.validate(emulator)
+        with self._printing_steps():
+            is_met = stepper.run_until(lambda event: condition(emulator, event))
+
+        error = condition.describe_error(emulator)
+        if condition.is_broken:
+            raise UsageError(f"{condition.text} cannot be evaluated: {error}")
+        if is_met:
+            print(f"Stopped at {self._describe_position()} ({condition.text})")
+            return
+        location = RUN_IS_OVER if stepper.ended else f"Step {stepper.position}"
+        line = f"{location}: {condition.text} never held"
+        print(f"{line}; {error}" if error else line)
 
     def leave(self) -> None:
-        """Stop stepping, and let the run continue to its end."""
-        self.left = True
+        """Stop reading commands, so that the run goes on to its end."""
+        self.has_user_left = True
 
     def quit(self) -> None:
         """End the run where it is, as Ctrl-C does."""
         raise KeyboardInterrupt
 
     def finish(self) -> None:
-        """Let the run continue to its end."""
-        with self._told():
+        """Let the run go on to its end."""
+        with self._printing_steps():
             self.stepper.finish()
 
-    def _progress(self) -> Progress:
+    # -- output
+
+    def _showing_progress(self) -> Progress:
+        """Context manager: show the current step in the status line if the block takes long."""
         return Progress("Running", details=lambda: f"step {self.stepper.position:,}")
 
     @contextlib.contextmanager
-    def _told(self) -> Iterator[None]:
-        """Context manager: of the steps that are made, print those that are told."""
-        first = self.stepper.position + 1
-        with self._folded():
-            if not self._is_filtered:
-                yield
+    def _printing_steps(self) -> Iterator[None]:
+        """Context manager: of the steps that the block takes, print those that pass the filter."""
+        first_step = self.stepper.position + 1
+        with self._folding_output():
+            if not self.printer.filter.skips_steps:
+                yield  # The run prints all its steps itself.
                 return
             with suppress_output():
                 yield
-            for stop in self.teller.stops(range(first, self.stepper.position + 1)):
-                self.teller.tell(stop)
+            for stop in self.printer.iter_stops(range(first_step, self.stepper.position + 1)):
+                self.printer.print_step(stop)
 
     @contextlib.contextmanager
-    def _folded(self) -> Iterator[None]:
+    def _folding_output(self) -> Iterator[None]:
         """Context manager: shorten repetitive output, such as many rounds without a message."""
-        if self._show_all:
-            with self._progress():
+        with self._showing_progress():
+            if self._show_all:
                 yield
-            return
-        with self._progress(), contextlib.redirect_stdout(FoldedOutput(sys.stdout)) as output:
-            try:
-                yield
-            finally:
-                if not self.stepper.ended:
-                    output.flush()  # the present round is not over
-                output.end()
+                return
+            with contextlib.redirect_stdout(FoldedOutput(sys.stdout)) as output:
+                try:
+                    yield
+                finally:
+                    if not self.stepper.ended:
+                        output.flush()  # The current round is not over, so it is not folded.
+                    output.end()
 
-    def _say_where(self, how: str, why: str = "") -> None:
+    def _describe_position(self) -> str:
+        """Say where the run is: the number of the step, its time and its event."""
         stepper = self.stepper
-        last = stepper.last
-        at = f"step {stepper.position}" if stepper.position else "the beginning"
-        what = OVER if stepper.ended else stepper.emulator.describe_time()
-        if last is not None and not stepper.ended:
-            what += f": {self._describe(last)}"
-        print(f"{how} {at}, {what}{why}" if stepper.position else f"{how} {at}{why}")
+        if stepper.position == 0:
+            return "the beginning"
+        if stepper.ended:
+            return f"step {stepper.position}, {RUN_IS_OVER}"
+        text = f"step {stepper.position}, {stepper.emulator.describe_time()}"
+        event = stepper.last
+        if event is not None:
+            text += f": {self._describe_event(event)}"
+        return text
 
-    def _describe(self, event: RawEvent) -> str:
-        describer = EventDescriber(self._names(), self.config.declared_lecture.picture.sentences)
+    def _describe_event(self, event: RawEvent) -> str:
+        """Return a clause such as "device 0 receives pong"."""
+        sentences = self.config.declared_lecture.picture.sentences
+        describer = EventDescriber(self._read_device_names(), sentences)
+        # The response to an operation is described in terms of its invocation.
         for invocation in self.stepper.trace.of("invoke"):
             describer.note(invocation)
         return describer.clause(event)
 
-    def _names(self) -> Names:
+    def _read_device_names(self) -> Names:
         return read_device_names(self.stepper.emulator, self.config.declared_lecture.picture)
 
-    # -- fewer steps
+    # -- filtering steps
 
-    @property
-    def _is_filtered(self) -> bool:
-        return self.teller.filter != StepFilter()
+    def toggle_broadcasts(self) -> None:
+        """Switch between one step for a whole broadcast, and one for each of its messages."""
+        joins_broadcasts = not self.printer.filter.broadcasts
+        self.printer.filter = self.printer.filter._replace(broadcasts=joins_broadcasts)
+        print("A broadcast is one step" if joins_broadcasts else "Each message is a step again")
 
-    def switch_broadcasts(self) -> None:
-        """Let a broadcast be one step, or again one for each of its messages."""
-        chosen = self.teller.filter
-        self.teller.filter = chosen._replace(broadcasts=not chosen.broadcasts)
-        print("Each message is a step again" if chosen.broadcasts else "A broadcast is one step")
+    def filter_messages(self, words: list[str]) -> None:
+        """Stop only at the messages that the words after ``only`` select, or without any at all."""
+        selection = parse_message_selection(words)
+        if selection.device is not None:
+            self._check_device(selection.device)
+        check_message_class(selection.class_name, self.stepper.emulator)
+        self.printer.filter = self.printer.filter.with_selection(selection)
 
-    def only(self, words: list[str]) -> None:
-        """Tell only the steps of a device, of a class of messages, or of both; without, all."""
-        devices = [int(word) for word in words if word.isdecimal()]
-        classes = [word for word in words if not word.isdecimal() and word != "device"]
-        if devices[1:] or classes[1:]:
-            raise UsageError("only takes a device, a message class, or both, as in: only 2 Vote")
-        for device in devices:
-            self._check_device(device)
-        for name in classes:
-            check_message_class(name, self.stepper.emulator)
-        self.teller.filter = self.teller.filter._replace(
-            device=devices[0] if devices else NOBODY, type="".join(classes)
-        )
-        whose = "".join(f" from and to {device_name(device, self._names())}" for device in devices)
-        which = " ".join([*classes, f"messages{whose}"])
-        print(
-            f"Only {which}; type only by itself to show all again"
-            if devices or classes
-            else "All messages"
-        )
+        if selection.device is None and not selection.class_name:
+            print("All messages")
+            return
+        messages = f"{selection.class_name} messages" if selection.class_name else "messages"
+        if selection.device is not None:
+            messages += f" from and to {device_name(selection.device, self._read_device_names())}"
+        print(f"Only {messages}; type only by itself to show all again")
 
     # -- messages in transit
 
-    def queue(self, device: int | None = None) -> None:
+    def print_queue(self, device: int | None = None) -> None:
         """Print the messages in transit, to all devices or to one."""
         if device is not None:
             self._check_device(device)
-        waiting = [
-            pending
-            for pending in self.stepper.waiting()
-            if device in (None, pending.envelope.destination)
-        ]
-        whose = "" if device is None else f" to {device_name(device, self._names())}"
-        if not waiting:
-            print(f"No message is in transit{whose}")
-            return
-        print(f"Messages in transit{whose}: {len(waiting)}")
-        names = self._names()
-        for pending in waiting[:_MOST_SHOWN]:
-            envelope = pending.envelope
-            sender = device_name(envelope.sender, names)
-            destination = device_name(envelope.destination, names)
-            text = f"{format_message(envelope)} from {sender} to {destination}"
-            origin = byzantine_sender_note(envelope, self.stepper.emulator.liars)
-            print(f"{pending.serial:6}  {text}{origin}  ({self._fate(pending)})")
-        if len(waiting) > _MOST_SHOWN:
-            print(f"        and {len(waiting) - _MOST_SHOWN} more")
+        print_messages_in_transit(self.stepper, device, self._read_device_names())
 
-    def _fate(self, pending: PendingMessage) -> str:
-        emulator = self.stepper.emulator
-        if emulator.ports[pending.envelope.destination].ended:
-            return "its device has ended"
-        if pending.is_held:
-            return "is held back"
-        if pending.ready:
-            return "has arrived"
-        if emulator.synchronous:
-            return "arrives with the next round"
-        return f"arrives at {seconds(pending.envelope.arrives):.6g} virtual seconds"
-
-    def first_waiting(self) -> int:
-        """Return the number of the first message that can be received now."""
-        living = [
-            pending.serial
-            for pending in self.stepper.waiting()
-            if not self.stepper.emulator.ports[pending.envelope.destination].ended
-        ]
-        if not living:
-            raise UsageError("no message is in transit")
-        return living[0]
+    def find_first_message(self) -> int:
+        """Return the number of the first message in transit whose destination has not ended."""
+        ports = self.stepper.emulator.ports
+        for message in self.stepper.waiting():
+            if not ports[message.envelope.destination].ended:
+                return message.serial
+        raise UsageError(NO_MESSAGE_IN_TRANSIT)
 
     def pick(self, message: int | None = None) -> None:
-        """Choose the message that is received next, by default the first."""
-        self.act("pick", self.first_waiting() if message is None else message)
+        """Make the message with this number the next to be received. By default, the first one."""
+        serial = self.find_first_message() if message is None else message
+        self.act("pick", serial)
 
     def pick_for(self, device: int, place: int) -> None:
-        """Choose a message to a device by its place in the queue, which begins with 0."""
+        """Pick a message by its `place` among those in transit to a device, counted from 0."""
         self._check_device(device)
-        waiting = [
-            pending.serial
-            for pending in self.stepper.waiting()
-            if pending.envelope.destination == device
-        ]
-        if place >= len(waiting):
-            there = f"choose from 0 to {len(waiting) - 1}" if waiting else "none is in transit"
-            raise UsageError(f"there is no message {place} to device {device}; {there}")
-        self.pick(waiting[place])
+        messages = list_messages_to(self.stepper, device)
+        if place >= len(messages):
+            advice = f"choose from 0 to {len(messages) - 1}" if messages else "none is in transit"
+            raise UsageError(f"there is no message {place} to device {device}; {advice}")
+        self.pick(messages[place].serial)
+
+    # -- acting
 
     def act(self, kind: str, subject: int = 0) -> None:
-        """Carry out an action, such as to drop a message or crash a device."""
+        """Carry out an action as `Stepper.act` does, in a way that can be undone."""
         with self.edits.editing_run():
             self.stepper.act(kind, subject)
 
     def act_as_typed(self, line: str) -> None:
-        """Carry out a typed action. The run prints its events; without any, it is confirmed."""
-        events = len(self.stepper.trace)
+        """Carry out a typed action. The run prints its events. If it has none, it is confirmed."""
+        old_event_count = len(self.stepper.trace)
         with self.edits.editing_run():
-            action = self.stepper.do(line)
-            remarks = (self.stepper.action_note, describe_untolerated_action(self.config, action))
-            for remark in filter(None, remarks):
-                print(remark)
-            with self._folded():
+            outcome = perform_action(self.config, self.stepper, line)
+            for note in outcome.notes:
+                print(note)
+            with self._folding_output():
                 self.stepper.follow()
-        if len(self.stepper.trace) == events:
-            print(f"Done: {with_names(describe_action(action), self._names())}")
+        if len(self.stepper.trace) == old_event_count:
+            print(outcome.format_confirmation(self._read_device_names()))
 
     def undo(self) -> None:
-        """Take back the last thing done to the run or to its bookmarks."""
-        with self._progress(), suppress_output():
+        """Undo the last edit of the run or of its bookmarks."""
+        with self._showing_progress(), suppress_output():
             edit = self.edits.undo()
-        self._say_edit("Undone", edit)
+        print(f"Undone: {self._describe_edit(edit)}")
 
     def redo(self) -> None:
-        """Restore what was undone last."""
-        with self._progress(), suppress_output():
+        """Restore the edit that was undone last."""
+        with self._showing_progress(), suppress_output():
             edit = self.edits.redo()
-        self._say_edit("Redone", edit)
+        print(f"Redone: {self._describe_edit(edit)}")
 
-    def _say_edit(self, verb: str, edit: Edit) -> None:
-        text = f"{verb}: {with_names(edit.description, self._names())}"
+    def _describe_edit(self, edit: Edit) -> str:
+        """Describe an edit that has just been undone or redone, and where that has left the run."""
+        description = with_names(edit.description, self._read_device_names())
         if isinstance(edit, RunEdit):
-            self._say_where(f"{text}. Now at")
-        else:
-            print(text)
+            return f"{description}. Now at {self._describe_position()}"
+        return description
 
-    def menu(self, device: int) -> None:
-        """Print what can be done to a device, and how to type it."""
-        self._check_device(device)
-        with self._progress():
-            found = list_offers(self.teller.step(), device)
-        width = max(len(offer.line) for offer in found)
-        for offer in found:
-            reason = f" (not now: {offer.refusal})" if offer.refusal else ""
-            print(f"  {offer.line:{width}}  {offer.title}{reason}")
+    # -- inspecting
 
-    # -- devices
+    def print_menu(self, device: int | None) -> None:
+        """Print what can be done to a device, and how to type it. None is the acting device."""
+        index = self._resolve_device(device)
+        with self._showing_progress():
+            offers = list_offers(self.printer.describe_step(), index)
+        width = max(len(offer.line) for offer in offers)
+        for offer in offers:
+            refusal = f" (not now: {offer.refusal})" if offer.refusal else ""
+            print(f"  {offer.line:{width}}  {offer.title}{refusal}")
 
-    def state(self, device: int) -> None:
-        """Print the line at which a device stands, its marks, attributes and local variables."""
-        self._check_device(device)
-        with self._progress():
-            self.teller.tell_state(device)
+    def print_state(self, device: int | None) -> None:
+        """Print the current line, marks and variables of a device. None is the acting device."""
+        index = self._resolve_device(device)
+        with self._showing_progress():
+            self.printer.print_state(index)
 
-    def switch_code(self) -> None:
+    def toggle_code(self) -> None:
         """Show the lines of the program from now on, or hide them."""
-        self.teller.shows_code = not self.teller.shows_code
-        print("The code is shown" if self.teller.shows_code else "The code is hidden")
+        self.printer.shows_code = not self.printer.shows_code
+        print("The code is shown" if self.printer.shows_code else "The code is hidden")
 
-    def why(self, question: str) -> None:
-        """Go to the step that has made something so, and print the lines that have done it."""
-        with self._progress():
-            lines = self._answers.answer(question)
+    def ask_why(self, question: str) -> None:
+        """Go to the step that answers a typed question, and print the explanation."""
+        with self._showing_progress():
+            lines = self._why_command.answer(question)
         print("\n".join(lines))
 
     def explore(self, check: str) -> None:
-        """Search from the current step, and go to the failure of a run that goes wrong."""
+        """Search from the current step, and go to the failure of a run that goes wrong.
+
+        `check` is an argument of ``explore --check``, or empty for the usual properties.
+        """
         from emulators.commands import branch_search  # The model checker is slow to import.
 
         progress = Progress("Searching", unit="states", budget=branch_search.SEARCH_SECONDS)
 
-        def count(states: int, depth: int, frontier: int) -> None:
+        def show_progress(states: int, depth: int, frontier: int) -> None:
             progress.n = states
 
         # Ctrl-C ends only the search, and not the run.
         with handle_signals({"SIGINT": signal.default_int_handler}), progress:
-            result = branch_search.search_from_here(self.config, self.stepper, count, check)
+            result = branch_search.search_from_here(self.config, self.stepper, show_progress, check)
         print("\n".join(result.lines()))
-        example = result.answer.counterexample
-        if example is None:
+        counterexample = result.answer.counterexample
+        if counterexample is None:
             return
         with self.edits.editing_run():
-            branch_search.open_counterexample(self.config, self.stepper, example)
-        self.open_at_failure()
+            branch_search.open_counterexample(self.config, self.stepper, counterexample)
+        self.go_to_failure()
         print(f"(why explains it; goto {result.step} shows how it begins; undo leaves the branch)")
 
-    def acting_device(self) -> int:
-        """Return the device that sent or received the last message."""
-        last = self.stepper.last
-        return last.device if last is not None and last.device is not None else 0
+    def get_acting_device(self) -> int:
+        """Return the index of the device that has taken the current step, or 0 if none has."""
+        event = self.stepper.last
+        if event is None or event.device is None:
+            return 0
+        return event.device
 
-    def _check_device(self, device: int) -> None:
-        ids = self.stepper.emulator.ids
-        if device not in ids:
-            raise UsageError(f"there is no device {device}; the devices are 0 to {len(ids) - 1}")
+    def _resolve_device(self, index: int | None) -> int:
+        """Return the index that the user has typed, if it is valid, or else the acting device's."""
+        if index is None:
+            return self.get_acting_device()
+        self._check_device(index)
+        return index
+
+    def _check_device(self, index: int) -> None:
+        check_device_index(index, len(self.stepper.emulator.ids))
 
     # -- files
 
     def save(self, file: str) -> None:
-        """Write the run so far as a recording for ``--replay``, with its bookmarks."""
+        """Write the run so far as a recording, with its bookmarks, and say how to open it."""
         path = Path(file).expanduser()
         save_run(self.config, self.stepper, path)
         print(f"Saved {path}; --replay {path} replays it; add --type stepping to step through it")
         if self.stepper.bookmarks.on_branch(self.stepper.branch):
             print(f"watch {path} plays it from bookmark to bookmark")
-        if left_out := describe_unplayed_bookmarks(self.stepper):
-            print(left_out)
+        if unplayed_note := describe_unplayed_bookmarks(self.stepper):
+            print(unplayed_note)

@@ -1,4 +1,4 @@
-"""Prints steps and device states in the stepping terminal, as the window describes them."""
+"""Prints steps and device states in the terminal, from the descriptions that the window shows."""
 
 from __future__ import annotations
 
@@ -7,123 +7,143 @@ from collections.abc import Iterator
 from emulators.base.device_names import capitalize_first, name_with_index
 from emulators.base.source_locations import display_path
 from emulators.cli.stepping.step_text import (
-    device_lines,
-    headline,
-    in_colors,
-    marks_in_words,
-    state_lines,
+    format_device_lines,
+    format_headline,
+    format_marks,
+    format_sentence,
+    format_state_lines,
 )
 from emulators.events.wording import WORDINGS
 from emulators.inspection.source import cached_source_lines
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Stepper
-from emulators.visualization.description import NOBODY, Failure, KeyMoment, Part, Step
+from emulators.visualization.description import NOBODY, DeviceView, Failure, KeyMoment, Part, Step
 from emulators.visualization.failure.wording import label_printed_lines
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.why_questions.inquiry import Inquiry
 
-_CONTEXT = 2
 CODE_IS_HIDDEN = "(the code is hidden; the command code shows it)"
+_CONTEXT_LINES = 2
+"""How many lines of code are shown before and after the current one."""
 
 
-class Teller:
-    """Tells the steps of a run that its `filter` lets through.
+class StepPrinter:
+    """Describes and prints the steps of a stepper's run.
 
-    It looks at a copy of the run, which begins only when something is asked.
-    The lines of a reference solution are left out until the user switches `shows_code` on.
+    The descriptions come from a copy of the run, which starts only when the first one is needed.
     """
 
     def __init__(self, config: RunConfig, stepper: Stepper) -> None:
+        self._config = config
+        self._stepper = stepper
+        self._lookahead = Lookahead()
+        self._last_key_moment: KeyMoment | None = None
         self.filter = StepFilter()
         self.shows_code = not runs_reference_solution(config)
-        self._told_moment: KeyMoment | None = None
-        self._config, self._stepper, self._lookahead = config, stepper, Lookahead()
         self.inquiry = Inquiry(config, stepper, self._lookahead)
 
     def close(self) -> None:
         """End the copy of the run."""
         self._lookahead.close()
 
-    def step(self, number: int | None = None) -> Step:
-        """Return the description of a step, by default of the present one."""
-        number = self._stepper.position if number is None else number
+    def describe_step(self, number: int | None = None) -> Step:
+        """Return the description of the step with this number, by default of the current one."""
+        if number is None:
+            number = self._stepper.position
         return self._lookahead.describe_step(self._config, self._stepper, number)
 
     @property
     def has_output(self) -> bool:
-        """Whether a device has printed anything in the steps that were looked at, or before."""
+        """Whether a device has printed anything, up to the latest step that was described."""
         return self._lookahead.has_output
 
-    def stops(self, steps: range, changes: bool = False) -> Iterator[int]:
-        """Return those of some steps that are told; with `changes`, those that change a mark."""
-        chosen = self.filter._replace(changes=changes)
-        while (
-            stop := self._lookahead.find_next_stop(self._config, self._stepper, steps, chosen)
-        ) is not None:
+    def iter_stops(self, steps: range, changes: bool = False) -> Iterator[int]:
+        """Yield those `steps` that pass the filter. With `changes`, they must change a mark too."""
+        step_filter = self.filter._replace(changes=changes)
+        direction = steps.step
+        remaining = steps
+        while True:
+            stop = self._lookahead.find_next_stop(
+                self._config, self._stepper, remaining, step_filter
+            )
+            if stop is None:
+                return
             yield stop
-            steps = range(stop + steps.step, steps.stop, steps.step)
+            remaining = range(stop + direction, steps.stop, direction)
 
-    def tell(self, number: int) -> None:
-        """Print the sentence of a step, what it has changed, and a failure that it shows."""
-        step = self.step(number)
-        moment = step.key_moment
-        if moment is not None and moment != self._told_moment and moment.step != step.number:
-            print(f"Key moment, step {moment.step}: {in_colors(moment.sentence)}")
-        self._told_moment = moment
-        print(headline(step, together=self.filter.broadcasts))
+    def print_step(self, number: int) -> None:
+        """Print the headline of a step, what it has changed and printed, and any failure in it."""
+        step = self.describe_step(number)
+        self._print_skipped_key_moment(step)
+        print(format_headline(step, together=self.filter.broadcasts))
         if step.above and not step.is_rule:
-            print(f"  ({in_colors(step.above)})")
-        changed = [
-            view
-            for view in step.devices
-            if self.filter.device in (NOBODY, view.index)
-            and (view.changes or any(mark.changed for mark in view.marks))
-        ]
-        for line in device_lines(step, changed):
+            print(f"  ({format_sentence(step.above)})")
+        changed_devices = [view for view in step.devices if self._shows_change_of(view)]
+        for line in format_device_lines(step, changed_devices):
             print(line)
         for label, text in label_printed_lines(step):
-            print(f"  {in_colors((label, Part(text)))}")
+            printed_line = format_sentence((label, Part(text)))
+            print(f"  {printed_line}")
         if step.failure is not None and step.failure.step == step.number:
-            print(failure_in_words(step.failure))
+            print(format_failure(step.failure))
 
-    def tell_state(self, index: int) -> None:
-        """Print the line at which a device stands, its marks and its state."""
+    def _print_skipped_key_moment(self, step: Step) -> None:
+        """Print the latest key moment of the lecture, if the user has jumped over its step."""
+        moment = step.key_moment
+        if moment is not None and moment != self._last_key_moment and moment.step != step.number:
+            print(f"Key moment, step {moment.step}: {format_sentence(moment.sentence)}")
+        self._last_key_moment = moment
+
+    def _shows_change_of(self, view: DeviceView) -> bool:
+        """Return whether a device has changed in its step, and the filter lets it be shown."""
+        if self.filter.device not in (NOBODY, view.index):
+            return False
+        return bool(view.changes) or any(mark.changed for mark in view.marks)
+
+    def print_state(self, index: int) -> None:
+        """Print the current line of a device, its marks and its variables."""
         self._lookahead.select(self._config, index)
-        views = self.step().devices
-        view = views[index]
-        emulator = self._stepper.emulator
-        who = capitalize_first(name_with_index(index, collect_device_names(views)))
-        if emulator.ports[index].ended or "ended" in view.flags:
-            print(f"{who} {WORDINGS['end'].past}")
-        elif view.place is None:
-            has_begun = emulator.is_live and emulator.ports[index].has_started
-            print(f"{who} {'is waiting for your requests' if has_begun else 'has not started'}")
-        else:
-            file = self._lookahead.files[view.place.file]
-            print(f"{who} is at {display_path(file)}, line {view.place.line}")
-            if self.shows_code:
-                for line in _in_context(file, view.place.line):
-                    print(line)
-            else:
-                print(f"  {CODE_IS_HIDDEN}")
-        if marks := marks_in_words(view):
+        devices = self.describe_step().devices
+        device_names = collect_device_names(devices)
+        view = devices[index]
+        self._print_location(view, capitalize_first(name_with_index(index, device_names)))
+        if marks := format_marks(view):
             print(f"  shows: {marks}")
-        for line in state_lines(view, collect_device_names(views)):
+        for line in format_state_lines(view, device_names):
             print(line)
 
+    def _print_location(self, view: DeviceView, name: str) -> None:
+        """Print the line of code at which a device is waiting, or why there is none."""
+        emulator = self._stepper.emulator
+        port = emulator.ports[view.index]
+        if port.ended or "ended" in view.flags:
+            print(f"{name} {WORDINGS['end'].past}")
+        elif view.place is not None:
+            file = self._lookahead.files[view.place.file]
+            print(f"{name} is at {display_path(file)}, line {view.place.line}")
+            if self.shows_code:
+                _print_code_around(file, view.place.line)
+            else:
+                print(f"  {CODE_IS_HIDDEN}")
+        elif emulator.is_live and port.has_started:
+            print(f"{name} is waiting for your requests")
+        else:
+            print(f"{name} has not started")
 
-def failure_in_words(failure: Failure) -> str:
-    """Return a failure as one line."""
-    return f"Failure ({failure.title}): {in_colors(failure.sentence)}"
+
+def format_failure(failure: Failure) -> str:
+    """Return the title and the sentence of a failure as one line."""
+    return f"Failure ({failure.title}): {format_sentence(failure.sentence)}"
 
 
-def _in_context(file: str, line: int) -> list[str]:
-    """Return a line of source code with the lines around it, all with their numbers."""
+def _print_code_around(file: str, current_line: int) -> None:
+    """Print a line of a file with its neighbors, all with their numbers."""
     lines = cached_source_lines(file)
-    return [
-        f"  {'>' if number == line else ' '} {number:4}  {lines[number - 1].rstrip()}"
-        for number in range(max(1, line - _CONTEXT), min(len(lines), line + _CONTEXT) + 1)
-    ]
+    first_line = max(1, current_line - _CONTEXT_LINES)
+    last_line = min(len(lines), current_line + _CONTEXT_LINES)
+    for number in range(first_line, last_line + 1):
+        pointer = ">" if number == current_line else " "
+        print(f"  {pointer} {number:4}  {lines[number - 1].rstrip()}")

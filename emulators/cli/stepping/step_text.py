@@ -1,4 +1,4 @@
-"""The description of a step as lines of a terminal: its sentence, marks and state."""
+"""Formats the description of a step for a terminal: its sentence, its marks and device states."""
 
 from __future__ import annotations
 
@@ -7,33 +7,42 @@ from collections.abc import Iterator, Sequence
 
 from emulators.base.device_names import NO_NAMES, Names, name_with_index
 from emulators.events.text_output import colorize, colorize_for_device
-from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, Step
+from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, StateLine, Step
 from emulators.visualization.marks import describe_mark_value
 from emulators.visualization.narration.state_lines import name_devices_in_route
 from emulators.visualization.sentences import collect_device_names
 
-CHANGED = "*"
-"""Stands before what a step has changed."""
+CHANGE_MARKER = "*"
+"""This precedes whatever a step has changed."""
 
 
-def in_colors(sentence: Sentence) -> str:
+def format_sentence(sentence: Sentence) -> str:
     """Return a sentence with its devices in their colors, and its messages in brackets."""
-    texts = ((f"[{part.text}]" if part.is_message else part.text, part) for part in sentence)
-    return "".join(
-        text if part.device == NOBODY else colorize_for_device(text, part.device, sys.stdout)
-        for text, part in texts
-    )
+    texts = []
+    for part in sentence:
+        text = f"[{part.text}]" if part.is_message else part.text
+        if part.device != NOBODY:
+            text = colorize_for_device(text, part.device, sys.stdout)
+        texts.append(text)
+    return "".join(texts)
 
 
-def headline(step: Step, together: bool = False) -> str:
-    """Return the number and the sentence of a step; `together`, that of its whole broadcast."""
-    sentence = step.broadcast.sentence if together and step.broadcast else step.sentence
-    when = f", {step.detail}" if step.detail and not step.is_end else ""
-    return f"Step {step.number}{when}: {in_colors(sentence)}"
+def format_headline(step: Step, together: bool = False) -> str:
+    """Return the number, the time and the sentence of a step.
+
+    With `together`, a step that is part of a broadcast gets the sentence of the whole broadcast.
+    """
+    sentence = step.sentence
+    if together and step.broadcast:
+        sentence = step.broadcast.sentence
+    label = f"Step {step.number}"
+    if step.detail and not step.is_end:
+        label += f", {step.detail}"
+    return f"{label}: {format_sentence(sentence)}"
 
 
-def mark_in_words(mark: Mark) -> str:
-    """Return a mark in a few words, such as ``votes 2 of 5``."""
+def format_mark(mark: Mark) -> str:
+    """Return a mark of a device in a few words, such as ``votes 2 of 5``."""
     if mark.kind == "role":
         return mark.text
     if mark.kind == "holds":
@@ -41,39 +50,60 @@ def mark_in_words(mark: Mark) -> str:
     return f"{mark.name} {describe_mark_value(mark)}"
 
 
-def _changed(text: str) -> str:
-    return colorize(f"{CHANGED}{text}", "yellow", sys.stdout)
+def _highlight_change(text: str) -> str:
+    return colorize(f"{CHANGE_MARKER}{text}", "yellow", sys.stdout)
 
 
-def marks_in_words(view: DeviceView) -> str:
-    """Return in one line all that the network shows of a device."""
-    marks = ((mark_in_words(mark), mark.changed) for mark in view.marks)
-    words = [view.condition, view.text, *(_changed(text) if new else text for text, new in marks)]
-    return "; ".join(filter(None, words))
+def format_marks(view: DeviceView) -> str:
+    """Return in one line what the window shows beside a device: its condition, text and marks."""
+    texts = [view.condition, view.text]
+    for mark in view.marks:
+        text = format_mark(mark)
+        texts.append(_highlight_change(text) if mark.changed else text)
+    return "; ".join(text for text in texts if text)
 
 
-def device_lines(step: Step, views: Sequence[DeviceView]) -> Iterator[str]:
-    """Return a line for each of some devices that shows anything."""
-    names = collect_device_names(step.devices)
-    shown = [
-        (view.index, name_with_index(view.index, names), words)
-        for view in views
-        if (words := marks_in_words(view) or "; ".join(map(_changed, view.changes)))
-    ]
-    width = max((len(name) for _, name, _ in shown), default=0)
-    for index, name, words in shown:
-        yield f"  {colorize_for_device(name.ljust(width), index, sys.stdout)}  {words}"
+def _summarize_device(view: DeviceView) -> str:
+    """Return the marks of a device. If it has none, return the changes to its variables."""
+    if marks := format_marks(view):
+        return marks
+    return "; ".join(_highlight_change(change) for change in view.changes)
 
 
-def state_lines(view: DeviceView, names: Names = NO_NAMES) -> Iterator[str]:
-    """Return the tree of a device's state; a line that has changed says what it was."""
-    before = {change.line: change.before for change in view.changed}
-    for number, line in enumerate(view.state):
-        indent = "  " * line.depth
-        text = " = ".join(filter(None, (line.name, name_devices_in_route(line.text, names))))
-        text = f"in {text}:" if line.is_function else text
-        if number in before:
-            was = f"was {name_devices_in_route(before[number], names)}" if before[number] else "new"
-            yield _changed(f" {indent}{text}   ({was})")
-        else:
-            yield f"  {indent}{text}"
+def format_device_lines(step: Step, views: Sequence[DeviceView]) -> Iterator[str]:
+    """Yield an aligned line for each of these devices of a step that has marks or changes."""
+    device_names = collect_device_names(step.devices)
+    summaries = {}
+    for view in views:
+        if summary := _summarize_device(view):
+            summaries[view.index] = summary
+    labels = {index: name_with_index(index, device_names) for index in summaries}
+    width = max((len(label) for label in labels.values()), default=0)
+    for index, summary in summaries.items():
+        label = colorize_for_device(labels[index].ljust(width), index, sys.stdout)
+        yield f"  {label}  {summary}"
+
+
+def format_state_lines(view: DeviceView, names: Names = NO_NAMES) -> Iterator[str]:
+    """Yield the variables of a device as an indented tree. A changed one says what it was before.
+
+    `names` are those of the devices, for the values that refer to one.
+    """
+    old_values = {change.line: change.before for change in view.changed}
+    for index, line in enumerate(view.state):
+        text = _format_state_line(line, names)
+        if index not in old_values:
+            yield f"  {text}"
+            continue
+        old_value = old_values[index]
+        note = f"was {name_devices_in_route(old_value, names)}" if old_value else "new"
+        yield _highlight_change(f" {text}   ({note})")
+
+
+def _format_state_line(line: StateLine, names: Names) -> str:
+    """Return one indented line of a device's state: a variable, or the heading of a function."""
+    value = name_devices_in_route(line.text, names)
+    text = " = ".join(part for part in (line.name, value) if part)
+    if line.is_function:
+        text = f"in {text}:"
+    return "  " * line.depth + text

@@ -1,73 +1,107 @@
-"""The command why of the stepping terminal: asks, goes to the step of the answer, and prints it."""
+"""The command ``why`` of the stepping terminal, which goes to the step that answers a question."""
 
 from __future__ import annotations
+
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from emulators.base.errors import UsageError
-from emulators.cli.stepping.step_printer import CODE_IS_HIDDEN, Teller, failure_in_words
-from emulators.cli.stepping.step_text import headline
+from emulators.cli.stepping.step_printer import CODE_IS_HIDDEN, StepPrinter, format_failure
+from emulators.cli.stepping.step_text import format_headline
 from emulators.explanation.answer import Why
-from emulators.runs.stepping.stepper import Stepper
+from emulators.properties.subjects import Subject
+from emulators.runs.stepping.stepper import Checkpoint, Stepper
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.why_questions.inquiry import find_next_subject
 
 
-class Answers:
-    """Answers typed questions. Without a text, why follows the last answer while the run stands
-    where that has left it.
+class _PreviousAnswer(NamedTuple):
+    """An answer, and where it has left the run."""
+
+    why: Why
+    checkpoint: Checkpoint
+
+
+class WhyCommand:
+    """Answers typed questions.
+
+    An empty question follows the previous answer one message further back, as long as the run is
+    where that answer has left it.
     """
 
-    def __init__(self, stepper: Stepper, teller: Teller) -> None:
-        self._stepper, self._teller = stepper, teller
-        self._last, self._place = Why(), tuple[object, ...]()
+    def __init__(self, stepper: Stepper, printer: StepPrinter) -> None:
+        self._stepper = stepper
+        self._printer = printer
+        self._previous_answer: _PreviousAnswer | None = None
 
-    @property
-    def _here(self) -> tuple[object, ...]:
-        branch = self._stepper.branch
-        return branch, len(branch.actions), self._stepper.position
+    def answer(self, question: str) -> list[str]:
+        """Go to the step that answers a question, and return the lines to print."""
+        origin = self._stepper.position
+        subject = self._find_subject(question)
+        why = self._printer.inquiry.answer(subject)
 
-    def answer(self, text: str) -> list[str]:
-        """Move to the step that answers a question; return the lines to print."""
-        stepper, teller, before = self._stepper, self._teller, self._stepper.position
-        if text.strip(" ?") or self._place != self._here:
-            subject = teller.inquiry.parse_question(text)
-        elif (subject := find_next_subject(self._last)) is None:
-            raise UsageError("no message led to this; ask about a value, as in: why 1 table[5]")
-        why, step = teller.inquiry.answer(subject), teller.step()
-        lines = [failure_in_words(step.failure)] if subject is None and step.failure else []
-        if subject is not None and why.step is not None and why.step != before:
+        lines = []
+        if subject is None:
+            if failure := self._printer.describe_step().failure:
+                lines.append(format_failure(failure))
+        elif why.step is not None and why.step != origin:
             with suppress_output():
-                stepper.go_to(why.step)
-            lines = [headline(teller.step())]
-        self._last, self._place = why, () if why.problem else self._here
-        lines += self._format(why)
+                self._stepper.go_to(why.step)
+            lines.append(format_headline(self._printer.describe_step()))
+        lines += self._format_answer(why)
+        if hints := self._list_hints(why, origin):
+            lines.append(f"({'; '.join(hints)})")
+
+        if why.problem:
+            self._previous_answer = None
+        else:
+            self._previous_answer = _PreviousAnswer(why, self._stepper.checkpoint())
+        return lines
+
+    def _find_subject(self, question: str) -> Subject | None:
+        """Return what a question is about, or None for the failure. Raises `UsageError`."""
+        previous = self._previous_answer
+        is_empty = not question.strip(" ?")
+        if not is_empty or previous is None or previous.checkpoint != self._stepper.checkpoint():
+            return self._printer.inquiry.parse_question(question)
+        subject = find_next_subject(previous.why)
+        if subject is None:
+            raise UsageError("no message led to this; ask about a value, as in: why 1 table[5]")
+        return subject
+
+    def _list_hints(self, why: Why, origin: int) -> list[str]:
+        """Say how to go on from an answer, and how to return to the step of the question."""
         hints = []
         if why.message:
             hints.append(f"why again follows message {why.message} to its sender")
-        if stepper.position != before:
-            hints.append(f"goto {before} returns")
-        if hints:
-            lines.append(f"({'; '.join(hints)})")
+        if self._stepper.position != origin:
+            hints.append(f"goto {origin} returns")
+        return hints
+
+    def explain_failure_if_it_prints(self) -> list[str]:
+        """Return the explanation of the failure if any of its steps has printed something.
+
+        A user who has added a `print` is looking for its output, and should not have to ask.
+        """
+        if not self._printer.has_output:
+            return []
+        why = self._printer.inquiry.answer(subject=None)
+        if any(step.printed for step in why.steps):
+            return self._format_answer(why)
+        return []
+
+    def _format_answer(self, why: Why) -> list[str]:
+        """Return the lines of an answer, without its code if that is hidden."""
+        if self._printer.shows_code or not why.lines:
+            return _format_with_step_numbers(why)
+        lines = _format_with_step_numbers(why.without_code())
+        lines.append(f"  {CODE_IS_HIDDEN}")
         return lines
 
-    def failure_with_output(self) -> list[str]:
-        """Return the explanation of the failure if its steps have printed something, else nothing.
 
-        Whoever has added a `print` is looking for its output, and should not have to ask.
-        """
-        if not self._teller.has_output:
-            return []
-        why = self._teller.inquiry.answer(None)
-        return self._format(why) if any(step.printed for step in why.steps) else []
-
-    def _format(self, why: Why) -> list[str]:
-        if self._teller.shows_code or not why.lines:
-            return _indented(why)
-        return [*_indented(why.without_code()), f"  {CODE_IS_HIDDEN}"]
-
-
-def _indented(why: Why) -> list[str]:
-    """Return an answer as lines, with the number that goto takes behind each step."""
+def _format_with_step_numbers(why: Why) -> list[str]:
+    """Return an answer as indented lines. Each step ends with its number, for ``goto``."""
     steps = tuple(replace(step, text=f"{step.text} (step {step.step})") for step in why.steps)
-    return [f"  {line}".rstrip() for line in replace(why, steps=steps).text()]
+    lines = replace(why, steps=steps).text()
+    return [f"  {line}".rstrip() for line in lines]

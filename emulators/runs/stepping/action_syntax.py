@@ -45,7 +45,7 @@ class ActionSyntax(NamedTuple):
     """Parses the words after the keyword, and raises `ValueError` if they do not fit."""
 
 
-def _parse_number(word: str) -> int:
+def parse_number(word: str) -> int:
     """Parse a word that consists only of digits, with no sign. Raises `ValueError` otherwise."""
     if not word.isdecimal():
         raise ValueError(word)
@@ -53,13 +53,13 @@ def _parse_number(word: str) -> int:
 
 
 def _parse_numbers(words: list[str]) -> list[int]:
-    return [_parse_number(word) for word in words]
+    return [parse_number(word) for word in words]
 
 
 def _parse_subject(words: list[str]) -> _ActionFields:
     """Parse the number of one device or message. Raises `ValueError` for anything else."""
     (word,) = words
-    return {"subject": _parse_number(word)}
+    return {"subject": parse_number(word)}
 
 
 def _parse_serial(words: list[str]) -> _ActionFields:
@@ -96,7 +96,7 @@ def _parse_serial_or_rule(words: list[str]) -> _ActionFields:
         field = _FIELD_BY_PREPOSITION.get(preposition)
         if field is None or field in fields:
             raise ValueError(preposition)
-        fields[field] = _parse_number(device)
+        fields[field] = parse_number(device)
     return fields
 
 
@@ -151,14 +151,14 @@ def _parse_value(word: str) -> Any:
 def _parse_change(words: list[str]) -> _ActionFields:
     """Parse ``N FIELD VALUE``: a message, one of its fields, and the new value."""
     serial, field, value = words
-    return {"subject": _parse_number(serial), "field": field, "value": _parse_value(value)}
+    return {"subject": parse_number(serial), "field": field, "value": _parse_value(value)}
 
 
 def _parse_cue(words: list[str]) -> _ActionFields:
     """Parse ``D METHOD [VALUES]``: a device, the method to call, and its arguments."""
     device, method, *arguments = words
     return {
-        "subject": _parse_number(device),
+        "subject": parse_number(device),
         "method": method,
         "arguments": [_parse_value(word) for word in arguments],
     }
@@ -173,13 +173,13 @@ def _parse_request(words: list[str]) -> _ActionFields:
     arguments = [
         str(_parse_value(word)) if word.startswith(("'", '"')) else word for word in values
     ]
-    return {"subject": _parse_number(device), "method": name, "arguments": arguments}
+    return {"subject": parse_number(device), "method": name, "arguments": arguments}
 
 
 def _parse_move(words: list[str]) -> _ActionFields:
     """Parse ``D to E``, where the word "to" may be left out."""
     device, other = [word for word in words if word != "to"]
-    return {"subject": _parse_number(device), "destination": _parse_number(other)}
+    return {"subject": parse_number(device), "destination": parse_number(other)}
 
 
 _ALL_SYNTAXES = (

@@ -12,6 +12,7 @@ from typing import Protocol
 
 from emulators.base.input_limits import MAX_CAPTION_LENGTH, check_limit
 from emulators.base.phrases import replace_unprintable
+from emulators.base.usage_error import UsageError
 from emulators.scenarios.actions import Action
 
 
@@ -98,6 +99,48 @@ class Bookmarks:
     def mark_saved(self) -> None:
         """Take note that all bookmarks were written to a file."""
         self._saved = frozenset(self._by_location.values())
+
+
+@dataclass(frozen=True, slots=True)
+class BookmarksView:
+    """The bookmarks as they are seen from one step, and what the typed commands make of them.
+
+    It is an immutable copy, so that the window can use it outside the thread of the run.
+    """
+
+    here: Bookmark
+    """The bookmark of the step. If it has none, this is the one that it would get."""
+    on_branch: tuple[Bookmark, ...]
+    on_other_branches: tuple[Bookmark, ...]
+    are_saved: bool
+
+    @classmethod
+    def from_step(cls, bookmarks: Bookmarks, branch: BranchLike, step: int) -> BookmarksView:
+        """Return the view from a step of a branch."""
+        here = bookmarks.at(branch, step) or Bookmark.at(branch, step)
+        on_branch = tuple(bookmarks.on_branch(branch))
+        on_other_branches = tuple(bookmark for bookmark in bookmarks if bookmark not in on_branch)
+        return cls(here, on_branch, on_other_branches, bookmarks.are_saved)
+
+    @property
+    def is_step_bookmarked(self) -> bool:
+        """Whether `here` is an existing bookmark."""
+        return self.here in self.on_branch
+
+    def require_bookmark(self) -> Bookmark:
+        """Return the bookmark of the step. Raises `UsageError` if it has none."""
+        if not self.is_step_bookmarked:
+            raise UsageError(f"step {self.here.step} has no bookmark; bookmark TEXT sets one")
+        return self.here
+
+    def make_captioned_bookmark(self, text: str) -> Bookmark:
+        """Return the result of ``bookmark TEXT``. Without a text, the old caption is kept."""
+        return self.here.with_caption(text or self.here.text, self.here.answer)
+
+    def make_answered_bookmark(self, answer: str) -> Bookmark:
+        """Return the result of ``answer TEXT``. Raises `UsageError` if the step has no bookmark."""
+        bookmark = self.require_bookmark()
+        return bookmark.with_caption(bookmark.text, answer)
 
 
 def normalize_caption(text: str) -> str:

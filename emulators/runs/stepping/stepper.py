@@ -21,7 +21,8 @@ from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
 from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.device_state import format_attributes
-from emulators.scenarios.actions import Action
+from emulators.runs.stepping.refusals import NOTHING_TO_UNDO
+from emulators.scenarios.actions import LIVE_FROM_START, Action, stays_live
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode
@@ -169,6 +170,11 @@ class Stepper:
         return self.emulator.is_live
 
     @property
+    def has_been_live(self) -> bool:
+        """Whether the user has made the run live at this step or at an earlier one."""
+        return any(action.kind == "live" for action in self._actions_so_far())
+
+    @property
     def is_idle(self) -> bool:
         """Whether nothing happens at this step, so that a live run has stopped for you to act."""
         return self.emulator.is_idle and not self.ended
@@ -240,9 +246,7 @@ class Stepper:
         cancels that. Nothing happens unless the branch has a "live" with no "end" after it.
         """
         actions = self.branch.actions
-        mode_changes = [action.kind for action in actions if action.kind in ("live", "end")]
-        stays_live = bool(mode_changes) and mode_changes[-1] == "live"
-        if self.ended or not stays_live:
+        if self.ended or not stays_live(actions):
             return
         last_action_step = max(action.step for action in actions)
         self.go_to(max(self.position, last_action_step))
@@ -264,7 +268,7 @@ class Stepper:
         This only moves, so the steps have the same numbers as without it. A program that fails
         or never finishes its set-up stays at the start, from where you can watch it go wrong.
         """
-        if self.position > 0 or self.branch.actions != [Action(0, "live")]:
+        if self.position > 0 or self.branch.actions != [LIVE_FROM_START]:
             return
         if self.emulator.workload().is_set_up is None or self._is_set_up():
             return
@@ -282,7 +286,7 @@ class Stepper:
             return is_set_up is None or bool(is_set_up(self.emulator.devices))
         return False
 
-    def run_until(self, condition: Callable[[Event], bool], most: int = 1_000_000) -> bool:
+    def run_until(self, condition: Callable[[Event], bool], most: float = 1_000_000) -> bool:
         """Continue until `condition(event)` is true, for at most `most` steps. Return whether it
         became true.
 
@@ -343,7 +347,7 @@ class Stepper:
             self.back()
             is_request_at_limit = is_at_limit and action.kind == "request"
             request_needs_time = is_request_at_limit and not self._needs_restart_to_go_live()
-            should_be_live = self._has_been_live() or request_needs_time
+            should_be_live = self.has_been_live or request_needs_time
             if should_be_live and not self.is_live and action.kind != "live":
                 self.act("live")
             return self.act(action.kind, action.subject, **action.details)
@@ -389,7 +393,7 @@ class Stepper:
         if kind == "live" and self._needs_restart_to_go_live():
             if self.position > 0:
                 self.action_note = RESTART_NOTE
-            self._fork(0, [Action(0, kind)])
+            self._fork(0, [LIVE_FROM_START])
             return self.branch.actions[0]
         if self._is_at_takeover():
             return self._act_in_place_of_takeover(kind, subject, **details)
@@ -445,13 +449,9 @@ class Stepper:
         In a live run, the user's requests replace the work that the program generates by itself.
         Some programs can have that work switched off only before they start.
         """
-        if self._has_been_live() or self.emulator.timing.is_scheduled:
+        if self.has_been_live or self.emulator.timing.is_scheduled:
             return False
         return self.emulator.workload().needs_restart
-
-    def _has_been_live(self) -> bool:
-        """Return whether the user has made the run live (wait for requests) at any step yet."""
-        return any(action.kind == "live" for action in self._actions_so_far())
 
     def _actions_so_far(self) -> list[Action]:
         """Return the actions of the current branch, up to and including the current position."""
@@ -463,7 +463,7 @@ class Stepper:
         """
         actions = self._actions_so_far()
         if not actions:
-            raise UsageError("you have not changed this run yet")
+            raise UsageError(NOTHING_TO_UNDO)
         last_action = actions.pop()
         self._fork(last_action.step, actions)
         return last_action
@@ -527,8 +527,8 @@ class Stepper:
         if seed is None:
             seed = self.branch.seed
         if live is None:
-            live = self._has_been_live()
-        actions = [Action(0, "live")] if live else []
+            live = self.has_been_live
+        actions = [LIVE_FROM_START] if live else []
         self.close()
         old_branches = [self.root, *self.root.children]
         new_branch = self._new_branch(self.root, fork_step=0, seed=seed, actions=actions)

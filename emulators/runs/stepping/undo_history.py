@@ -14,10 +14,9 @@ from dataclasses import dataclass, replace
 from emulators.base.usage_error import UsageError
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.bookmarks import Bookmark
+from emulators.runs.stepping.refusals import NOTHING_TO_REDO, NOTHING_TO_UNDO
 from emulators.runs.stepping.stepper import Checkpoint, Stepper
-from emulators.scenarios.actions import Action
-
-_LIVE_FROM_START = Action(0, "live")
+from emulators.scenarios.actions import LIVE_FROM_START
 
 
 @dataclass(frozen=True)
@@ -101,7 +100,7 @@ class UndoHistory:
         """
         edit = self.next_undo
         if edit is None:
-            raise UsageError("you have not changed this run yet")
+            raise UsageError(NOTHING_TO_UNDO)
         if isinstance(edit, BookmarkEdit):
             self._replace_bookmark(edit.after, edit.before)
         else:
@@ -121,7 +120,7 @@ class UndoHistory:
         """
         edit = self.next_redo
         if edit is None:
-            raise UsageError("there is nothing to redo")
+            raise UsageError(NOTHING_TO_REDO)
         if isinstance(edit, BookmarkEdit):
             self._replace_bookmark(edit.before, edit.after)
         else:
@@ -143,7 +142,7 @@ class UndoHistory:
         """Return the last action up to this step as an edit, for a run that was opened with it."""
         here = self._stepper.checkpoint()
         actions = tuple(action for action in here.actions if action.step <= here.position)
-        if not actions or actions[-1] == _LIVE_FROM_START:  # `--live` is an option, not an edit
+        if not actions or actions[-1] == LIVE_FROM_START:  # `--live` is an option, not an edit
             return None
         if actions[-1].ends_story:  # Nobody has done that at its step.
             return None

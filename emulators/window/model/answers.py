@@ -1,4 +1,4 @@
-"""Answers of a run to the question why, which its thread works out."""
+"""Answers the user's "why" questions, in the thread of the run."""
 
 from __future__ import annotations
 
@@ -7,34 +7,44 @@ from typing import NamedTuple
 from emulators.explanation.answer import Why
 from emulators.properties.subjects import Subject
 from emulators.visualization.why_questions.inquiry import Inquiry
-from emulators.window.model.run_controller import Walk
+from emulators.window.model.run_controller import RunController
 
 Question = Subject | str | int | None
 """A subject, a typed text, the number of a message, or None for the failure of the run."""
 
 
-class Answer(NamedTuple):
-    """The answer to the question with a `number`, which was asked at a `position` of a branch.
+class WhyAnswer(NamedTuple):
+    """An explanation, together with the question that it answers and where that was asked."""
 
-    Without a `subject` it explains the failure.
-    """
-
-    number: int
+    question_number: int
     branch: int
     position: int
     subject: Subject | None
+    """What was asked about, or None for the failure of the run."""
     why: Why
 
+    @property
+    def explains_failure(self) -> bool:
+        """Whether the question was why the run has failed."""
+        return self.subject is None
 
-def answer(walk: Walk, number: int, position: int, question: Question) -> None:
-    """Report the answer to a question about a step. The run stays where it is."""
-    walk.rebuild_if_closed()
-    inquiry = Inquiry(walk.config, walk.stepper, walk.maker.lookahead, position)
+
+def answer_question(
+    controller: RunController, question_number: int, position: int, question: Question
+) -> None:
+    """Report the answer to a question about the step at `position`. The run does not move."""
+    controller.rebuild_if_closed()
+    stepper = controller.stepper
+    inquiry = Inquiry(controller.config, stepper, controller.lookahead, position)
     if isinstance(question, str):
-        question = inquiry.parse_question(question)
+        subject = inquiry.parse_question(question)
     elif isinstance(question, int):
-        question = inquiry.ask_about_message(question)
-    why = inquiry.answer(question)
-    if question is None:
-        walk.maker.chains[walk.stepper.branch] = why
-    walk.report("answered", Answer(number, walk.stepper.branch.number, position, question, why))
+        subject = inquiry.ask_about_message(question)
+    else:
+        subject = question
+
+    why = inquiry.answer(subject)
+    answer = WhyAnswer(question_number, stepper.branch.number, position, subject, why)
+    if answer.explains_failure:
+        controller.snapshot_maker.failure_explanations[stepper.branch] = why
+    controller.report("answered", answer)

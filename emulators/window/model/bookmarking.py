@@ -1,93 +1,136 @@
-"""Bookmarks of a walk: what the window asks of them, and what its snapshots say of them."""
+"""Handles the window's requests about bookmarks, and adds the bookmarks to its snapshots."""
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from emulators.export.saved_run import bookmarks_to_captions
-from emulators.runs.stepping.bookmarks import Bookmark
+from emulators.runs.stepping.bookmarks import Bookmark, BookmarksView
 from emulators.visualization.landmarks import Landmark, add_action_landmarks, find_landmarks
 from emulators.visualization.sentences import collect_device_names
-from emulators.window.model.run_controller import Walk
-from emulators.window.model.snapshot import BookmarksView, Snapshot
+from emulators.window.model.run_controller import RunController
+from emulators.window.model.snapshot import Snapshot
 
 
-class Bookmarking:
-    """Requests about bookmarks, in the thread of the run."""
+@dataclass
+class _LandmarkCache:
+    """The landmarks among the first `row_count` events of one run."""
 
-    def __init__(self, walk: Walk) -> None:
-        self._walk = walk
-        self._answered: Bookmark | None = None
-        self._seen: set[Bookmark] = set()
-        self._landmarks: dict[object, tuple[int, tuple[Landmark, ...]]] = {}
+    row_count: int = 0
+    landmarks: tuple[Landmark, ...] = ()
 
-    def keep_bookmark(self, bookmark: Bookmark, text: str, answer: str) -> None:
-        """Add a bookmark, or change its caption."""
-        self._walk.edits.put_bookmark(bookmark.with_caption(text, answer))
+
+class BookmarkController:
+    """Edits bookmarks and pages through them like slides. It works in the thread of the run.
+
+    A bookmark with a question has two pages: first the question is shown, and then its answer.
+    """
+
+    def __init__(self, controller: RunController) -> None:
+        self._controller = controller
+        self._answered_bookmark: Bookmark | None = None
+        """The bookmark whose answer is revealed."""
+        self._visible_bookmarks: set[Bookmark] = set()
+        """The bookmarks on the branch of the previous snapshot."""
+        self._landmark_caches: dict[object, _LandmarkCache] = {}
+
+    def put_bookmark(self, bookmark: Bookmark, text: str, answer: str) -> None:
+        """Add a bookmark with this caption, or change the caption of an existing one."""
+        self._controller.edits.put_bookmark(bookmark.with_caption(text, answer))
 
     def remove_bookmark(self, bookmark: Bookmark) -> None:
-        """Remove a bookmark."""
-        self._walk.edits.remove_bookmark(bookmark)
+        """Remove a bookmark, in a way that can be undone."""
+        self._controller.edits.remove_bookmark(bookmark)
 
     def go_to_bookmark(self, bookmark: Bookmark) -> None:
-        """Move to a bookmark of any branch."""
-        walk = self._walk
-        if bookmark.is_on(walk.stepper.branch):
-            walk.go_to(bookmark.step)
+        """Move to a bookmark, which may be on another branch."""
+        stepper = self._controller.stepper
+        if bookmark.is_on(stepper.branch):
+            self._controller.go_to(bookmark.step)
         else:
-            walk.move_to(walk.stepper.branch_of(bookmark), bookmark.step)
+            self._controller.move_to(stepper.branch_of(bookmark), bookmark.step)
 
-    def turn(self, forwards: bool) -> None:
-        """Go to the next or the last bookmark or answer; before the first, to the beginning.
+    def turn_page(self, forwards: bool) -> None:
+        """Go to the next or the previous bookmark or answer, as a presenter's clicker does."""
+        self._controller.pause()
+        stepper = self._controller.stepper
+        view = BookmarksView.from_step(stepper.bookmarks, stepper.branch, stepper.position)
+        if forwards:
+            self._turn_forward(view)
+        else:
+            self._turn_back(view)
 
-        It stays at the last bookmark. Beyond that, the run goes on step by step.
+    def _turn_forward(self, view: BookmarksView) -> None:
+        """Reveal the answer of this step, or else go to the next bookmark.
+
+        The run stays at the last bookmark. If it is already beyond that, it takes one step.
         """
-        walk, stepper = self._walk, self._walk.stepper
-        now, bookmarks = stepper.position, stepper.bookmarks.on_branch(stepper.branch)
-        here = stepper.bookmarks.at(stepper.branch, now)
-        walk.pause()
-        if here is not None and here.answer and (self._answered != here) == forwards:
-            self._answered = here if forwards else None
-        elif not forwards:
-            self._answered = next((mark for mark in bookmarks[::-1] if mark.step < now), None)
-            walk.go_to(0 if self._answered is None else self._answered.step)
-        elif later := [mark.step for mark in bookmarks if mark.step > now]:
-            walk.go_to(later[0])
-        elif here is not None:
-            walk.report("noted", "This is the last bookmark; press Space to continue")
+        here = view.here
+        later_steps = [bookmark.step for bookmark in view.on_branch if bookmark.step > here.step]
+        if here.answer and self._answered_bookmark != here:
+            self._answered_bookmark = here
+        elif later_steps:
+            self._controller.go_to(later_steps[0])
+        elif view.is_step_bookmarked:
+            self._controller.report("noted", "This is the last bookmark; press Space to continue")
         else:
-            walk.step()
+            self._controller.step()
 
-    def completed(self, snapshot: Snapshot) -> Snapshot:
-        """Return a snapshot with the captions and landmarks of its branch."""
-        stepper = self._walk.stepper
-        bookmarks, own = stepper.bookmarks, stepper.bookmarks.on_branch(stepper.branch)
-        here = bookmarks.at(stepper.branch, snapshot.position)
-        others = tuple(bookmark for bookmark in bookmarks if bookmark not in own)
-        if left := len(self._seen.intersection(others)):
-            stay = "1 bookmark stays" if left == 1 else f"{left} bookmarks stay"
-            self._walk.report(
-                "noted", f"{stay} on the branch that you left: see Go > All bookmarks"
-            )
-        self._seen = set(own)
-        if self._answered != here:
-            self._answered = None
-        place = Bookmark.at(stepper.branch, snapshot.position)
+    def _turn_back(self, view: BookmarksView) -> None:
+        """Hide the answer of this step, or else go to the previous bookmark or the beginning."""
+        here = view.here
+        earlier_bookmarks = [bookmark for bookmark in view.on_branch if bookmark.step < here.step]
+        if here.answer and self._answered_bookmark == here:
+            self._answered_bookmark = None
+        elif earlier_bookmarks:
+            previous_bookmark = earlier_bookmarks[-1]
+            self._answered_bookmark = previous_bookmark  # Its last page is that of the answer.
+            self._controller.go_to(previous_bookmark.step)
+        else:
+            self._answered_bookmark = None
+            self._controller.go_to(0)
+
+    def add_to_snapshot(self, snapshot: Snapshot) -> Snapshot:
+        """Return a copy of a snapshot with the bookmarks, captions and landmarks of its branch."""
+        stepper = self._controller.stepper
+        view = BookmarksView.from_step(stepper.bookmarks, stepper.branch, snapshot.position)
+        self._report_bookmarks_left_behind(view)
+
+        bookmark = stepper.bookmarks.at(stepper.branch, snapshot.position)
+        if self._answered_bookmark != bookmark:
+            self._answered_bookmark = None
+        caption = None
+        is_answered = False
+        if bookmark is not None:
+            (caption,) = bookmarks_to_captions([bookmark])
+            is_answered = bool(bookmark.answer) and self._answered_bookmark == bookmark
+
         return replace(
             snapshot,
-            caption=None if here is None else bookmarks_to_captions([here])[0],
-            is_answered=here is not None and bool(here.answer) and self._answered == here,
-            captions=bookmarks_to_captions(own),
-            landmarks=self._landmarks_of(snapshot),
-            bookmarks=BookmarksView(here or place, tuple(own), others, bookmarks.are_saved),
+            caption=caption,
+            is_answered=is_answered,
+            captions=bookmarks_to_captions(view.on_branch),
+            landmarks=self._collect_landmarks(snapshot),
+            bookmarks=view,
         )
 
-    def _landmarks_of(self, snapshot: Snapshot) -> tuple[Landmark, ...]:
-        """Return the landmarks of the present branch, as far as anybody has looked at it."""
-        stepper, rows = self._walk.stepper, self._walk.maker.lookahead.rows
-        way = (stepper.branch, *stepper.branch.actions)
-        count, known = self._landmarks.get(way, (0, ()))
-        if len(rows) > count:
-            known += tuple(find_landmarks(rows[count:], collect_device_names(snapshot.devices)))
-            self._landmarks[way] = len(rows), known
-        return add_action_landmarks(known, stepper.branch.actions, rows)
+    def _report_bookmarks_left_behind(self, view: BookmarksView) -> None:
+        """Tell the user where their bookmarks are if a change of branch has hidden some."""
+        count = len(self._visible_bookmarks.intersection(view.on_other_branches))
+        if count > 0:
+            subject = "1 bookmark stays" if count == 1 else f"{count} bookmarks stay"
+            note = f"{subject} on the branch that you left: see Go > All bookmarks"
+            self._controller.report("noted", note)
+        self._visible_bookmarks = set(view.on_branch)
+
+    def _collect_landmarks(self, snapshot: Snapshot) -> tuple[Landmark, ...]:
+        """Return the landmarks of the current branch, as far as its events are known."""
+        branch = self._controller.stepper.branch
+        rows = self._controller.lookahead.rows
+        run_key = (branch, *branch.actions)  # An action at its end extends a branch in place.
+        cache = self._landmark_caches.setdefault(run_key, _LandmarkCache())
+        if len(rows) > cache.row_count:
+            device_names = collect_device_names(snapshot.devices)
+            cache.landmarks += tuple(find_landmarks(rows[cache.row_count :], device_names))
+            cache.row_count = len(rows)
+        return add_action_landmarks(cache.landmarks, branch.actions, rows)

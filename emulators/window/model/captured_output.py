@@ -1,7 +1,7 @@
-"""Captured output: what a run prints is kept, step by step.
+"""Captures what a run prints, step by step, for the window's output panel.
 
-Printing goes through ``sys.stdout``, which all threads share: only what the thread of the run
-writes is kept, everything else goes where it always went.
+All threads share ``sys.stdout``. Only the text that the run's thread writes is captured, and that
+of other threads is passed on to the original stream.
 """
 
 from __future__ import annotations
@@ -12,110 +12,131 @@ import sys
 from collections.abc import Iterable, Iterator
 from threading import get_ident
 from types import FrameType
-from typing import Any, TextIO
+from typing import Any, NamedTuple, TextIO
 
 from emulators.EmulatorStub import active_emulator
 from emulators.explanation.tracing.printed_lines import is_printed_by_program
 from emulators.simulation.stepping_emulator import SteppingEmulator
 
-_MOST = 2_000_000
-"""Characters that are kept; a run that prints more loses the oldest."""
+_MAX_CHARACTERS = 2_000_000
+"""If a run prints more than this, its oldest output is dropped."""
+
+
+class _Chunk(NamedTuple):
+    """A piece of output, with the number of steps that the run had taken when it was printed."""
+
+    steps: int
+    text: str
 
 
 class CapturedOutput:
-    """Text that the run has printed, kept for each step so that going back removes it.
-
-    `steps` counts for what is printed outside every emulator.
-    """
+    """The text that a run has printed. It is stored by step, so that going back can remove it."""
 
     def __init__(self) -> None:
-        self.steps = 0
-        self._chunks: list[tuple[int, str]] = []
-        self._size = 0
-        self._text: str | None = ""
-        self._streams: list[_Stream] = []
+        self.default_steps = 0
+        """The step at which text is filed if it is printed while no emulator is running."""
+        self._chunks: list[_Chunk] = []
+        self._character_count = 0
+        self._cached_text: str | None = ""
+        self._streams: list[_CapturingStream] = []
 
     @property
     def text(self) -> str:
-        """The whole text."""
-        if self._text is None:
-            self._text = "".join(chunk for _, chunk in self._chunks)
-        return self._text
+        """All the output as one string."""
+        if self._cached_text is None:
+            self._cached_text = "".join(chunk.text for chunk in self._chunks)
+        return self._cached_text
 
     def write(self, text: str) -> None:
-        """Append text that is printed at the present step."""
+        """Append text that is printed at the current step."""
         if not text:
             return
         emulator = active_emulator()
-        steps = emulator.steps if isinstance(emulator, SteppingEmulator) else self.steps
-        self._chunks.append((steps, text))
-        self._text = None
-        self._size += len(text)
-        while self._size > _MOST:
-            self._size -= len(self._chunks.pop(0)[1])
+        steps = emulator.steps if isinstance(emulator, SteppingEmulator) else self.default_steps
+        self._chunks.append(_Chunk(steps, text))
+        self._cached_text = None
+        self._character_count += len(text)
+        while self._character_count > _MAX_CHARACTERS:
+            oldest_chunk = self._chunks.pop(0)
+            self._character_count -= len(oldest_chunk.text)
 
     def truncate(self, steps: int) -> None:
-        """Remove the text that was printed after a number of steps."""
-        while self._chunks and self._chunks[-1][0] >= max(steps, 1):
-            self._size -= len(self._chunks.pop()[1])
-            self._text = None
+        """Remove the text that was printed once the run had taken this many steps.
+
+        What was printed before the first step always stays.
+        """
+        first_removed_step = max(steps, 1)
+        while self._chunks and self._chunks[-1].steps >= first_removed_step:
+            newest_chunk = self._chunks.pop()
+            self._character_count -= len(newest_chunk.text)
+            self._cached_text = None
 
     def clear(self) -> None:
-        """Remove the whole text."""
-        self._chunks, self._size, self._text = [], 0, ""
+        """Remove all the text."""
+        self._chunks = []
+        self._character_count = 0
+        self._cached_text = ""
 
     def on_output(self, text: str, writer: FrameType) -> None:
-        """Keep what a stepped program prints to another capture. This is an `OutputListener`."""
+        """Store what a stepped program prints to another capture. This is an `OutputListener`."""
         if isinstance(active_emulator(), SteppingEmulator) and is_printed_by_program(writer):
             self.write(text)
 
     def extend(self, other: CapturedOutput) -> None:
         """Append all the text of another output, with its steps."""
         self._chunks += other._chunks
-        self._size += other._size
-        self._text = None
+        self._character_count += other._character_count
+        self._cached_text = None
 
     @contextlib.contextmanager
     def capture(self) -> Iterator[None]:
         """Context manager: capture the calling thread's output, and make standard input empty."""
-        keyboard, sys.stdin = sys.stdin, io.StringIO()
-        before = sys.stdout, sys.stderr
-        streams = [self._stream_before(stream) for stream in before]
-        sys.stdout, sys.stderr = streams
+        original_stdin = sys.stdin
+        stdout = self._wrap_stream(sys.stdout)
+        stderr = self._wrap_stream(sys.stderr)
+        sys.stdin = io.StringIO()
+        sys.stdout = stdout
+        sys.stderr = stderr
         try:
             yield
         finally:
-            sys.stdin = keyboard
-            sys.stdout, sys.stderr = (
-                old if now is ours else now
-                for old, ours, now in zip(before, streams, (sys.stdout, sys.stderr), strict=True)
-            )
+            sys.stdin = original_stdin
+            # If another thread has replaced a stream in the meantime, its replacement stays.
+            if sys.stdout is stdout:
+                sys.stdout = stdout.original
+            if sys.stderr is stderr:
+                sys.stderr = stderr.original
 
-    def _stream_before(self, stream: TextIO) -> _Stream:
-        """Return the stream that replaces `stream` for the calling thread.
+    def _wrap_stream(self, stream: TextIO) -> _CapturingStream:
+        """Return the stream that captures what the calling thread writes to `stream`.
 
-        It lives as long as this output does: another thread may be in the middle of printing to it
-        when the block ends, and Python's own `print` does not keep it alive.
+        It is kept as long as this output exists. Another thread may be in the middle of printing to
+        it when the capture ends, and Python's own `print` does not keep it alive.
         """
-        for known in self._streams:
-            if known.passes_on_to is stream and known.thread == get_ident():
-                return known
-        self._streams.append(_Stream(stream, self))
-        return self._streams[-1]
+        for wrapper in self._streams:
+            if wrapper.original is stream and wrapper.is_capturing_this_thread():
+                return wrapper
+        new_wrapper = _CapturingStream(stream, self)
+        self._streams.append(new_wrapper)
+        return new_wrapper
 
 
-class _Stream:
-    """Output stream that stores the text of one thread, and passes on that of all others."""
+class _CapturingStream:
+    """A text stream that captures the thread that has created it, and passes on all others."""
 
-    def __init__(self, stream: TextIO, output: CapturedOutput) -> None:
-        self.passes_on_to = stream
+    def __init__(self, original: TextIO, output: CapturedOutput) -> None:
+        self.original = original
         self._output = output
-        self.thread = get_ident()
+        self._thread_id = get_ident()
+
+    def is_capturing_this_thread(self) -> bool:
+        """Return whether the calling thread is the one whose text is captured."""
+        return get_ident() == self._thread_id
 
     def write(self, text: str) -> int:
-        """Store the text, or pass it on if another thread writes it."""
-        if get_ident() != self.thread:
-            return self.passes_on_to.write(text)
+        """Capture the text, or pass it on if another thread writes it."""
+        if not self.is_capturing_this_thread():
+            return self.original.write(text)
         self._output.write(text)
         return len(text)
 
@@ -124,16 +145,18 @@ class _Stream:
         self.write("".join(lines))
 
     def close(self) -> None:
-        """Leave the original stream open."""
+        """Do nothing, so that a program cannot close the original stream."""
 
     def isatty(self) -> bool:
-        """Return False, because stored text has no colors."""
-        return get_ident() != self.thread and self.passes_on_to.isatty()
+        """Return False to the captured thread, so that it prints no color codes."""
+        if self.is_capturing_this_thread():
+            return False
+        return self.original.isatty()
 
     def flush(self) -> None:
-        """Flush the original stream, if it is still open."""
-        if get_ident() != self.thread and not self.passes_on_to.closed:
-            self.passes_on_to.flush()
+        """Flush the original stream for another thread, if that stream is still open."""
+        if not self.is_capturing_this_thread() and not self.original.closed:
+            self.original.flush()
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self.passes_on_to, name)
+        return getattr(self.original, name)

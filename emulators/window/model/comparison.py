@@ -1,119 +1,200 @@
-"""Comparisons of two runs: two branches, or a run with a violation and one without it."""
+"""Compares two runs for the window: two branches, or a run with a violation and one without it.
+
+These functions work in the thread of the run. They move the stepper, and put it back afterward.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import sys
 from dataclasses import replace
+from typing import NamedTuple
 
 from emulators.base.errors import UsageError
+from emulators.events.envelopes import Envelope
 from emulators.events.model import is_step_event
 from emulators.events.value_text import format_message
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepping.breakpoints import violated_property_names
 from emulators.runs.stepping.run_in_steps import config_with_branch
-from emulators.runs.stepping.stepper import Stepper
+from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.runs.verdict import is_deadlock
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import EventRow
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import collect_device_names, highlight_devices, to_plain_text
-from emulators.window.model.run_controller import Walk
+from emulators.window.model.run_controller import RunController
 
+_NO_VIOLATION = "no property is violated here"
 _UNAVOIDABLE = "no such run found: delaying any one of the last messages does not avoid it"
-_MOST_TRIED = 12
-_MARGIN = 20
-"""Steps that a run without a violation goes on after the place where it was."""
+_MAX_DELAYS_TRIED = 12
+_STEPS_BEYOND_VIOLATION = 20
+"""How far another run must get beyond the step of the violation to count as avoiding it."""
 
 
-def compare(walk: Walk, first: int, second: int) -> None:
-    """Report two branches with their events, and restore the present position."""
-    branch, position = walk.stepper.branch, walk.stepper.position
-    found = []
-    for number in (first, second):
-        there = walk.branch(number)
-        walk.move_to(there, there.steps)
-        found.append(_rows_of(walk.config, walk.stepper))
-    walk.move_to(branch, position)
-    walk.report("compared", (f"Branch {first}", f"Branch {second}", *found))
+class RunComparison(NamedTuple):
+    """Two runs for the window to show one above the other."""
+
+    upper_title: str
+    lower_title: str
+    upper_rows: tuple[EventRow, ...]
+    lower_rows: tuple[EventRow, ...]
 
 
-def _rows_of(config: RunConfig, stepper: Stepper) -> tuple[EventRow, ...]:
+class _AvoidingRun(NamedTuple):
+    """A run in which a violation does not happen."""
+
+    difference: str
+    """What is different in it, as in "if device 1 receives Vote from device 0 later"."""
+    run: Branch | RunComparison
+    """A new branch of the stepper. A run that is not a branch comes as a finished comparison."""
+
+
+class _Receipt(NamedTuple):
+    """A message that was received, and the position of the run just before that."""
+
+    position: int
+    envelope: Envelope
+
+
+def compare_branches(walk: RunController, first: int, second: int) -> None:
+    """Report the events of the branches with the numbers `first` and `second`, side by side.
+
+    `walk` is the controller of the run, which ends up where it was.
+    """
+    original_branch = walk.stepper.branch
+    original_position = walk.stepper.position
+    first_rows = _replay_branch(walk, first)
+    second_rows = _replay_branch(walk, second)
+    walk.move_to(original_branch, original_position)
+    comparison = RunComparison(f"Branch {first}", f"Branch {second}", first_rows, second_rows)
+    walk.report("compared", comparison)
+
+
+def _replay_branch(controller: RunController, number: int) -> tuple[EventRow, ...]:
+    """Move to the furthest step of a branch, and return its events."""
+    branch = controller.get_branch(number)
+    controller.move_to(branch, branch.steps)
+    return _describe_events(controller.config, controller.stepper)
+
+
+def _describe_events(config: RunConfig, stepper: Stepper) -> tuple[EventRow, ...]:
+    """Return the events of a stepper's branch, up to its current step."""
     with contextlib.closing(Lookahead()) as lookahead:
         step = lookahead.describe_step(config, stepper, stepper.position, hurried=True)
         return tuple(lookahead.rows[: step.rows])
 
 
-def avoid(walk: Walk) -> None:
-    """Search for a message whose delay prevents the violation that the present step shows.
+def avoid_violation(walk: RunController) -> None:
+    """Search for a run without the violation that the current step shows, and compare the two.
 
-    Reports the run with the violation and the one without it, with their events.
+    `walk` is the controller of the run, which ends up where it was. Raises `UsageError` if there is
+    no violation, or no such run is found.
     """
     walk.rebuild_if_closed()
-    stepper = walk.stepper
-    branch, position = stepper.branch, stepper.position
-    step = walk.step_at(position)
+    branch = walk.stepper.branch
+    position = walk.stepper.position
+    step = walk.describe_step(position)
     if step.failure is None:
-        raise UsageError("no property is violated here")
+        raise UsageError(_NO_VIOLATION)
     try:
-        walk.move_to(branch, step.failure.step)
-        with walk.output.capture():  # a step shows what its device is still to do
-            while not (broken := _broken(walk)) and stepper.step():
-                pass
-        if not broken:
-            raise UsageError("no property is violated here")
-        config = config_with_branch(walk.config, stepper)
-        if config.becomes_untimed:
-            change, rows = _other_order(walk, config, broken)
-        else:
-            change, rows = _later_message(walk, broken, step.failure.step), None
-        other = stepper.branch
+        difference, other_run = _find_avoiding_run(walk, step.failure.step)
     finally:
         walk.move_to(branch, position)
-    remark = highlight_devices(
-        f"This does not happen {change}: see the lower diagram", collect_device_names(step.devices)
-    )
-    walk.report("noted", to_plain_text(remark))
-    if rows is None:
-        compare(walk, branch.number, other.number)
+
+    note = f"This does not happen {difference}: see the lower diagram"
+    note_with_names = highlight_devices(note, collect_device_names(step.devices))
+    walk.report("noted", to_plain_text(note_with_names))
+    if isinstance(other_run, Branch):
+        compare_branches(walk, branch.number, other_run.number)
     else:
-        walk.report("compared", ("This run", "Another order", *rows))
+        walk.report("compared", other_run)
 
 
-def _later_message(walk: Walk, broken: set[str], last: int) -> str:
-    """Move to a new branch in which a message up to the `last` step comes later; say which."""
-    stepper = walk.stepper
+def _find_avoiding_run(controller: RunController, failure_step: int) -> _AvoidingRun:
+    """Return a run without the violation of this step. The stepper is left somewhere else."""
+    violations = _run_to_violation(controller, failure_step)
+    config = config_with_branch(controller.config, controller.stepper)
+    if config.becomes_untimed:
+        return _find_other_order(controller, config, violations)
+    return _find_message_to_delay(controller, violations, failure_step)
+
+
+def _run_to_violation(controller: RunController, failure_step: int) -> set[str]:
+    """Move to where the failure of this step really happens, and return what is violated there.
+
+    That may be some steps later, because a step already shows what its device is about to do.
+    """
+    stepper = controller.stepper
+    controller.move_to(stepper.branch, failure_step)
+    with controller.output.capture():
+        while True:
+            if violations := _list_violations(controller):
+                return violations
+            if not stepper.step():
+                raise UsageError(_NO_VIOLATION)
+
+
+def _list_violations(controller: RunController) -> set[str]:
+    """Return the names of the properties that are violated so far. A deadlock counts as one."""
+    is_deadlocked = controller.stepper.ended and is_deadlock(controller.build_result())
+    names = set(violated_property_names(controller.stepper.emulator))
+    if is_deadlocked:
+        names.add("deadlock")
+    return names
+
+
+def _find_message_to_delay(
+    controller: RunController, violations: set[str], failure_step: int
+) -> _AvoidingRun:
+    """Delay each of the last messages in turn, until a run has none of the `violations`.
+
+    That run stays as a new branch. The branches of the other attempts are removed.
+    """
+    stepper = controller.stepper
     branch = stepper.branch
-    until = sys.maxsize if stepper.ended else stepper.position + _MARGIN
-    steps = [event for event in stepper.trace if is_step_event(event)][:last]
-    received = [(at, event.envelope) for at, event in enumerate(steps) if event.kind == "receive"]
-    # Acting before a search has taken over would drop its schedule, and so change much more.
-    takeover_steps = [action.step for action in branch.actions if action.takeover is not None]
-    received = [(at, envelope) for at, envelope in received if at > max(takeover_steps, default=-1)]
-    for before, envelope in received[: -_MOST_TRIED - 1 : -1]:
-        assert envelope is not None
-        walk.move_to(branch, before)
-        with walk.output.capture():
+    target = sys.maxsize if stepper.ended else stepper.position + _STEPS_BEYOND_VIOLATION
+    receipts = _list_delayable_receipts(stepper, failure_step)
+    for position, envelope in reversed(receipts[-_MAX_DELAYS_TRIED:]):
+        controller.move_to(branch, position)
+        with controller.output.capture():
             stepper.act("delay", envelope.serial)
-            stepper.go_to(until)
-            is_avoided = not broken & _broken(walk)
-        if stepper.position < until and not stepper.ended:
-            branch.children.remove(stepper.branch)
-            raise UsageError("the search was stopped")
-        if is_avoided:
-            return (
+            stepper.go_to(target)
+            is_avoided = violations.isdisjoint(_list_violations(controller))
+        was_interrupted = stepper.position < target and not stepper.ended
+        if is_avoided and not was_interrupted:
+            difference = (
                 f"if device {envelope.destination} receives {format_message(envelope)} "
                 f"from device {envelope.sender} later"
             )
+            return _AvoidingRun(difference, stepper.branch)
         branch.children.remove(stepper.branch)
+        if was_interrupted:
+            raise UsageError("the search was stopped")
     raise UsageError(_UNAVOIDABLE)
 
 
-def _other_order(
-    walk: Walk, config: RunConfig, broken: set[str]
-) -> tuple[str, list[tuple[EventRow, ...]]]:
-    """Return an order of messages that avoids the violation of a counterexample: what is
-    different in it, and the events of both runs.
+def _list_delayable_receipts(stepper: Stepper, last_step: int) -> list[_Receipt]:
+    """Return the receipts up to `last_step` that come after the last takeover by a search.
+
+    Acting before a search has taken over would drop its schedule, and so change much more.
+    """
+    actions = stepper.branch.actions
+    takeover_steps = [action.step for action in actions if action.takeover is not None]
+    last_takeover_step = max(takeover_steps, default=-1)
+    step_events = [event for event in stepper.trace if is_step_event(event)]
+    receipts = []
+    for position, event in enumerate(step_events[:last_step]):
+        if event.kind == "receive" and position > last_takeover_step:
+            assert event.envelope is not None
+            receipts.append(_Receipt(position, event.envelope))
+    return receipts
+
+
+def _find_other_order(
+    controller: RunController, config: RunConfig, violations: set[str]
+) -> _AvoidingRun:
+    """Find an order of messages that avoids the `violations` of a counterexample.
 
     Such a run has no clock by which to delay a message, so the model checker finds the order.
     """
@@ -121,18 +202,18 @@ def _other_order(
 
     if config.actions and config.actions[-1].takeover is None:
         raise UsageError("first go to the end of the branch that the search found")
-    checks = tuple(sorted(broken.intersection(config.known_properties())))
+    checks = tuple(sorted(violations.intersection(config.known_properties())))
     if not checks:
         raise UsageError("only the search that found this violation can check another order for it")
-    found = find_prevention_for_recording(replace(config, finding=None), checks)
-    if found is None:
+    prevention = find_prevention_for_recording(replace(config, finding=None), checks)
+    if prevention is None:
         raise UsageError(_UNAVOIDABLE)
-    with suppress_output(), contextlib.closing(in_steps(found.config, operations=True)[1]) as other:
-        other.go_to(walk.stepper.position + _MARGIN)
-        return found.description, [_rows_of(walk.config, run) for run in (walk.stepper, other)]
 
-
-def _broken(walk: Walk) -> set[str]:
-    """Return the properties that are violated so far; a deadlock is one."""
-    stuck = walk.stepper.ended and is_deadlock(walk.result())
-    return {*violated_property_names(walk.stepper.emulator), *(["deadlock"] if stuck else [])}
+    with suppress_output():
+        _, other_stepper = in_steps(prevention.config, operations=True)
+        with contextlib.closing(other_stepper):
+            other_stepper.go_to(controller.stepper.position + _STEPS_BEYOND_VIOLATION)
+            rows = _describe_events(controller.config, controller.stepper)
+            other_rows = _describe_events(controller.config, other_stepper)
+    comparison = RunComparison("This run", "Another order", rows, other_rows)
+    return _AvoidingRun(prevention.description, comparison)

@@ -1,4 +1,4 @@
-"""Conditions that fit a run, which its thread finds for the fields in which one is typed."""
+"""Suggests conditions that fit a run, for the fields in which the user types one."""
 
 from __future__ import annotations
 
@@ -6,34 +6,59 @@ import time
 
 from emulators.base.time_units import seconds
 from emulators.runs.stepping.breakpoints import parse_mark_name
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.visualization.description import NO_ROW
 from emulators.visualization.mark_search import find_changed_marks, iter_coming_steps
-from emulators.window.model.run_controller import Walk
+from emulators.window.model.run_controller import RunController
 
-_MOST_STEPS, _MOST_SECONDS = 200, 0.6
-"""How far it looks ahead."""
+_MAX_STEPS_AHEAD = 200
+_MAX_SEARCH_SECONDS = 0.6
 
 
-def offer_conditions(walk: Walk) -> None:
-    """Report conditions with their meanings: marks and messages that come soon, and examples."""
-    walk.rebuild_if_closed()
-    stepper, until = walk.stepper, time.perf_counter() + _MOST_SECONDS
-    marks: dict[str, str] = {}
-    types = {row.type for row in walk.maker.lookahead.rows}
-    with walk.output.capture():
-        for step, rows in iter_coming_steps(walk.config, stepper):
-            marks |= find_changed_marks(step)
-            types |= {rows[step.event].type} if step.event >= 0 else set()
-            if step.number >= stepper.position + _MOST_STEPS or time.perf_counter() > until:
-                break
-    run = stepper.emulator
+def offer_conditions(controller: RunController) -> None:
+    """Report some conditions, each with its meaning: marks, message types and general examples."""
+    controller.rebuild_if_closed()
+    marks, message_types = _find_marks_and_message_types(controller)
     offers = {word: meaning for word, meaning in marks.items() if parse_mark_name(word)}
-    for name in sorted(types - {""}):
-        text = name if name[0].isupper() else f"message.type == {name!r}"
-        offers[text] = "a message of this type is sent or received"
-    offers |= {"failure": "a device fails", "violated": "a property is violated"}
-    offers["device 0"] = "that device sends or receives"
-    if run.synchronous:
-        offers[f"round {run.number_of_rounds + 2}"] = "that round starts"
+    for name in sorted(message_types):
+        # Only a capitalized name is a shorthand for a message type.
+        condition = name if name[0].isupper() else f"message.type == {name!r}"
+        offers[condition] = "a message of this type is sent or received"
+    offers.update(_list_general_conditions(controller.stepper.emulator))
+    controller.report("conditions_found", offers)
+
+
+def _find_marks_and_message_types(controller: RunController) -> tuple[dict[str, str], set[str]]:
+    """Look a few steps ahead. Return the marks that change there, and all message types so far.
+
+    The marks are given by their search words, each with an explanation.
+    """
+    deadline = time.perf_counter() + _MAX_SEARCH_SECONDS
+    last_step = controller.stepper.position + _MAX_STEPS_AHEAD
+    marks: dict[str, str] = {}
+    message_types = {row.type for row in controller.lookahead.rows}
+    with controller.output.capture():
+        for step, rows in iter_coming_steps(controller.config, controller.stepper):
+            marks.update(find_changed_marks(step))
+            if step.event != NO_ROW:
+                message_types.add(rows[step.event].type)
+            if step.number >= last_step or time.perf_counter() > deadline:
+                break
+    message_types.discard("")  # This is the type of an event without a message.
+    return marks, message_types
+
+
+def _list_general_conditions(emulator: SteppingEmulator) -> dict[str, str]:
+    """Return examples of conditions that work for any program, each with its meaning."""
+    conditions = {
+        "failure": "a device fails",
+        "violated": "a property is violated",
+        "device 0": "that device sends or receives",
+    }
+    if emulator.synchronous:
+        later_round = emulator.number_of_rounds + 2
+        conditions[f"round {later_round}"] = "that round starts"
     else:
-        offers[f"time {int(seconds(run.scheduler.now)) + 1}"] = "that many seconds have passed"
-    walk.report("conditions_found", offers)
+        next_second = int(seconds(emulator.scheduler.now)) + 1
+        conditions[f"time {next_second}"] = "that many seconds have passed"
+    return conditions

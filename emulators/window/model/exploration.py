@@ -1,13 +1,15 @@
-"""The window's "Can anything go wrong from here?", which the thread of the run works out."""
+"""Answers the window's "Can anything go wrong from here?", in the thread of the run."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
-from emulators.window.model.run_controller import Walk
+from emulators.window.model.run_controller import RunController
 
 
-def explore_from_here(walk: Walk, is_canceled: Callable[[], bool], check: str = "") -> None:
+def explore_from_here(
+    controller: RunController, is_canceled: Callable[[], bool], check: str = ""
+) -> None:
     """Search from the current step, and report the answer. Open a counterexample as a branch.
 
     `check` is an argument of ``explore --check``. The search polls `is_canceled`.
@@ -18,20 +20,20 @@ def explore_from_here(walk: Walk, is_canceled: Callable[[], bool], check: str = 
 
     def report_progress(states: int, depth: int, frontier: int) -> None:
         budget.raise_if_canceled()
-        walk.report("searched", states)
+        controller.report("searched", states)
 
-    walk.pause()
-    walk.rebuild_if_closed()
-    walk.report("searched", 0)
+    controller.pause()
+    controller.rebuild_if_closed()
+    controller.report("searched", 0)
     try:
         with budget.cancelable(is_canceled):
-            result = search_from_here(walk.config, walk.stepper, report_progress, check)
+            result = search_from_here(controller.config, controller.stepper, report_progress, check)
     finally:
-        walk.report("searched", None)
+        controller.report("searched", None)
 
-    example = result.answer.counterexample
-    if example is not None:
-        with walk.edits.editing_run():
-            open_counterexample(walk.config, walk.stepper, example)
-        walk.show_failure()
-    walk.report("noted", "\n".join(result.lines()))
+    counterexample = result.answer.counterexample
+    if counterexample is not None:
+        with controller.edits.editing_run():
+            open_counterexample(controller.config, controller.stepper, counterexample)
+        controller.go_to_first_failure()
+    controller.report("noted", "\n".join(result.lines()))

@@ -1,462 +1,418 @@
-"""Navigation in a run: to step, to play, to run to a condition, and to change the branch."""
+"""Moves the run of a window along its branch: step by step, by Play, or to a condition.
+
+A move forward may take any amount of time. So a request only sets a goal, and the thread of the run
+then calls `advance` again and again, with a look at its other requests in between.
+"""
 
 from __future__ import annotations
 
-import secrets
+import math
 import time
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable
 from functools import partial
 
-from emulators.base.errors import UsageError
 from emulators.events.model import Event
-from emulators.runs.device_results import print_results
-from emulators.runs.run import Result, RunConfig
+from emulators.runs.run import RunConfig
 from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition, parse_mark_name
-from emulators.runs.stepping.stepper import Branch, Stepper
-from emulators.runs.stepping.undo_history import UndoHistory
-from emulators.runs.verdict import verdict_of
-from emulators.visualization.description import Step
-from emulators.visualization.lookahead import NoChange, build_current_result
+from emulators.visualization.lookahead import NoChange
 from emulators.visualization.mark_search import find_changed_marks, seek_mark
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
-from emulators.window.model.captured_output import CapturedOutput
-from emulators.window.model.snapshot_maker import SnapshotMaker
-from emulators.window.model.stop_search import none_found, stop_before, stops_after
+from emulators.window.model.goals import BreakpointList, RunGoal
+from emulators.window.model.run_state import WindowRunState
+from emulators.window.model.stop_search import (
+    describe_failed_search,
+    search_backward,
+    search_forward,
+)
 
-SLICE = 0.04
-"""Real seconds of running between two snapshots of Play, or two progress reports of a jump."""
-_FLOOD = 100
-"""More messages in transit than anybody can follow."""
-_WAITS = "Nothing happens until you act: right-click a device, or press Enter to end the run"
+SLICE_SECONDS = 0.04
+"""The real time that one call of `advance` may take."""
+_FLOOD_SIZE = 100
+"""With more messages in transit than this, nobody can follow them."""
 _ACCELERATION = 1.05
-"""By this factor each step on the way to a timeout is faster, so that many do not take long."""
-_LOOKED_AT = 20
-"""Steps in a slice of time at most, if a breakpoint asks for a mark."""
+"""Each step on the way to a timeout is faster by this factor, so that many do not take long."""
+_MAX_STEPS_CHECKED_FOR_MARKS = 20
+"""The limit for one slice if a breakpoint names a mark, since each step must then be described."""
+_WAITING_NOTE = "Nothing happens until you act: right-click a device, or press Enter to end the run"
 
 
-@dataclass
-class Goal:
-    """Where a run shall stop next: at a position, a condition or a breakpoint.
-
-    `speed` is in steps per second, 0 for as fast as possible. `message` is the number of a message
-    that shall be received. With a filter, a `search` looks for the next `stop` on the way.
-    Only Play has `breakpoints`; `in_time` it follows simulated time. A goal that `is_end` is not
-    given up where a live run has paused. The steps up to the `timeout_of` a device are all shown.
-    """
-
-    target: float = float("inf")
-    condition: BreakCondition | None = None
-    breakpoints: bool = False
-    speed: float = 0.0
-    at_end: str = ""
-    message: int = 0
-    search: Iterator[int | None] | None = None
-    stop: int = 0
-    stops: StepFilter = field(default_factory=StepFilter)
-    in_time: bool = False
-    is_end: bool = False
-    timeout_of: int | None = None
-
-    @property
-    def is_near(self) -> bool:
-        """Whether the run stops at a certain position, not at a condition or the end."""
-        is_sought = self.search is not None and not self.breakpoints
-        is_awaited = bool(self.message) or self.timeout_of is not None
-        return self.target != float("inf") or is_awaited or is_sought
-
-    @property
-    def is_unconditional(self) -> bool:
-        """Whether nothing that happens on the way can stop the run before its target."""
-        is_awaited = bool(self.message) or self.timeout_of is not None
-        return self.condition is None and not is_awaited and not self.breakpoints
-
-
-class Navigation:
-    """Moves the stepper of a run; a long way is a `goal`, to which `advance` goes in small parts.
-
-    `report` is told what has happened: the name of a signal of the session, and a value.
-    Play makes no step after the simulated time that is `allowed`.
-    """
+class RunNavigator(WindowRunState):
+    """Sets the goal of a run, and works toward it in short slices of time."""
 
     def __init__(self, config: RunConfig, report: Callable[[str, object], None]) -> None:
-        self.config, self.report = config, report
-        self.stepper: Stepper
-        self.edits: UndoHistory
-        self.output = CapturedOutput()
-        self.maker = SnapshotMaker()
-        self.goal: Goal | None = None
-        self.stops = StepFilter()
-        self.breakpoints: dict[str, BreakCondition] = {}
-        self._marks: list[str] = []  # the breakpoints that are a role or a mark
-        self.is_loaded = self.is_stopping = False
-        self._held: dict[str, bool] = {}
-        self._reported = False
-        self.allowed = float("inf")
+        super().__init__(config, report)
+        self.step_filter = StepFilter()
+        self.is_closing = False
+        """Whether the window is closing. The window's thread sets this."""
+        self.allowed_time = math.inf
+        """Play takes no step after this simulated time. The window's thread sets this."""
+        self._breakpoints = BreakpointList()
 
     @property
     def is_playing(self) -> bool:
-        """Whether Play is on, even if the run waits."""
-        return self.goal is not None and self.goal.breakpoints
-
-    def next_time(self) -> int | None:
-        """Return the time of the next step, if Play follows simulated time."""
-        if self.goal is None or not self.goal.in_time:
-            return None
-        return self.step_at(self.stepper.position + (not self.stepper.is_waiting)).time
+        """Whether Play is on, even if the run is waiting for the user."""
+        return self.goal is not None and self.goal.is_play
 
     @property
     def is_searching(self) -> bool:
-        """Whether the run stands still while its next stop is looked for."""
-        goal = self.goal
+        """Whether the run stands still while its next stop is searched for."""
+        goal = self.goal  # The window's thread asks this too, so read the attribute only once.
         return goal is not None and goal.search is not None
 
     @property
     def is_jumping(self) -> bool:
-        """Whether the run is on its way to a goal, through steps that nobody looks at."""
-        if self.goal is None or self.goal.timeout_of is not None:
+        """Whether the run is on its way to a goal, through steps that are not shown."""
+        if self.goal is None or self.goal.awaited_timeout is not None:
             return False
         return not self.is_playing and not self.is_searching
 
-    def step_at(self, position: int) -> Step:
-        """Return the description of a step of the present branch."""
-        return self.maker.lookahead.describe_step(self.config, self.stepper, position, hurried=True)
+    @property
+    def _last_event(self) -> Event | None:
+        """The latest event of the run, whether or not it is a step."""
+        trace = self.stepper.trace
+        return trace[-1] if len(trace) > 0 else None
+
+    def find_next_step_time(self) -> int | None:
+        """Return the simulated time of the next step if Play follows the clock, or else None."""
+        if self.goal is None or not self.goal.follows_clock:
+            return None
+        position = self.stepper.position
+        next_position = position if self.stepper.is_waiting else position + 1
+        return self.describe_step(next_position).time
+
+    # -- setting a goal
 
     def use_filter(self, stops: StepFilter) -> None:
-        """Choose the steps at which `step`, `back` and `run` stop."""
-        self.stops = stops
-        if self.goal is not None and self.goal.breakpoints:
-            self.goal.search, self.goal.stop = None, 0
+        """Choose the filter that says at which steps `step`, `back` and Play stop."""
+        self.step_filter = stops
+        self._forget_next_stop()
+
+    def _forget_next_stop(self) -> None:
+        """Make Play search again for the next step that passes the filter."""
+        if self.goal is not None and self.goal.is_play:
+            self.goal.search = None
+            self.goal.next_stop = 0
 
     def step(self) -> None:
-        """Go to the next step that the filter lets pass."""
-        self._seek(self.stops, forwards=True)
+        """Go to the next step that passes the filter."""
+        self._go_to_nearest_stop(self.step_filter, forwards=True)
 
     def back(self) -> None:
-        """Go back to the last step that the filter lets pass."""
-        self._seek(self.stops, forwards=False)
+        """Go back to the previous step that passes the filter."""
+        self._go_to_nearest_stop(self.step_filter, forwards=False)
 
-    def change(self, forwards: bool) -> None:
-        """Go to the next or the last step that changes a mark."""
-        self._seek(self.stops._replace(changes=True), forwards)
+    def go_to_change(self, forwards: bool) -> None:
+        """Go to the next or the previous step that changes a mark of a device."""
+        self._go_to_nearest_stop(self.step_filter._replace(changes=True), forwards)
 
-    def _seek(self, stops: StepFilter, forwards: bool) -> None:
+    def _go_to_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> None:
+        """Set off for the next or the previous step that passes a filter."""
         self.rebuild_if_closed()
         position = self.stepper.position
         if forwards and self.stepper.is_waiting:
-            self.report("noted", _WAITS)
-        elif stops == StepFilter():
-            self.go_to(position + (1 if forwards else -1))
+            self.report("noted", _WAITING_NOTE)
+        elif step_filter.skips_steps:
+            start_search = search_forward if forwards else search_backward
+            search = start_search(position, partial(self._check_stop, step_filter))
+            self.goal = RunGoal(search=search, step_filter=step_filter)
+        elif forwards:
+            self.go_to(position + 1)
         else:
-            search = stops_after if forwards else stop_before
-            self.goal = Goal(search=search(position, partial(self._stop_at, stops)), stops=stops)
+            self.go_to(position - 1)
 
-    def _stop_at(self, stops: StepFilter, number: int) -> int | None:
-        steps = range(number, number + 1)
-        return self.maker.lookahead.find_next_stop(self.config, self.stepper, steps, stops)
+    def _check_stop(self, step_filter: StepFilter, number: int) -> int | None:
+        """Return the number of a step if it passes a filter, or else None. This is a `StopTest`."""
+        only_this_step = range(number, number + 1)
+        return self.lookahead.find_next_stop(self.config, self.stepper, only_this_step, step_filter)
 
     def go_to(self, position: int) -> None:
-        """Move to a position of the present branch."""
+        """Go back to a position of the current branch at once, or set off for a later one."""
         self.rebuild_if_closed()
         if position < self.stepper.position:
-            self._leave()
+            self._prepare_replay()
             with self.output.capture():
                 self.stepper.go_to(max(position, 0))
             self.output.truncate(self.stepper.emulator.steps)
         elif position > self.stepper.position:
-            self._set_goal(Goal(position))
+            self._set_goal(RunGoal(target=position))
 
-    def run(self, speed: float, in_time: bool = False) -> None:
-        """Play with a number of steps per second, 0 for as fast as possible, or in simulated time.
+    def run(self, speed: float, follows_clock: bool = False) -> None:
+        """Switch Play on, or change its pace. It stays on while a live run waits for the user.
 
-        Play stays on while a live run waits.
+        `speed` is in steps per second, or 0 for as many as possible. It is ignored if Play follows
+        the window's clock, which then sets the pace through `allowed_time`.
         """
         if not self.is_playing:
-            self._set_goal(Goal(breakpoints=True))
-        if self.goal is not None:
-            self.goal.speed, self.goal.in_time = 1 / SLICE if in_time else speed, in_time
-            self.use_filter(self.stops)
+            self._set_goal(RunGoal(is_play=True))
+        if self.goal is None:  # The run is over.
+            return
+        self.goal.speed = 1 / SLICE_SECONDS if follows_clock else speed
+        self.goal.follows_clock = follows_clock
+        self._forget_next_stop()
 
     def finish(self) -> None:
-        """Run to the end, which a live run has from now on."""
+        """Run to the end. A live run stops waiting for the user, so that it has one."""
         self.rebuild_if_closed()
         with self.output.capture(), self.edits.editing_run():
             self.stepper.end_live_run()
-        self._set_goal(Goal(is_end=True))
-        self._report_end()
+        self._set_goal(RunGoal(is_end_of_run=True))
+        self._print_results_if_ended()
 
-    def next_of_device(self, index: int) -> None:
-        """Run to the next message that a device sends or receives."""
-        self._until(parse_condition(f"device {index}"), f"device {index} did nothing more")
+    def run_to_device_event(self, index: int) -> None:
+        """Run to the next message that the device with this index sends or receives."""
+        condition = parse_condition(f"device {index}")
+        self._run_to_condition(condition, f"device {index} did nothing more")
 
     def run_until(self, text: str) -> None:
-        """Run until a condition is true."""
-        if word := parse_mark_name(text):
+        """Run until a typed condition holds, or until the mark that the text names changes."""
+        if mark_name := parse_mark_name(text):
             self.rebuild_if_closed()
-            self.goal = Goal(search=seek_mark(self.config, self.stepper, word))
-            return
-        self._until(parse_condition(text), f"the run is over; `{text.strip()}` never became true")
+            self.goal = RunGoal(search=seek_mark(self.config, self.stepper, mark_name))
+        else:
+            note_if_never_met = f"the run is over; `{text.strip()}` never became true"
+            self._run_to_condition(parse_condition(text), note_if_never_met)
 
-    def _until(self, condition: BreakCondition, at_end: str) -> None:
-        self.rebuild_if_closed()
-        condition.validate(self.stepper.emulator)
-        if not condition.depends_on_event and condition(self.stepper.emulator, self._last):
-            self.report("noted", f"`{condition.text}` is already true")
-            return
-        self._set_goal(Goal(condition=condition, at_end=at_end))
-
-    def next_round(self) -> None:
-        """Run to the first step of the next round, or to the next step where there are none."""
-        now = self.stepper.emulator.number_of_rounds
-        if self.stepper.emulator.synchronous:
-            self._until(parse_condition(f"round > {now}"), "")
+    def run_to_next_round(self) -> None:
+        """Run to the first step of the next round. Without rounds, go to the next step."""
+        emulator = self.stepper.emulator
+        if emulator.synchronous:
+            self._run_to_condition(parse_condition(f"round > {emulator.number_of_rounds}"))
         else:
             self.go_to(self.stepper.position + 1)
 
-    def pause(self) -> None:
-        """Stop running."""
-        self.goal = None
+    def _run_to_condition(self, condition: BreakCondition, note_if_never_met: str = "") -> None:
+        """Set off for the step at which a condition holds, unless it is a state that holds now."""
+        self.rebuild_if_closed()
+        emulator = self.stepper.emulator
+        condition.validate(emulator)
+        if not condition.depends_on_event and condition(emulator, self._last_event):
+            self.report("noted", f"`{condition.text}` is already true")
+        else:
+            self._set_goal(RunGoal(condition=condition, note_if_never_met=note_if_never_met))
 
     def add_breakpoint(self, text: str) -> None:
-        """Add a condition at which running stops."""
-        if word := parse_mark_name(text):
-            self._marks += [word] * (word not in self._marks)
-        else:
-            condition = parse_condition(text)
-            condition.validate(self.stepper.emulator)
-            self.breakpoints[text] = condition
-        self.report("breakpoints_changed", (*self.breakpoints, *self._marks))
+        """Add a typed condition at which Play stops. Raises `UsageError` if it is invalid."""
+        self._breakpoints.add(text, self.stepper.emulator)
+        self.report("breakpoints_changed", self._breakpoints.texts)
 
     def remove_breakpoint(self, text: str) -> None:
-        """Remove a breakpoint."""
-        self.breakpoints.pop(text, None)
-        self._marks = [word for word in self._marks if word != text]
-        self.report("breakpoints_changed", (*self.breakpoints, *self._marks))
+        """Remove the breakpoint with this text."""
+        self._breakpoints.remove(text)
+        self.report("breakpoints_changed", self._breakpoints.texts)
 
-    def _set_goal(self, goal: Goal) -> None:
+    def _set_goal(self, goal: RunGoal) -> None:
+        """Set off for a goal, if the run can move. Only Play can start while the run is waiting."""
         self.rebuild_if_closed()
         if self.stepper.ended:
             self.goal = None
             return
         if self.stepper.is_waiting:
-            self.report("noted", _WAITS)
-            if not goal.breakpoints:
+            self.report("noted", _WAITING_NOTE)
+            if not goal.is_play:
                 return
         self.goal = goal
-        run = self.stepper.emulator
-        self._held = {
-            text: not condition.depends_on_event and condition(run, self._last)
-            for text, condition in self.breakpoints.items()
-        }
+        self._breakpoints.arm(self.stepper.emulator, self._last_event)
 
-    @property
-    def _last(self) -> Event | None:
-        trace = self.stepper.trace
-        return trace[-1] if len(trace) else None
+    # -- working toward the goal
 
     def advance(self) -> None:
-        """Work towards `goal` for one slice of time: look for the next stop, and run there."""
-        goal, position = self.goal, self.stepper.position
+        """Work toward the goal for one slice of time: search for its next stop, or run."""
+        goal = self.goal
         if goal is None:
             return
-        steps = max(1.0, goal.speed * SLICE) if goal.speed else float("inf")
-        if goal.timeout_of is not None:
-            self._run_towards(goal, int(steps))
+        steps_per_slice = max(1.0, goal.speed * SLICE_SECONDS) if goal.speed else math.inf
+
+        if goal.awaited_timeout is not None:
+            self._run_slice(goal, int(steps_per_slice))
             goal.speed *= _ACCELERATION
-        elif goal.in_time:
-            self._run_towards(goal, self._steps_allowed())
-        elif goal.speed and self.stops != StepFilter():
-            if goal.stop <= position and goal.search is None:
-                goal.search = stops_after(position, partial(self._stop_at, self.stops))
-            if self._has_found(goal, int(steps)):
-                self._run_towards(goal, goal.stop - position)
-        elif goal.search is None or goal.breakpoints:
-            goal.search = None
-            self._run_towards(goal, min(goal.target - position, steps))
-        elif self._has_found(goal, 1):
-            self._arrive(goal)
+        elif goal.follows_clock:
+            self._run_slice(goal, self._count_due_steps())
+        elif goal.speed and self.step_filter.skips_steps:
+            self._play_to_next_stop(goal, stop_count=int(steps_per_slice))
+        elif goal.search is None or goal.is_play:
+            goal.search = None  # At full speed, Play ignores the filter.
+            remaining_steps = goal.target - self.stepper.position
+            self._run_slice(goal, min(remaining_steps, steps_per_slice))
+        elif self._continue_search(goal, stop_count=1):
+            self._go_to_found_stop(goal)
 
-    def _steps_allowed(self) -> float:
-        """Return how many steps are due in simulated time, of those found in a slice of time.
+    def _play_to_next_stop(self, goal: RunGoal, stop_count: int) -> None:
+        """Let Play go on by `stop_count` of the steps that pass the filter, once they are found."""
+        position = self.stepper.position
+        if goal.next_stop <= position and goal.search is None:
+            goal.search = search_forward(position, partial(self._check_stop, self.step_filter))
+        if self._continue_search(goal, stop_count):
+            self._run_slice(goal, goal.next_stop - position)
 
-        In a flood of messages they are not counted, and the run stops one step too late.
+    def _count_due_steps(self) -> float:
+        """Return how many steps Play may take before it would get ahead of the window's clock.
+
+        Counting takes one slice of time at most. If that is not enough for a flood of messages, the
+        result is infinite, and the run stops one step too late.
         """
-        until, position = time.perf_counter() + SLICE, self.stepper.position
-        number, allowed = position + 1, self.allowed
-        while time.perf_counter() < until:
-            step = self.step_at(number + 1)
-            if step.number <= number or step.time > allowed:
-                return number - position
-            number += 1
-        return float("inf") if len(self.stepper.waiting()) > _FLOOD else number - position
+        deadline = time.perf_counter() + SLICE_SECONDS
+        allowed_time = self.allowed_time
+        position = self.stepper.position
+        last_due_step = position + 1
+        while time.perf_counter() < deadline:
+            next_step = self.describe_step(last_due_step + 1)
+            is_beyond_end = next_step.number <= last_due_step
+            if is_beyond_end or next_step.time > allowed_time:
+                return last_due_step - position
+            last_due_step += 1
+        if len(self.stepper.waiting()) > _FLOOD_SIZE:
+            return math.inf
+        return last_due_step - position
 
-    def _has_found(self, goal: Goal, wanted: int) -> bool:
-        """Search for a slice of time; `goal.stop` becomes the last of some stops."""
-        until = time.perf_counter() + SLICE
+    def _continue_search(self, goal: RunGoal, stop_count: int) -> bool:
+        """Search for up to `stop_count` stops, for one slice of time. Return whether one is known.
+
+        The last stop that is found becomes the `next_stop` of the goal.
+        """
+        search = goal.search
+        if search is None:
+            return True
+        deadline = time.perf_counter() + SLICE_SECONDS
+        found_count = 0
         try:
-            for found in goal.search or ():
-                if found is not None:
-                    goal.search, goal.stop, wanted = None, found, wanted - 1
-                if not wanted or time.perf_counter() >= until:
+            for stop in search:
+                if stop is not None:
+                    goal.search = None
+                    goal.next_stop = stop
+                    found_count += 1
+                if found_count == stop_count or time.perf_counter() >= deadline:
                     break
-        except NoChange as nothing:
+        except NoChange as error:
             self.goal = None
-            self.report("noted", str(nothing))
+            self.report("noted", str(error))
             return False
         return goal.search is None
 
-    def _arrive(self, goal: Goal) -> None:
-        """Move to the stop that was sought; say so if only the beginning or the end was left."""
-        position, self.goal = self.stepper.position, None
-        step = self.step_at(goal.stop)
-        if (step.is_end or not step.number) and abs(goal.stop - position) != 1:
-            remark = none_found(
-                goal.stops, collect_device_names(step.devices), position, step.is_end
+    def _go_to_found_stop(self, goal: RunGoal) -> None:
+        """Move to the stop that a search has found. Say so if that is just the start or the end."""
+        self.goal = None
+        position = self.stepper.position
+        step = self.describe_step(goal.next_stop)
+        is_start_or_end = step.number == 0 or step.is_end
+        is_adjacent = abs(goal.next_stop - position) == 1
+        if is_start_or_end and not is_adjacent:
+            device_names = collect_device_names(step.devices)
+            note = describe_failed_search(
+                goal.step_filter, device_names, position, forwards=step.is_end
             )
-            if remark:
-                self.report("noted", remark)
-        self.go_to(goal.stop)
+            if note:
+                self.report("noted", note)
+        self.go_to(goal.next_stop)
         self.advance()
 
-    def _run_towards(self, goal: Goal, most: float) -> None:
+    def _run_slice(self, goal: RunGoal, max_steps: float) -> None:
+        """Run toward a goal for one slice of time and at most `max_steps`. Drop it once reached."""
         stepper = self.stepper
-        until = time.perf_counter() + SLICE
-        reached = False
-        marked, word = 0, ""
-        if goal.breakpoints and self._marks:
-            marked, word = self._next_mark(int(min(most, _LOOKED_AT)))
-            most = marked - stepper.position
+        deadline = time.perf_counter() + SLICE_SECONDS
+        last_step = 0
+        mark_name = ""
+        if goal.is_play and self._breakpoints.mark_names:
+            steps_to_check = int(min(max_steps, _MAX_STEPS_CHECKED_FOR_MARKS))
+            last_step, mark_name = self._find_mark_breakpoint(steps_to_check)
+            max_steps = last_step - stepper.position
 
-        def there(event: Event) -> bool:
-            nonlocal reached
-            reached = self._is_reached(goal, event)
-            is_early = goal.in_time and event.time > self.allowed
-            return reached or is_early or self.is_stopping or time.perf_counter() >= until
-
-        with self.output.capture():
-            if goal.is_unconditional:
-                stepper.run_for(SLICE, most)
-            else:
-                stepper.run_until(there, most if most == float("inf") else int(most))  # type: ignore[arg-type]
-        if word and stepper.position == marked:
-            reached = True
-            self.report("noted", f"Breakpoint: {word}")
+        is_reached = self._take_steps(goal, max_steps, deadline)
+        if mark_name and stepper.position == last_step:
+            is_reached = True
+            self.report("noted", f"Breakpoint: {mark_name}")
         if stepper.ended:
-            self._ended(goal)
-        is_open = goal.target == float("inf") and not goal.is_end
-        is_idle = stepper.is_idle and not goal.breakpoints and (stepper.is_waiting or is_open)
-        if reached or stepper.ended or is_idle or stepper.position >= goal.target:
+            self._report_unmet_condition(goal)
+            self._print_results_if_ended()
+
+        if is_reached or not self._can_go_on(goal):
             self.goal = None
         elif self.is_jumping:
             self.report("progressed", stepper.position)
             with self.output.capture():
-                self.maker.lookahead.keep_up(self.config, stepper)
+                self.lookahead.keep_up(self.config, stepper)
 
-    def _next_mark(self, steps: int) -> tuple[int, str]:
-        """Return the first of the next steps with the mark of a breakpoint, or else the last."""
-        position = self.stepper.position
-        for number in range(position + 1, position + steps + 1):
-            step = self.step_at(number)
-            if step.number == number and (found := find_changed_marks(step).keys() & self._marks):
-                return number, min(found)
-        return position + steps, ""
+    def _take_steps(self, goal: RunGoal, max_steps: float, deadline: float) -> bool:
+        """Take at most `max_steps` steps before a deadline. Return whether one has met the goal."""
+        is_reached = False
 
-    def _is_reached(self, goal: Goal, event: Event) -> bool:
-        run = self.stepper.emulator
-        if goal.condition is not None and goal.condition(run, event):
-            return True
-        if goal.message and run.picked_serial != goal.message:
-            return True
-        if goal.timeout_of is not None:
-            return self.has_timed_out(goal.timeout_of)
-        if not goal.breakpoints:
+        def should_stop(event: Event) -> bool:
+            nonlocal is_reached
+            is_reached = self._is_goal_reached(goal, event)
+            is_ahead_of_clock = goal.follows_clock and event.time > self.allowed_time
+            is_out_of_time = time.perf_counter() >= deadline
+            return is_reached or is_ahead_of_clock or is_out_of_time or self.is_closing
+
+        with self.output.capture():
+            if goal.is_unconditional:
+                self.stepper.run_for(SLICE_SECONDS, max_steps)
+            else:
+                whole_steps = max_steps if max_steps == math.inf else int(max_steps)
+                self.stepper.run_until(should_stop, whole_steps)
+        return is_reached
+
+    def _can_go_on(self, goal: RunGoal) -> bool:
+        """Return whether it makes sense to run another slice toward a goal."""
+        stepper = self.stepper
+        if stepper.ended or stepper.position >= goal.target:
             return False
-        if (stepper := self.stepper).bookmarks and stepper.bookmarks.at(stepper.branch, run.steps):
+        if goal.is_play or not stepper.is_idle:
             return True
-        for text, condition in self.breakpoints.items():
-            before, now = self._held.get(text, False), condition(run, event)
-            self._held[text] = now and not condition.depends_on_event
-            if now and not before:
-                self.report("noted", f"Breakpoint: {text}")
-                return True
-        return False
+        # A live run has stopped for the user to act. Only a definite destination overrides that.
+        has_destination = goal.target != math.inf or goal.is_end_of_run
+        return has_destination and not stepper.is_waiting
+
+    def _find_mark_breakpoint(self, step_count: int) -> tuple[int, str]:
+        """Return the first of the next steps that changes a mark with a breakpoint, and that mark.
+
+        If none of the next `step_count` steps does, return the last one and an empty string.
+        """
+        position = self.stepper.position
+        last_step = position + step_count
+        for number in range(position + 1, last_step + 1):
+            step = self.describe_step(number)
+            if step.number != number:  # The run ends before this step.
+                continue
+            mark_names = find_changed_marks(step).keys() & self._breakpoints.mark_names
+            if mark_names:
+                return number, min(mark_names)
+        return last_step, ""
+
+    def _is_goal_reached(self, goal: RunGoal, event: Event) -> bool:
+        """Return whether the step with this event is one at which a goal makes the run stop."""
+        emulator = self.stepper.emulator
+        if goal.condition is not None and goal.condition(emulator, event):
+            return True
+        # A message stays picked until it is received.
+        if goal.awaited_message and emulator.picked_serial != goal.awaited_message:
+            return True
+        if goal.awaited_timeout is not None:
+            return self.has_timed_out(goal.awaited_timeout)
+        return goal.is_play and self._check_breakpoints(event)
+
+    def _check_breakpoints(self, event: Event) -> bool:
+        """Return whether Play stops at this step: for a bookmark, or a breakpoint that it names."""
+        stepper = self.stepper
+        if stepper.bookmarks and stepper.bookmarks.at(stepper.branch, stepper.emulator.steps):
+            return True
+        breakpoint_text = self._breakpoints.find_hit(stepper.emulator, event)
+        if breakpoint_text is None:
+            return False
+        self.report("noted", f"Breakpoint: {breakpoint_text}")
+        return True
 
     def has_timed_out(self, device: int) -> bool:
-        """Return whether the run stands at a timeout of a device, or none is coming any more."""
-        last = self.stepper.last
-        is_at_timeout = last is not None and (last.kind, last.device) == ("timeout", device)
-        return is_at_timeout or device not in self.stepper.emulator.pending_timeouts
+        """Return whether the run is at a timeout of a device, or none is pending any more."""
+        event = self.stepper.last
+        if event is not None and event.kind == "timeout" and event.device == device:
+            return True
+        return device not in self.stepper.emulator.pending_timeouts
 
-    def _ended(self, goal: Goal) -> None:
-        if goal.condition is not None and goal.at_end:
-            why = goal.condition.describe_error(self.stepper.emulator)
-            self.report("noted", goal.at_end + (f" ({why})" if why else ""))
-        self._report_end()
-
-    def _report_end(self) -> None:
-        """Let the devices print their results when the run has ended."""
-        if self._reported or not self.stepper.ended:
+    def _report_unmet_condition(self, goal: RunGoal) -> None:
+        """Tell the user that the run has ended on the way to the condition of a goal, if any."""
+        if goal.condition is None or not goal.note_if_never_met:
             return
-        self._reported = True
-        emulator = self.stepper.emulator
-        self.output.steps = emulator.steps
-        with self.output.capture():
-            print("Results")
-            print_results(emulator)
-            print("Statistics")
-            emulator.print_statistics()
-            print(verdict_of(self.result()))
-        self.output.steps = 0
-
-    def result(self) -> Result:
-        """Return the result of the present branch so far."""
-        config = replace(self.config, actions=tuple(self.stepper.branch.actions))
-        return build_current_result(config, self.stepper.emulator)
-
-    def restart(self, new_seed: bool = False, live: bool | None = None) -> None:
-        """Start the run again, with the same random seed or another one, and `live` or not."""
-        self._leave()
-        self.output.clear()
-        self.maker.lookahead.student_calls.reset()
-        with self.output.capture(), self.edits.editing_run("restart"):
-            self.stepper.restart(secrets.randbits(32) if new_seed else None, live)
-        if live is False:
-            self.report("noted", "The run has restarted and is no longer live")
-
-    def travel(self, number: int, position: int) -> None:
-        """Move to a position of any branch."""
-        self.move_to(self.branch(number), position)
-
-    def branch(self, number: int) -> Branch:
-        """Return the branch with a number."""
-        for branch in self.stepper.branches():
-            if branch.number == number:
-                return branch
-        raise UsageError(f"there is no branch {number}")
-
-    def move_to(self, branch: Branch, position: int) -> None:
-        """Move to a position of a branch."""
-        self._leave()
-        self.stepper.close()
-        self.output.clear()
-        with self.output.capture():
-            self.stepper.go_to_branch(branch, position)
-        self._report_end()
-
-    def show_failure(self) -> None:
-        """Move to the first failure of a branch that has just been run to its end."""
-        stepper = self.stepper
-        self.maker.ends[stepper.branch.number] = stepper.position
-        self.maker.undone.discard(stepper.branch.number)
-        failure = self.maker.lookahead.describe_step(self.config, stepper, stepper.position).failure
-        self.move_to(stepper.branch, stepper.position if failure is None else failure.step)
-
-    def _leave(self) -> None:
-        self.goal = None
-        self._reported = False
-
-    def rebuild_if_closed(self) -> None:
-        """Start the run again if an earlier attempt has failed."""
-        if self.stepper.emulator.closed:
-            self.move_to(self.stepper.branch, self.stepper.position)
+        note = goal.note_if_never_met
+        if error := goal.condition.describe_error(self.stepper.emulator):
+            note += f" ({error})"
+        self.report("noted", note)

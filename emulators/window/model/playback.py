@@ -1,7 +1,7 @@
-"""Playback: the speed of Play, and the clock that it follows in simulated time.
+"""The speed of Play, and the clock that it can follow through simulated time.
 
-The clock is in the thread of the window, so the picture moves between two steps, too. The run makes
-a step when the clock has reached it, and the clock waits for a run that is slower.
+The clock runs in the window's thread, so that the picture also moves between two steps. The run
+takes a step when the clock has reached it, and the clock waits for a run that is slower.
 """
 
 from __future__ import annotations
@@ -18,147 +18,196 @@ from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import signal
 
 
-class Speed(NamedTuple):
-    """Steps per second, 0 for as many as possible; or `in_time`, virtual seconds per second."""
+class PlaySpeed(NamedTuple):
+    """A speed that the user can choose for Play."""
 
     value: float
-    in_time: bool = False
+    """Simulated seconds per real second, or else steps per second with 0 for the maximum."""
+    follows_clock: bool = False
+    """Whether `value` is in simulated seconds."""
 
     @property
     def text(self) -> str:
-        """The speed as it stands on a button."""
-        if self.in_time:
+        """The short form, for a button."""
+        if self.follows_clock:
             return f"{self.value:g}×"
         return f"{self.value:g}/s" if self.value else "max"
 
     @property
-    def in_words(self) -> str:
-        """The speed as it stands in a menu."""
-        if self.in_time:
+    def description(self) -> str:
+        """The long form, for a menu."""
+        if self.follows_clock:
             return f"{self.text} simulated time"
-        steps = "step" if self.value == 1 else "steps"
-        return f"{self.value:g} {steps} per second" if self.value else "As fast as possible"
+        if self.value == 0:
+            return "As fast as possible"
+        unit = "step" if self.value == 1 else "steps"
+        return f"{self.value:g} {unit} per second"
 
 
-IN_TIME = tuple(Speed(value, True) for value in (0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0))
-IN_STEPS = tuple(map(Speed, (0.5, 1.0, 2.0, 4.0, 8.0, 15.0, 30.0, 100.0, 300.0, 0.0)))
-_USUAL, _LEAST_USUAL = Speed(4.0), 0.1
-_FRAME = 20
-"""Milliseconds between two pictures."""
-_AHEAD = 0.15
-"""Real seconds for which the clock goes on while the run makes its next steps."""
-_ONLY_TIMERS, _NOTHING = 1.5, 0.5
-"""Real seconds that it takes at most to the next step if only timers run, or if nothing moves."""
+CLOCK_SPEEDS = tuple(
+    PlaySpeed(value, follows_clock=True) for value in (0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0)
+)
+STEP_SPEEDS = tuple(
+    PlaySpeed(value) for value in (0.5, 1.0, 2.0, 4.0, 8.0, 15.0, 30.0, 100.0, 300.0, 0.0)
+)
+_DEFAULT_STEP_SPEED = PlaySpeed(4.0)
+_MIN_DEFAULT_CLOCK_SPEED = 0.1
+_FRAME_INTERVAL_MS = 20
+_MAX_CLOCK_LEAD = 0.15
+"""The real seconds for which the clock goes on while the run is taking its next steps."""
+_MAX_WAIT_WITH_TIMERS = 1.5
+"""The real seconds between two steps, at most, if nothing but timers is moving."""
+_MAX_WAIT_WITHOUT_MOTION = 0.5
+"""The real seconds between two steps, at most, if nothing at all is moving."""
+_HOLD = -1
+"""A simulated time before that of any step. Allowing only this time holds the run."""
 
 
 class Playback(QObject):
-    """Paces Play. `allow` is told up to which simulated time the run may go on; -1 holds it.
+    """Sets the pace of Play, by telling `allow` up to which simulated time the run may go on.
 
-    `time` is the moment that is shown, in ticks, or None where the picture is that of a step.
-    The run is held while a menu or a dialog is open, and while the picture `is_touched`.
-    `switched` says so if it changes between steps and simulated time by itself.
+    The run is held while a menu or a dialog is open, and while the user presses on the picture.
     """
 
     ticked = signal()
     speed_changed = signal()
     switched = signal(str)
+    """Emitted with a note when the default speed changes between steps and simulated time."""
 
     def __init__(self, allow: Callable[[float], object], parent: QObject) -> None:
         super().__init__(parent)
         self.time: float | None = None
-        self.is_touched = False
+        """The simulated time that is shown, in ticks, or None if the picture is that of a step."""
+        self.is_picture_pressed = False
         self._allow = allow
-        self._chosen: Speed | None = None
-        self._usual = _USUAL
-        self._playing: Speed | None = None
+        self._chosen_speed: PlaySpeed | None = None
+        self._default_speed = _DEFAULT_STEP_SPEED
+        self._running_speed: PlaySpeed | None = None
+        """The speed at which Play is going, or None if it is off."""
         self._snapshot: Snapshot | None = None
-        self._delay = 0
-        self._watch, self._timer = QElapsedTimer(), QTimer(self)
+        self._message_latency = 0
+        """How many ticks the first message that was seen in transit takes to arrive."""
+        self._stopwatch = QElapsedTimer()
+        self._timer = QTimer(self)
         self._timer.setTimerType(Qt.TimerType.PreciseTimer)
-        self._timer.timeout.connect(lambda: self.pass_time(self._watch.restart() / 1000))
+        self._timer.timeout.connect(self._on_frame)
 
     @property
-    def speed(self) -> Speed:
-        """The speed that was chosen, or else one that suits the run."""
-        speed = self._chosen or self._usual
-        return _USUAL if speed.in_time and not self.has_clock else speed
+    def speed(self) -> PlaySpeed:
+        """The speed that the user has chosen, or else one that suits the run."""
+        speed = self._chosen_speed or self._default_speed
+        if speed.follows_clock and not self.has_clock:
+            return _DEFAULT_STEP_SPEED
+        return speed
 
     @property
     def has_clock(self) -> bool:
         """Whether the run has a simulated time that Play can follow."""
         return self._snapshot is not None and self._snapshot.has_clock
 
-    def choose(self, speed: Speed) -> None:
-        """Set the speed, in place of the one that suits the run."""
-        self._chosen = speed
+    def choose(self, speed: PlaySpeed) -> None:
+        """Use this speed from now on, instead of one that suits the run."""
+        self._chosen_speed = speed
         self.speed_changed.emit()
 
     def forget_run(self) -> None:
-        """Forget what suited the run, as another one is opened."""
-        self._delay, self.time = 0, None
+        """Forget what is known about the run, because another one has been opened."""
+        self._message_latency = 0
+        self.time = None
 
-    def start(self, speed: Speed) -> None:
+    def start(self, speed: PlaySpeed) -> None:
         """Let the run go on at a speed."""
-        self._playing = speed
-        if not speed.in_time:
+        self._running_speed = speed
+        if not speed.follows_clock:
             self.time = None
-        self._watch.start()
-        self._timer.start(_FRAME)
+        self._stopwatch.start()
+        self._timer.start(_FRAME_INTERVAL_MS)
         self.pass_time(0)
 
     def stop(self) -> None:
         """Stop the clock. The picture stays as it is, until the run is moved."""
-        self._playing = None
+        self._running_speed = None
         self._timer.stop()
 
     def follow(self, snapshot: Snapshot) -> None:
-        """Set the clock to a moment at which the run is as in a snapshot."""
-        speed, before, self._snapshot = self.speed, self._snapshot, snapshot
+        """Adapt the clock and the default speed to a new snapshot of the run."""
+        previous_speed = self.speed
+        previous_snapshot = self._snapshot
+        self._snapshot = snapshot
         if snapshot.next_time is not None:
-            self.time = self._within(self.time or 0, snapshot)
-        elif before is None or _place(before) != _place(snapshot):
+            self.time = self._clamp_time(self.time or 0, snapshot)
+        elif previous_snapshot is None or _has_run_changed(previous_snapshot, snapshot):
             self.time = None
-        self._suit(snapshot)
-        if self.speed != speed:
-            self.speed_changed.emit()
-        if before is not None and self.speed.in_time != speed.in_time:
-            self.switched.emit(f"The speed is now {self.speed.in_words}")
 
-    def _suit(self, snapshot: Snapshot) -> None:
+        self._update_default_speed(snapshot)
+        if self.speed != previous_speed:
+            self.speed_changed.emit()
+        has_switched_unit = self.speed.follows_clock != previous_speed.follows_clock
+        if has_switched_unit and previous_snapshot is not None:
+            self.switched.emit(f"The speed is now {self.speed.description}")
+
+    def _update_default_speed(self, snapshot: Snapshot) -> None:
         """Prefer simulated time for a live run, so slow that a message is seen for a second."""
-        if not self._delay and snapshot.waiting and snapshot.waiting[0].arrives != NEVER:
-            self._delay = snapshot.waiting[0].arrives - snapshot.waiting[0].sent
-        wanted = max(_LEAST_USUAL, seconds(self._delay))
-        in_time = min(IN_TIME, key=lambda speed: abs(speed.value - wanted))
-        self._usual = in_time if snapshot.by_hand else _USUAL
+        if not self._message_latency and snapshot.waiting:
+            message = snapshot.waiting[0]
+            if message.arrives != NEVER:
+                self._message_latency = message.arrives - message.sent
+        if snapshot.has_been_live:
+            ideal = max(_MIN_DEFAULT_CLOCK_SPEED, seconds(self._message_latency))
+            self._default_speed = min(CLOCK_SPEEDS, key=lambda speed: abs(speed.value - ideal))
+        else:
+            self._default_speed = _DEFAULT_STEP_SPEED
+
+    def _on_frame(self) -> None:
+        milliseconds = self._stopwatch.restart()
+        self.pass_time(milliseconds / 1000)
 
     def pass_time(self, duration: float) -> None:
-        """Let some real seconds pass."""
-        speed, snapshot = self._playing, self._snapshot
-        if self.is_touched or QApplication.activePopupWidget() or QApplication.activeModalWidget():
-            self._allow(-1)
-        elif speed is None or not speed.in_time:
+        """Move the clock on by `duration` real seconds, and tell the run how far it may go."""
+        speed = self._running_speed
+        snapshot = self._snapshot
+        if self.is_picture_pressed or is_menu_or_dialog_open():
+            self._allow(_HOLD)
+        elif speed is None or not speed.follows_clock:
             self._allow(math.inf)
         elif snapshot is None or snapshot.next_time is None or self.time is None:
-            self._allow(-1)
+            self._allow(_HOLD)  # The run has not yet reported when its next step is due.
         else:
-            before, step = self.time, snapshot.step
-            rate = speed.value * TICKS_PER_SECOND
-            if not any(before < message.arrives < NEVER for message in snapshot.waiting):
-                longest = _ONLY_TIMERS if step.timers else _NOTHING
-                rate = max(rate, (snapshot.next_time - step.time) / longest)
-            self.time = self._within(before + rate * duration, snapshot)
+            previous_time = self.time
+            ticks_per_second = _choose_clock_rate(speed, snapshot, previous_time)
+            self.time = self._clamp_time(previous_time + ticks_per_second * duration, snapshot)
             self._allow(self.time)
-            if self.time != before:
+            if self.time != previous_time:
                 self.ticked.emit()
 
-    def _within(self, time: float, snapshot: Snapshot) -> float:
-        """Return the closest time between the step of a snapshot and shortly after the next."""
-        ahead = _AHEAD * self._playing.value * TICKS_PER_SECOND if self._playing else 0
-        last = (snapshot.next_time or 0) + (0 if snapshot.is_waiting else ahead)
-        return max(snapshot.step.time, min(time, last))
+    def _clamp_time(self, time: float, snapshot: Snapshot) -> float:
+        """Return the closest time between the step of a snapshot and shortly after the next one."""
+        latest_time: float = snapshot.next_time or 0
+        if self._running_speed is not None and not snapshot.is_waiting:
+            latest_time += _MAX_CLOCK_LEAD * self._running_speed.value * TICKS_PER_SECOND
+        return max(snapshot.step.time, min(time, latest_time))
 
 
-def _place(snapshot: Snapshot) -> tuple[int, int]:
-    """Return what tells whether a run has been moved or acted on."""
-    return snapshot.position, snapshot.step.rows
+def is_menu_or_dialog_open() -> bool:
+    """Return whether the user is busy with a menu or a modal dialog."""
+    has_menu = QApplication.activePopupWidget() is not None
+    return has_menu or QApplication.activeModalWidget() is not None
+
+
+def _choose_clock_rate(speed: PlaySpeed, snapshot: Snapshot, time: float) -> float:
+    """Return the ticks by which the clock advances per real second, at the simulated `time`.
+
+    While no message is moving, the clock speeds up so that the next step is not long in coming.
+    """
+    rate = speed.value * TICKS_PER_SECOND
+    is_message_moving = any(time < message.arrives < NEVER for message in snapshot.waiting)
+    if is_message_moving or snapshot.next_time is None:
+        return rate
+    max_wait = _MAX_WAIT_WITH_TIMERS if snapshot.step.timers else _MAX_WAIT_WITHOUT_MOTION
+    ticks_between_steps = snapshot.next_time - snapshot.step.time
+    return max(rate, ticks_between_steps / max_wait)
+
+
+def _has_run_changed(before: Snapshot, after: Snapshot) -> bool:
+    """Return whether the run has moved, or an action has added events to its step."""
+    return before.position != after.position or before.step.rows != after.step.rows

@@ -1,4 +1,7 @@
-"""Says why an action would be refused at a snapshot, so that the window can disable it."""
+"""Says why an action would be refused at a snapshot, so that the window can disable it.
+
+Each reason is a lowercase phrase. An empty string means that the action is possible.
+"""
 
 from __future__ import annotations
 
@@ -8,12 +11,14 @@ from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.device_menu import list_offers
 from emulators.window.model.snapshot import Snapshot
 
-_ON_DEVICES = ("crash", "restart", "pause", "resume", "isolate", "move", "timeout")
-_ON_MESSAGES = ("pick", "deliver", "drop", "duplicate", "delay", "hold")
+NOT_LOADED = "the run is not loaded yet"
+STORY_IS_READ_ONLY = "a recording cannot be changed"
+_DEVICE_ACTIONS = ("crash", "restart", "pause", "resume", "isolate", "move", "timeout")
+_MESSAGE_ACTIONS = ("pick", "deliver", "drop", "duplicate", "delay", "hold")
 
 
-def refusals_of_run(emulator: SteppingEmulator) -> dict[str, str]:
-    """Return why the actions that concern a whole run are not possible now, by their kinds."""
+def list_run_refusals(emulator: SteppingEmulator) -> dict[str, str]:
+    """Return for each kind of action on the whole run why it is not possible now, or ""."""
     return {
         "heal": "" if emulator.needs_healing else "there is nothing to heal",
         "release": "" if emulator.holds_messages else "no message is held back",
@@ -24,30 +29,31 @@ def refusals_of_run(emulator: SteppingEmulator) -> dict[str, str]:
 
 
 def find_refusal(snapshot: Snapshot, kind: str, device: int, serial: int) -> str:
-    """Return why an action is not possible, or an empty text.
+    """Return why a kind of action is not possible, or an empty string if it is.
 
     An action on a device is about `device`, and one on a message about the one with this `serial`.
     """
-    if kind in _ON_DEVICES:
-        return _of_device(snapshot, kind, device)
-    if kind in _ON_MESSAGES:
-        return refusal_for_message(snapshot, kind, serial)
+    if kind in _DEVICE_ACTIONS:
+        return _find_device_refusal(snapshot, kind, device)
+    if kind in _MESSAGE_ACTIONS:
+        return find_message_refusal(snapshot, kind, serial)
     return snapshot.refusals.get(kind, "")
 
 
-def _of_device(snapshot: Snapshot, kind: str, device: int) -> str:
+def _find_device_refusal(snapshot: Snapshot, kind: str, device: int) -> str:
+    """Return why an action on a device is not possible, as its menu says it, or ""."""
     if not 0 <= device < len(snapshot.devices):
         return "select a device first"
     for offer in list_offers(snapshot.step, device):
         if offer.kind == kind:
             return offer.refusal
-    # Pause and Resume share one item of the menu, which is now the other one.
+    # The menu has only one item for Pause and Resume, and it currently shows the other one.
     return "it is already paused" if kind == "pause" else "it is not paused"
 
 
-def refusal_for_message(snapshot: Snapshot, kind: str, serial: int) -> str:
-    """Return why an action on one message is not possible, or an empty text."""
-    message = next((message for message in snapshot.waiting if message.serial == serial), None)
+def find_message_refusal(snapshot: Snapshot, kind: str, serial: int) -> str:
+    """Return why an action on the message with this number is not possible, or ""."""
+    message = snapshot.find_message(serial)
     if message is None:
         return "select a message in transit first"
     is_held = message.arrives == NEVER

@@ -1,4 +1,4 @@
-"""Controls a window's run: besides navigating, the user can act on it, save it, or open another."""
+"""The controller of a window's run. To the moves of `navigation`, it adds actions and files."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 
 from msgspec import structs
 
-from emulators.base.device_names import with_names
+from emulators.base.device_names import Names, with_names
 from emulators.base.errors import UsageError
 from emulators.export.formats import FORMATS, SLIDE_FORMATS, TEXT_FORMATS, check_path, write_export
 from emulators.export.repeated_run import run_again
@@ -21,235 +21,274 @@ from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import locate_recorded_program
-from emulators.runs.run import in_steps, open_recording
-from emulators.runs.stepping.action_syntax import describe_action
+from emulators.runs.run import RunConfig, in_steps, open_recording
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
-from emulators.runs.stepping.stepper import check_message_class
+from emulators.runs.stepping.stepper import Stepper, check_message_class
+from emulators.runs.stepping.typed_actions import PerformedAction, perform_action
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
-from emulators.runs.untolerated_faults import describe_untolerated_action
-from emulators.scenarios.actions import LINK_BASE
+from emulators.scenarios.actions import LINK_BASE, Action
 from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.captured_output import CapturedOutput
-from emulators.window.model.navigation import Goal, Navigation
+from emulators.window.model.goals import RunGoal
+from emulators.window.model.navigation import RunNavigator
 
 _APPROACH_SPEED = 5.0
-"""Steps per second at which the run begins to approach a timeout."""
-_BY_HAND = "The run is live: press Play, and right-click a device whenever you like"
+"""The steps per second at which the run begins to approach a timeout."""
+_LIVE_NOTE = "The run is live: press Play, and right-click a device whenever you like"
 
 
-class Walk(Navigation):
-    """All that the window can ask of a run, in the thread of that run."""
+class RunController(RunNavigator):
+    """Carries out the window's requests in the thread of the run. A request names a method."""
 
     # -- acting
 
     def act(self, kind: str, subject: int = 0) -> None:
-        """Carry out an action on a message, a device or the network."""
+        """Carry out an action on a message, a device or a link, as `Action.subject` names them."""
         if kind == "swap":
-            self._do(kind)
+            line = kind
         elif kind == "cut":
-            sender, receiver = divmod(subject, LINK_BASE)
-            self._do(f"cut {sender} {receiver}")
+            first_device, second_device = divmod(subject, LINK_BASE)
+            line = f"cut {first_device} {second_device}"
         else:
-            self._do(f"{kind} {subject}")
+            line = f"{kind} {subject}"
+        self._act(line, should_confirm=False)
 
     def deliver(self, serial: int) -> None:
-        """Let a message be the next that is received, and run until it is."""
+        """Make the message with this number the next to be received, and run until it is."""
         self.act("pick", serial)
         if not self.is_playing:
-            self._set_goal(Goal(message=serial))
+            self._set_goal(RunGoal(awaited_message=serial))
 
     def act_as_typed(self, line: str) -> None:
-        """Carry out an action as it is typed in the terminal; confirm one that is no event."""
-        self._do(line, confirms=True)
+        """Carry out an action as it is typed in the terminal, such as ``crash 2``."""
+        self._act(line, should_confirm=True)
 
     def act_for_form(self, line: str) -> None:
-        """Carry out a typed action; why that cannot be done is reported as `refused`."""
+        """Carry out the action of a form. An error is reported as `refused`, for the form."""
         try:
             self.act_as_typed(line)
         except UsageError as error:
             self.report("refused", str(error))
 
-    def _do(self, line: str, confirms: bool = False) -> None:
-        """Carry out an action, go to the step that shows it, and say what else has to be known."""
+    def _act(self, line: str, should_confirm: bool) -> None:
+        """Carry out an action, go to the step that shows it, and tell the user what they need.
+
+        With `should_confirm`, an action that has no visible effect is confirmed in a note.
+        """
         self.rebuild_if_closed()
         stepper = self.stepper
-        position, events = stepper.position, len(stepper.trace)
+        old_position = stepper.position
+        old_event_count = len(stepper.trace)
         with self.output.capture(), self.edits.editing_run():
-            try:
-                action = stepper.do(line)
-            finally:
-                if stepper.position < position:
-                    self._reported = False
-                    self.output.truncate(stepper.emulator.steps)
-            remarks = [stepper.action_note, describe_untolerated_action(self.config, action)]
-            if action.kind == "timeout" and not self.is_playing:
-                remarks.append(self._approach_timeout(action.subject))
-            else:
-                stepper.follow()
-        self._report_end()
+            outcome = self._perform(line)
+            notes = outcome.notes + self._follow_action(outcome.action)
+        self._print_results_if_ended()
         if stepper.ended:
             self.goal = None
-        self.use_filter(self.stops)  # the next stop may be another one now
-        self.report("acted", action.kind)
-        if action.kind == "live":
-            remarks.append(_BY_HAND)
-        elif confirms and (stepper.position, len(stepper.trace)) == (position, events):
-            remarks.insert(0, f"Done: {self._with_names(describe_action(action))}")
-        if any(remarks):
-            self.report("noted", ". ".join(filter(None, remarks)))
+        self._forget_next_stop()
+        self.report("acted", outcome.action.kind)
 
-    def _approach_timeout(self, device: int) -> str:
-        """Go to the step in which a device times out. Return a note if others come before it.
+        is_visible = stepper.position != old_position or len(stepper.trace) != old_event_count
+        if outcome.action.kind == "live":
+            notes.append(_LIVE_NOTE)
+        elif should_confirm and not is_visible:
+            notes.insert(0, outcome.format_confirmation(self._read_device_names()))
+        if notes:
+            self.report("noted", ". ".join(notes))
 
-        The devices that are ready have their turns first, which may be a whole round. Those steps
-        are played, because nobody could follow a jump over them.
+    def _perform(self, line: str) -> PerformedAction:
+        """Carry out a typed action. If the stepper goes back for it, remove the later output."""
+        old_position = self.stepper.position
+        try:
+            return perform_action(self.config, self.stepper, line)
+        finally:
+            if self.stepper.position < old_position:
+                self._has_printed_results = False
+                self.output.truncate(self.stepper.emulator.steps)
+
+    def _follow_action(self, action: Action) -> list[str]:
+        """Go to the step that shows the effect of an action. Return any notes for the user.
+
+        Before a timeout, the devices that are ready have their turns, which may be a whole round.
+        Those steps are played one by one, because nobody could follow a jump over them.
         """
+        if action.kind != "timeout" or self.is_playing:
+            self.stepper.follow()
+            return []
+        device = action.subject
         self.stepper.step()
         if self.has_timed_out(device):
-            return ""
-        self.goal = Goal(speed=_APPROACH_SPEED, timeout_of=device)
-        return self._with_names(f"Device {device} times out once the steps that are due are done")
+            return []
+        self.goal = RunGoal(speed=_APPROACH_SPEED, awaited_timeout=device)
+        note = f"Device {device} times out once the steps that are due are done"
+        return [with_names(note, self._read_device_names())]
 
     def undo(self) -> None:
-        """Take back the last thing done. A run that is left this way stays in the history."""
+        """Undo the last edit. A branch that is left in this way stays in the tree, as undone."""
         self.rebuild_if_closed()
-        left = self.stepper.branch
+        old_branch = self.stepper.branch
         with self._replaying(self.edits.next_undo):
             edit = self.edits.undo()
-        self.maker.undone = (self.maker.undone | {left.number}) - {self.stepper.branch.number}
-        self.report("noted", f"Undone: {self._with_names(edit.description)}")
+        undone_branches = self.snapshot_maker.undone_branches
+        undone_branches.add(old_branch.number)
+        undone_branches.discard(self.stepper.branch.number)
+        self.report("noted", f"Undone: {with_names(edit.description, self._read_device_names())}")
 
     def redo(self) -> None:
-        """Restore what was undone last."""
+        """Restore the edit that was undone last."""
         self.rebuild_if_closed()
-        left = self.stepper.branch
+        old_branch = self.stepper.branch
         with self._replaying(self.edits.next_redo):
             edit = self.edits.redo()
-        if left.parent is not None and left.steps == left.fork_step:  # only Undo has been there
-            self.maker.undone.add(left.number)
-        self.maker.undone.discard(self.stepper.branch.number)
-        self.report("noted", f"Redone: {self._with_names(edit.description)}")
+        undone_branches = self.snapshot_maker.undone_branches
+        has_own_steps = old_branch.steps != old_branch.fork_step
+        if old_branch.parent is not None and not has_own_steps:  # Only Undo has been there.
+            undone_branches.add(old_branch.number)
+        undone_branches.discard(self.stepper.branch.number)
+        self.report("noted", f"Redone: {with_names(edit.description, self._read_device_names())}")
 
     @contextmanager
     def _replaying(self, edit: Edit | None) -> Iterator[None]:
-        """Context manager: stop, and collect the output anew, if an edit is one of the run."""
+        """Context manager: undo or redo an edit. One that replays the run prints it all again."""
         if isinstance(edit, RunEdit):
-            self._leave()
+            self._prepare_replay()
             self.output.clear()
         with self.output.capture():
             yield
-        self._report_end()
+        self._print_results_if_ended()
 
-    def _with_names(self, text: str) -> str:
-        return with_names(text, collect_device_names(self.step_at(self.stepper.position).devices))
+    def _read_device_names(self) -> Names:
+        """Return what the devices are called at the current step."""
+        return collect_device_names(self.describe_step(self.stepper.position).devices)
+
+    # -- what is shown
 
     def inspect(self, index: int) -> None:
         """Choose the device whose attributes are updated at each step."""
-        self.maker.lookahead.select(self.config, index)
+        self.lookahead.select(self.config, index)
 
-    def check_filter(self, stops: StepFilter) -> None:
+    def check_filter(self, step_filter: StepFilter) -> None:
         """Confirm a typed filter. Raises `UsageError` if the program has no such message class."""
-        check_message_class(stops.type, self.stepper.emulator)
-        self.report("filter_checked", stops)
+        check_message_class(step_filter.type, self.stepper.emulator)
+        self.report("filter_checked", step_filter)
 
     def show_code(self, on: bool) -> None:
         """Choose whether reports of failures and exported pages quote the program."""
-        self.maker.shows_code = on
+        self.snapshot_maker.shows_code = on
 
     # -- files
 
     def save(self, path: str) -> None:
-        """Write the present branch as a recording, with the bookmarks."""
+        """Write the current branch as a recording, with the bookmarks."""
         self.rebuild_if_closed()
         save_run(self.config, self.stepper, path)
         self.report("saved", path)
-        self.report(
-            "noted",
-            "; ".join(
-                filter(None, [f"Saved as {path}", describe_unplayed_bookmarks(self.stepper)])
-            ),
-        )
+        note = f"Saved as {path}"
+        if unplayed_note := describe_unplayed_bookmarks(self.stepper):
+            note += f"; {unplayed_note}"
+        self.report("noted", note)
 
     def export(self, path: str) -> None:
-        """Write the present branch as a page, as slides, or in the format of another program."""
+        """Export the current branch in the format that the suffix of the path selects."""
         self.rebuild_if_closed()
-        check_path(Path(path), *FORMATS, *SLIDE_FORMATS)
-        ending, stepper = Path(path).suffix.lower(), self.stepper
-        if ending in SLIDE_FORMATS:
-            self.report("slides_wanted", (build_branch_story(self.config, stepper), Path(path)))
-            return
-        if ending == ".html" and stepper.bookmarks.on_branch(stepper.branch):
-            story = build_branch_story(self.config, stepper)
-            data = story_to_data(
-                story if self.maker.shows_code else structs.replace(story, sources=())
-            )
+        file = Path(path)
+        check_path(file, *FORMATS, *SLIDE_FORMATS)
+        suffix = file.suffix.lower()
+        if suffix in SLIDE_FORMATS:  # Slides are painted, which only the window's thread can do.
+            story = build_branch_story(self.config, self.stepper)
+            self.report("slides_wanted", (story, file))
         else:
-            data, _ = run_again(
-                config_of_branch(self.config, stepper),
-                for_text=ending in TEXT_FORMATS,
-                with_code=self.maker.shows_code,
-            )
-        self.report("noted", export_run(data, Path(path)))
+            self.report("noted", export_run(self._build_export_data(suffix), file))
+
+    def _build_export_data(self, suffix: str) -> dict[str, Any]:
+        """Return the data of the current branch, for an exported file with this suffix."""
+        stepper = self.stepper
+        shows_code = self.snapshot_maker.shows_code
+        if suffix == ".html" and stepper.bookmarks.on_branch(stepper.branch):
+            story = build_branch_story(self.config, stepper)
+            if not shows_code:
+                story = structs.replace(story, sources=())
+            return story_to_data(story)
+        config = config_of_branch(self.config, stepper)
+        data, _ = run_again(config, for_text=suffix in TEXT_FORMATS, with_code=shows_code)
+        return data
 
     def open(self, path: str | Path | None, program: str = "", step: int | None = None) -> None:
-        """Begin the run, or open a recorded one at a `step`, its failure, or before bookmarks.
+        """Open the recording at `path`, or start the configured run if that is None.
 
-        If that cannot be done, the present run stays. A recording whose `program` is not named, and
-        cannot be found, is reported as `program_missing`.
+        `program` is the file or folder of a recording's program, if the user has named it. `step`
+        is where to open the run. If it cannot be opened, the current run stays.
         """
         config = replace(self.config, finding=None)
-        if config.records_checks and path is not None:  # they belong to one recording
+        if config.records_checks and path is not None:  # They belong to the previous recording.
             config = replace(config, checks=())
         config = with_default_checks(config)
+
         replayed_output = CapturedOutput()
         try:
             with listening_to_output(replayed_output.on_output), self.output.capture():
-                if path is None:
-                    config, stepper = in_steps(config, source_lines=False, operations=True)
-                    stepper.skip_set_up()
-                else:
-                    found = (
-                        Path(program)
-                        if program
-                        else locate_recorded_program(Path(path), config.exercises)
-                    )
-                    config, stepper = open_recording(
-                        Path(path), found, checks=config.checks, source_lines=False, operations=True
-                    )
+                config, stepper = _create_stepper(config, path, program)
         except (OtherProgram, UnknownAlgorithm, UnnamedFile) as error:
             if path is None:
                 raise
+            # The window asks for the program, so leave out the advice about the command line.
             self.report("failed", getattr(error, "problem", str(error)))
             self.report("program_missing", str(path))
             return
-        self._leave()
+
+        self._replace_run(config, stepper, replayed_output)
+        self._go_to_opening_step(step, is_recording=path is not None)
+        self._print_results_if_ended()
+
+    def _replace_run(self, config: RunConfig, stepper: Stepper, output: CapturedOutput) -> None:
+        """Close the current run, if there is one, and take over a new one with its output."""
+        self._prepare_replay()
         if self.is_loaded:
             self.stepper.close()
             self.output.clear()
-        self.output.extend(replayed_output)
-        self.config, self.stepper, self.is_loaded = config, stepper, True
+        self.output.extend(output)
+        self.config = config
+        self.stepper = stepper
         self.edits = UndoHistory(stepper)
-        self.maker.ends = {stepper.branch.number: stepper.position} if stepper.ended else {}
-        self.maker.undone = set()
-        self.maker.shows_code = not runs_reference_solution(config)
+        self.is_loaded = True  # From here on, the window's thread may interrupt the stepper.
+        self.snapshot_maker.start_run(stepper)
+        self.snapshot_maker.shows_code = not runs_reference_solution(config)
         self.report("config", config)
-        failure = None
-        if path is not None:
-            # This describes the last few steps too, so that a failure among them needs no new copy.
-            failure = self.maker.lookahead.describe_step(config, stepper, stepper.position).failure
+
+    def _go_to_opening_step(self, step: int | None, is_recording: bool) -> None:
+        """Go to `step`. By default, go to the start if there are bookmarks, else to any failure."""
+        failure = self._find_failure() if is_recording else None
         if step is not None:
             self.go_to(step)
-        elif stepper.bookmarks.on_branch(stepper.branch):
+        elif self.stepper.bookmarks.on_branch(self.stepper.branch):
             self.go_to(0)
         elif failure is not None:
             self.go_to(failure.step)
-        self._report_end()
+
+
+def _create_stepper(
+    config: RunConfig, recording: str | Path | None, program: str
+) -> tuple[RunConfig, Stepper]:
+    """Return a stepper at the end of a recording, or else after the set-up of a new run.
+
+    It comes with the configuration of that run. `program` names the program of the recording, which
+    is searched for if that is empty.
+    """
+    if recording is None:
+        config, stepper = in_steps(config, source_lines=False, operations=True)
+        stepper.skip_set_up()
+        return config, stepper
+    path = Path(recording)
+    exercises = Path(program) if program else locate_recorded_program(path, config.exercises)
+    return open_recording(
+        path, exercises, checks=config.checks, source_lines=False, operations=True
+    )
 
 
 def export_run(data: dict[str, Any], path: Path) -> str:
-    """Write the data of a run in the format of a file; return what to tell of that."""
+    """Write the data of a run in the format that the path selects. Return a note for the user."""
     try:
         warning = write_export(data, path)
     except OSError as error:

@@ -1,7 +1,7 @@
-"""Thread in which the run works: takes requests of the window, and reports results.
+"""The thread of a window's run, which takes requests from the window and reports what happens.
 
-A run belongs to the thread that made it, so everything that touches it is a request. Nothing that
-student code does can hold the window; the watchdog ends what never touches the medium.
+A run belongs to the thread that has created it, so whatever touches the run is a request. As a
+result, no student code can freeze the window. The watchdog ends code that never uses its medium.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from PyQt6.QtCore import QObject
 
@@ -22,269 +22,342 @@ from emulators.base.device_names import with_names
 from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.runs.run import RunConfig
-from emulators.runs.stepping.undo_history import UndoHistory
+from emulators.runs.stepping.undo_history import Edit, UndoHistory
 from emulators.simulation.call_stacks import frame_of_thread
 from emulators.visualization.sentences import collect_device_names
-from emulators.window.model.answers import answer
-from emulators.window.model.bookmarking import Bookmarking
-from emulators.window.model.comparison import avoid, compare
+from emulators.window.model.answers import answer_question
+from emulators.window.model.bookmarking import BookmarkController
+from emulators.window.model.comparison import avoid_violation, compare_branches
 from emulators.window.model.conditions import offer_conditions
 from emulators.window.model.exploration import explore_from_here
-from emulators.window.model.navigation import SLICE
-from emulators.window.model.run_controller import Walk
+from emulators.window.model.goals import RunGoal
+from emulators.window.model.navigation import SLICE_SECONDS
+from emulators.window.model.run_controller import RunController
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import signal
 
-Request = tuple[str, tuple[Any, ...]]
-_STEPS = ("step", "back", "change", "next_round")
-_MAX_REPEATS = 2
-"""Equal steps that may wait in a row, so that the run stops soon after a held key is released."""
-_AT_ONCE = frozenset(
-    {
-        *("pause", "go_to", "run", "finish", "restart", "travel", "open"),
-        *("inspect", "show_code", "use_filter", "add_breakpoint", "remove_breakpoint"),
-    }
+ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver")
+"""The requests with which the user acts on the run."""
+_STEP_REQUESTS = ("step", "back", "go_to_change", "run_to_next_round")
+"""The requests that pile up while the user holds a key."""
+_VIEW_REQUESTS = ("inspect", "show_code", "use_filter")
+"""The requests that only change what is shown. Any other cancels a search by the model checker."""
+_IMMEDIATE_REQUESTS = (
+    *_VIEW_REQUESTS,
+    "pause",
+    "go_to",
+    "go_to_branch",
+    "run",
+    "finish",
+    "restart",
+    "restart_with_clients",
+    "open",
+    "add_breakpoint",
+    "remove_breakpoint",
 )
-"""Requests that do not depend on where the run just goes to."""
-_OF_VIEWS = ("inspect", "show_code", "use_filter")
-"""Requests that only change what is shown. Any other cancels a search that it would wait for."""
-ACTING = ("act", "act_as_typed", "act_for_form", "deliver")
-"""Requests by which a person acts on the run."""
-_TO_READ = 0.7
-"""Seconds for which Play stays at the step of a request or a timeout."""
-_FUNCTIONS: dict[str, Callable[..., None]] = {
-    "compare": compare,
-    "avoid": avoid,
-    "why": answer,
-    "offer_conditions": offer_conditions,
-}
-SLOW = 4.0
-"""Steps per second up to which somebody sees what each of them changes."""
+"""The requests that need not wait until the run has arrived where it is going."""
+
+_MAX_REPEATS = 2
+"""How many equal steps may wait in a row, so that the run stops soon after a key is released."""
+_READING_SECONDS = 0.7
+"""How long Play stays at the step that shows the effect of an action."""
+_INTERRUPT_INTERVAL = 0.02
+"""The seconds between two attempts to interrupt the thread when the window closes."""
+MAX_ANIMATED_SPEED = 4.0
+"""The steps per second up to which the user can see what each step changes."""
+
+
+class ThreadRequest(NamedTuple):
+    """A call that the window wants to have made in the thread of the run."""
+
+    name: str
+    arguments: tuple[Any, ...] = ()
 
 
 class RunThread(QObject):
-    """Thread that walks through a run, in small parts so that it remains responsive.
+    """Owns a run, and moves it in short slices so that new requests are not kept waiting.
 
-    A request is a method of `Walk` or `Bookmarking`, a comparison, a question or a search.
-    `reported` brings what happened, in order: the name of a signal or handler of the session, and a
-    value.
+    A request names a method of `RunController`, or one of the handlers that `_find_handler` lists.
     """
 
     reported = signal(str, object)
+    """Emitted with the name of a signal or a report that the session knows, and a value."""
 
     def __init__(
         self, config: RunConfig, path: Path | None = None, step: int | None = None
     ) -> None:
+        """Prepare to run `config`, or to open the recording at `path`, and to go to `step`."""
         super().__init__()
-        self._walk = Walk(config, self._report)
-        self._opening: Request = "open", (path, "", step)
-        self._bookmarking = Bookmarking(self._walk)
-        self._requests: deque[Request] = deque()
-        self._change = threading.Condition()
-        self._asked = 0
-        self._shown = True
-        self._running = False
-        self._due = 0.0
-        self._next_time = 0
+        self._controller = RunController(config, self._report)
+        self._bookmarks = BookmarkController(self._controller)
+        program = ""  # The program of a recording is searched for.
+        self._open_request = ThreadRequest("open", (path, program, step))
         self._thread = threading.Thread(target=self._main, name="run", daemon=True)
 
-    # -- for the window's thread
+        # Both threads use these.
+        self._condition = threading.Condition()
+        self._requests: deque[ThreadRequest] = deque()
+        self._request_count = 0
+        self._is_snapshot_shown = True
+        self._next_step_time = 0
+        """The simulated time of the next step, if Play follows the clock."""
+
+        # Only the thread of the run uses these.
+        self._is_running = False
+        self._next_slice_due = 0.0
+        """The real time before which Play does not go on."""
+
+    # -- in the window's thread
 
     def start(self) -> None:
-        """Load the run."""
+        """Start the thread, which first loads the run."""
         self._thread.start()
 
     def request(self, name: str, *arguments: Any) -> int:
-        """Queue a request for the run's thread and return its number; skip superfluous requests.
+        """Queue a request, unless it is superfluous. Return the number of the latest request.
 
-        ``idle`` comes with the number of the last request that was done.
+        Once all requests are done, the thread reports ``idle`` with that number.
         """
-        with self._change:
-            waiting = self._requests
-            if name == "go_to" and waiting and waiting[-1][0] == "go_to":
-                waiting.pop()
-            elif name == "why":
-                waiting = self._requests = deque(other for other in waiting if other[0] != name)
-            elif name in _STEPS and self._repeats_at_end((name, arguments)) >= _MAX_REPEATS:
-                return self._asked
-            elif name == "pause" and self._walk.is_searching:  # steps that wait would search again
-                others = (request for request in waiting if request[0] not in _STEPS)
-                waiting = self._requests = deque([(name, arguments), *others])
-            self._asked += 1
-            waiting.append((name, arguments))
-            self._change.notify()
-            return self._asked
+        request = ThreadRequest(name, arguments)
+        with self._condition:
+            if name in _STEP_REQUESTS and self._count_repeats(request) >= _MAX_REPEATS:
+                return self._request_count
+            self._drop_superseded_requests(request)
+            self._requests.append(request)
+            self._request_count += 1
+            self._condition.notify()
+            return self._request_count
 
-    def _repeats_at_end(self, request: Request) -> int:
-        """Count how often a request stands at the end of the queue. The caller holds the lock."""
+    def _count_repeats(self, request: ThreadRequest) -> int:
+        """Count how often a request is at the end of the queue. The caller holds the lock."""
         count = 0
-        for waiting in reversed(self._requests):
-            if waiting != request:
+        for queued_request in reversed(self._requests):
+            if queued_request != request:
                 break
             count += 1
         return count
 
+    def _drop_superseded_requests(self, request: ThreadRequest) -> None:
+        """Remove the queued requests that a new one makes pointless. The caller holds the lock."""
+        queue = self._requests
+        if request.name == "go_to" and queue and queue[-1].name == "go_to":
+            queue.pop()
+        elif request.name == "why":
+            self._requests = deque(other for other in queue if other.name != "why")
+        elif request.name == "pause" and self._controller.is_searching:
+            # Each queued step would search again, and the current search must end first of all.
+            self._requests = deque(other for other in queue if other.name not in _STEP_REQUESTS)
+            self._requests.appendleft(request)
+
     def acknowledge(self) -> None:
-        """Confirm that the last snapshot is displayed, so that the next one may be made."""
-        with self._change:
-            self._shown = True
-            self._change.notify()
+        """Confirm that the last snapshot has been shown, so that the run may go on."""
+        with self._condition:
+            self._is_snapshot_shown = True
+            self._condition.notify()
 
     def allow(self, until: float) -> None:
-        """Let Play make the steps up to a simulated time; -1 holds it."""
-        with self._change:
-            before, self._walk.allowed = self._walk.allowed, until
-            if before < self._next_time <= until:
-                self._change.notify()
+        """Let Play take the steps up to the simulated time `until`. A negative time holds it."""
+        with self._condition:
+            previous_limit = self._controller.allowed_time
+            self._controller.allowed_time = until
+            if previous_limit < self._next_step_time <= until:
+                self._condition.notify()
 
     def interrupt(self) -> None:
-        """Interrupt the present request."""
-        if self._walk.is_loaded:
-            self._walk.stepper.interrupt()
+        """Stop the stepper, if it is advancing."""
+        if self._controller.is_loaded:
+            self._controller.stepper.interrupt()
 
     def stop(self, patience: float) -> bool:
-        """End the run and the thread; return False if that takes too long."""
-        with self._change:
-            self._walk.is_stopping = True
+        """End the run and the thread. Return False if that takes more than `patience` seconds."""
+        with self._condition:
+            self._controller.is_closing = True
             self._requests.clear()
-            self._change.notify()
-        until = time.monotonic() + patience
-        while self._thread.is_alive() and time.monotonic() < until:
+            self._condition.notify()
+        deadline = time.monotonic() + patience
+        while self._thread.is_alive() and time.monotonic() < deadline:
             self.interrupt()
-            self._thread.join(0.02)
+            self._thread.join(_INTERRUPT_INTERVAL)
         return not self._thread.is_alive()
 
-    def current_line(self) -> tuple[int | None, SourceLocation] | None:
-        """Return the device that is running now, and its line of code."""
-        place = location_of_frame(frame_of_thread(self._thread.ident or 0))
-        if place is None or is_library_file(place.file):
+    def find_current_line(self) -> tuple[int | None, SourceLocation] | None:
+        """Return the index of the running device and its line of code, or None if no program runs.
+
+        The index is None for code that belongs to no device, such as a file that is being loaded.
+        """
+        frame = frame_of_thread(self._thread.ident or 0)
+        location = location_of_frame(frame)
+        if location is None or is_library_file(location.file):
             return None
-        task = self._walk.stepper.emulator.scheduler.current if self._walk.is_loaded else None
-        return getattr(getattr(task, "owner", None), "index", None), place
+        if not self._controller.is_loaded:
+            return None, location
+        task = self._controller.stepper.emulator.scheduler.current
+        owner = getattr(task, "owner", None)
+        return getattr(owner, "index", None), location
 
     # -- in the thread of the run
 
     def _main(self) -> None:
-        request: Request | None = self._opening
+        """Carry out requests until the window closes, and then close the run."""
+        request: ThreadRequest | None = self._open_request
         try:
             while request is not None:
-                is_possible = self._walk.is_loaded or request[0] == "open"
-                name, arguments = request if is_possible else self._opening
-                self._attempt(partial(self._do, name, arguments))
-                self._report_progress(self._changes_picture(name))
-                request = self._next()
+                if not self._controller.is_loaded and request.name != "open":
+                    request = self._open_request  # The user may have corrected the program.
+                self._attempt(partial(self._handle, request))
+                self._report_progress(request)
+                request = self._wait_for_request()
         finally:
-            with self._walk.output.capture():
-                self._walk.pause()  # a search has a copy of the run, which belongs to this thread
-                self._attempt(self._walk.maker.lookahead.close)
-                if self._walk.is_loaded:
-                    self._attempt(self._walk.stepper.close)
-            self._report("idle", self._asked)
+            self._close_run()
+            self._report("idle", self._request_count)
 
-    def _changes_picture(self, name: str) -> bool:
-        """Return whether the window needs a snapshot after a request, even if the run goes on."""
-        if name == "open":  # not on the way to where it opens
-            return self._walk.goal is None
-        if name in ACTING and self._walk.goal is not None and not self._walk.is_jumping:
-            return True
-        if name == "advance":
-            return not (self._walk.is_searching or self._walk.is_jumping)
-        return self._walk.is_playing
+    def _close_run(self) -> None:
+        """Close the run and its copies, which only this thread may do."""
+        controller = self._controller
+        with controller.output.capture():
+            controller.pause()  # The goal may hold a search, with a copy of its own.
+            self._attempt(controller.lookahead.close)
+            if controller.is_loaded:
+                self._attempt(controller.stepper.close)
 
-    def _do(self, name: str, arguments: tuple[Any, ...]) -> None:
-        position = self._walk.stepper.position if name in ACTING else None
-        if name in _FUNCTIONS:
-            _FUNCTIONS[name](self._walk, *arguments)
-        elif name == "explore":
-            explore_from_here(self._walk, self._is_wanted_elsewhere, *arguments)
-        elif hasattr(self._bookmarking, name):
-            getattr(self._bookmarking, name)(*arguments)
+    def _handle(self, request: ThreadRequest) -> None:
+        """Carry out a request, and adjust when Play goes on after it."""
+        controller = self._controller
+        handler = self._find_handler(request.name)
+        if request.name in ACTION_REQUESTS:
+            old_position = controller.stepper.position
+            handler(*request.arguments)
+            if controller.goal is not None and controller.stepper.position != old_position:
+                self._next_slice_due = time.monotonic() + _READING_SECONDS
         else:
-            getattr(self._walk, name)(*arguments)
-        if name == "run":
-            self._due = 0.0
-        elif name in ACTING and position != self._walk.stepper.position and self._walk.goal:
-            self._due = time.monotonic() + _TO_READ
+            handler(*request.arguments)
+            if request.name == "run":  # Do not wait out the pause of a previous, slower speed.
+                self._next_slice_due = 0.0
 
-    def _is_wanted_elsewhere(self) -> bool:
+    def _find_handler(self, name: str) -> Callable[..., None]:
+        """Return the function for a request. For most, that is the controller's own method."""
+        controller = self._controller
+        other_handlers: dict[str, Callable[..., None]] = {
+            "compare": partial(compare_branches, controller),
+            "avoid_violation": partial(avoid_violation, controller),
+            "why": partial(answer_question, controller),
+            "offer_conditions": partial(offer_conditions, controller),
+            "explore": partial(explore_from_here, controller, self._should_cancel_search),
+            "put_bookmark": self._bookmarks.put_bookmark,
+            "remove_bookmark": self._bookmarks.remove_bookmark,
+            "go_to_bookmark": self._bookmarks.go_to_bookmark,
+            "turn_page": self._bookmarks.turn_page,
+        }
+        return other_handlers.get(name) or getattr(controller, name)
+
+    def _should_cancel_search(self) -> bool:
         """Return whether the window is closing, or the user has asked for something else."""
-        with self._change:
-            has_request = any(name not in _OF_VIEWS for name, _ in self._requests)
-            return has_request or self._walk.is_stopping
+        with self._condition:
+            has_request = any(request.name not in _VIEW_REQUESTS for request in self._requests)
+            return has_request or self._controller.is_closing
 
-    def _next(self) -> Request | None:
-        """Wait for a request, or until the run is due to go on; return None to end the thread."""
-        goal = self._walk.goal
-        with self._change:
-            while not self._walk.is_stopping:
-                free = goal is None or not goal.is_near
-                if self._requests and (free or self._requests[0][0] in _AT_ONCE):
+    def _wait_for_request(self) -> ThreadRequest | None:
+        """Wait for a request, or until the run is due to advance. Return None to end the thread."""
+        goal = self._controller.goal
+        with self._condition:
+            while not self._controller.is_closing:
+                if self._can_take_request(goal):
                     return self._requests.popleft()
-                if goal is None or not self._shown or self._is_held:
-                    self._change.wait()
-                elif (
-                    goal.speed
-                    and goal.search is None
-                    and (left := self._due - time.monotonic()) > 0
-                ):
-                    self._change.wait(left)
-                else:
-                    self._due = time.monotonic() + (max(1 / goal.speed, SLICE) if goal.speed else 0)
-                    return "advance", ()
+                if goal is None or not self._is_snapshot_shown or self._is_play_held():
+                    self._condition.wait()
+                    continue
+                delay = self._next_slice_due - time.monotonic()
+                if goal.speed and goal.search is None and delay > 0:
+                    self._condition.wait(delay)
+                    continue
+                interval = max(1 / goal.speed, SLICE_SECONDS) if goal.speed else 0
+                self._next_slice_due = time.monotonic() + interval
+                return ThreadRequest("advance")
         return None
 
-    @property
-    def _is_held(self) -> bool:
-        """Whether Play has to wait: for the person, or for the time of the next step."""
-        walk = self._walk
-        return walk.is_playing and (walk.stepper.is_waiting or walk.allowed < self._next_time)
+    def _can_take_request(self, goal: RunGoal | None) -> bool:
+        """Return whether a request is queued that need not wait. The caller holds the lock."""
+        if not self._requests:
+            return False
+        if goal is None or not goal.has_destination:
+            return True
+        return self._requests[0].name in _IMMEDIATE_REQUESTS
 
-    def _report_progress(self, moved: bool) -> None:
-        """Send the window a new snapshot, and tell it whether the run is running or idle."""
-        if self._walk.is_loaded and (moved or not (self._walk.goal or self._requests)):
-            self._attempt(self._show)
-        runs = self._walk.goal is not None and not self._walk.goal.is_near
-        if runs != self._running:
-            self._running = runs
-            self._report("going", runs)
-        with self._change:
-            if self._walk.goal is None and not self._requests:
-                self._report("idle", self._asked)
+    def _is_play_held(self) -> bool:
+        """Return whether Play has to wait: for the user to act, or for the window's clock."""
+        controller = self._controller
+        if not controller.is_playing:
+            return False
+        return controller.stepper.is_waiting or controller.allowed_time < self._next_step_time
 
-    def _show(self) -> None:
-        if self._walk.stepper.emulator.closed:  # it could not begin anew, which was reported
+    def _report_progress(self, request: ThreadRequest) -> None:
+        """After a request, send a snapshot if one is needed, and say whether the run is moving."""
+        controller = self._controller
+        is_at_rest = controller.goal is None and not self._requests
+        if controller.is_loaded and (is_at_rest or self._needs_snapshot(request)):
+            self._attempt(self._send_snapshot)
+
+        is_running = controller.goal is not None and not controller.goal.has_destination
+        if is_running != self._is_running:
+            self._is_running = is_running
+            self._report("running", is_running)
+        with self._condition:
+            if controller.goal is None and not self._requests:
+                self._report("idle", self._request_count)
+
+    def _needs_snapshot(self, request: ThreadRequest) -> bool:
+        """Return whether the result of a request is shown even if the run does not rest there."""
+        controller = self._controller
+        if request.name == "open":  # Nothing is shown on the way to the step at which it opens.
+            return controller.goal is None
+        if request.name == "advance":
+            return not controller.is_searching and not controller.is_jumping
+        if request.name in ACTION_REQUESTS:
+            return controller.goal is not None and not controller.is_jumping
+        return controller.is_playing
+
+    def _send_snapshot(self) -> None:
+        """Send the window a snapshot. The run does not advance until that is acknowledged."""
+        controller = self._controller
+        if controller.stepper.emulator.closed:  # A replay could not start, which was reported.
             return
-        slow = self._walk.goal is None or 0 < self._walk.goal.speed <= SLOW
-        with self._walk.output.capture():
-            text = self._walk.output.text
-            made = self._walk.maker.snapshot(self._walk.config, self._walk.stepper, text, slow)
-            made = replace(made, next_time=self._walk.next_time())
-        made = _with_edits(made, self._walk.edits)
-        self._next_time = made.next_time or 0
-        self._shown = False
-        self._report("snapshot", self._bookmarking.completed(made))
+        is_slow = controller.goal is None or 0 < controller.goal.speed <= MAX_ANIMATED_SPEED
+        with controller.output.capture():
+            snapshot = controller.snapshot_maker.take_snapshot(
+                controller.config, controller.stepper, controller.output.text, slow=is_slow
+            )
+            snapshot = replace(snapshot, next_time=controller.find_next_step_time())
+        snapshot = _add_undo_descriptions(snapshot, controller.edits)
+        self._next_step_time = snapshot.next_time or 0
+        self._is_snapshot_shown = False
+        self._report("snapshot", self._bookmarks.add_to_snapshot(snapshot))
 
-    def _attempt(self, action: Callable[[], Any]) -> None:
-        """Call a function; if it fails, stop the run and tell the window why."""
+    def _attempt(self, function: Callable[[], object]) -> None:
+        """Call a function. If it fails, stop the run and tell the window why."""
         try:
-            action()
+            function()
+        except UsageError as error:
+            self._controller.pause()
+            self._report("failed", str(error))
         except (Exception, Unresponsive) as error:
-            self._walk.goal = None
-            unexpected = f"this could not be done: {describe(error)}"
-            self._report("failed", str(error) if isinstance(error, UsageError) else unexpected)
+            self._controller.pause()
+            self._report("failed", f"this could not be done: {describe(error)}")
 
-    def _report(self, what: str, value: object = None) -> None:
-        with contextlib.suppress(RuntimeError):  # the window is gone already
-            self.reported.emit(what, value)
+    def _report(self, name: str, value: object = None) -> None:
+        """Pass a report to the window's thread, unless the window has already been destroyed."""
+        with contextlib.suppress(RuntimeError):
+            self.reported.emit(name, value)
 
 
-def _with_edits(snapshot: Snapshot, edits: UndoHistory) -> Snapshot:
-    """Return a snapshot that says what Undo and Redo would do."""
-    names = collect_device_names(snapshot.devices)
-    to_undo = edits.next_undo
-    to_redo = edits.next_redo
+def _add_undo_descriptions(snapshot: Snapshot, edits: UndoHistory) -> Snapshot:
+    """Return a copy of a snapshot that says what Undo and Redo would do."""
+    device_names = collect_device_names(snapshot.devices)
+
+    def describe_edit(edit: Edit | None) -> str:
+        return "" if edit is None else with_names(edit.description, device_names)
+
     return replace(
         snapshot,
-        last_action=with_names(to_undo.description, names) if to_undo else "",
-        undone_action=with_names(to_redo.description, names) if to_redo else "",
+        undo_description=describe_edit(edits.next_undo),
+        redo_description=describe_edit(edits.next_redo),
     )

@@ -1,15 +1,16 @@
-"""Session: the run that all views of a window show, and what is selected in it.
+"""The session: the run that all views of a window show, and what the user has selected in it.
 
-Signals tell what has happened. No view knows the worker or the run itself, and every method can be
-called without a window.
+Views call its methods and listen to its signals. No view knows the run or its thread, and every
+method can be called without a window.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from PyQt6.QtCore import QObject, pyqtSlot
 from PyQt6.QtWidgets import QApplication, QLineEdit
@@ -19,17 +20,17 @@ from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.runs.config import RunConfig
 from emulators.runs.hidden_code import runs_reference_solution
-from emulators.visualization.description import DeviceView, EventRow
+from emulators.visualization.description import NOBODY, DeviceView, EventRow
 from emulators.visualization.history import EventIndex
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Story
 from emulators.window.key_listener import BACK, SPACE, STEP
+from emulators.window.model import refusals
 from emulators.window.model.answers import Question
-from emulators.window.model.garbage_collector import garbage_collector
-from emulators.window.model.playback import Playback, Speed
-from emulators.window.model.refusals import find_refusal, refusal_for_message
-from emulators.window.model.run_thread import ACTING, SLOW, RunThread
+from emulators.window.model.garbage_collector import get_garbage_collector
+from emulators.window.model.playback import Playback, PlaySpeed, is_menu_or_dialog_open
+from emulators.window.model.run_thread import ACTION_REQUESTS, MAX_ANIMATED_SPEED, RunThread
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.model.story_player import StoryPlayer
 from emulators.window.presenter_remote import DuplicateKeys, PresenterRemote
@@ -37,50 +38,56 @@ from emulators.window.widgets import theme as themes
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme
 
-NONE = -1
-"""The row or device that is selected while none is."""
-
-FAST = 15.0
-"""Steps per second while fast-forwarding, so that one can still stop where one wants."""
-_SELECT_FIRST = "Select a device first: click it, or choose it in the list of devices"
+NO_SELECTION = NOBODY
+"""The selected row or device while there is none."""
+NO_MESSAGE = 0
+"""The selected message while there is none. Messages are numbered from 1."""
+FAST_FORWARD_SPEED = 15.0
+"""The steps per second of fast-forward, at which the user can still stop where they want."""
+_MOVING_REQUESTS = (*ACTION_REQUESTS, "step", "back", "go_to", "finish")
+_SELECT_DEVICE_NOTE = "Select a device first: click it, or choose it in the list of devices"
 
 
 class Session(QObject):
-    """The run that a window shows: passes requests to its thread, and results to the views.
+    """The run of a window. It passes requests to the run's thread, and results to the views."""
 
-    `history` is the index of the events of the present branch up to where it stands; `snapshot` is
-    None until the run is loaded. A `story` is played without a program, and has no `config`.
-    The run opens at its `first_step`, if it has one. A long jump has no snapshots on its way:
-    `progressed` brings the positions that it passes, and `moved` comes when it stops.
-    """
-
+    # The state of the run.
+    opened = signal(object)
     moved = signal(object)
+    """Emitted with each new snapshot. A long jump has only one, when it stops."""
     progressed = signal(int)
+    """Emitted with some of the positions that a long jump passes."""
     busy = signal(bool)
     running = signal(bool)
+    move_requested = signal()
+    """Emitted when the user moves the run or acts on it, even if it is already busy playing."""
+
+    # The results of requests.
     failed = signal(str)
     noted = signal(str)
-    going_on = signal()
     acted = signal(str)
     refused = signal(str)
-    selected = signal(int)
-    device_selected = signal(int)
-    message_selected = signal(int)
-    opened = signal(object)
     program_missing = signal(str)
-    filter_changed = signal(object)
     compared = signal(object)
-    asked = signal(object)
     answered = signal(object)
     conditions_found = signal(object)
     breakpoints_changed = signal(object)
+    saved = signal(str)
+    slides_wanted = signal(object)
+
+    # The user's choices.
+    selected = signal(int)
+    device_selected = signal(int)
+    message_selected = signal(int)
+    filter_changed = signal(object)
+    asked = signal(object)
     theme_changed = signal(object)
     code_toggled = signal(bool)
     remote_changed = signal(bool)
     view_wanted = signal(str)
-    saved = signal(str)
-    slides_wanted = signal(object)
-    _heard = signal(str)
+
+    _remote_key_pressed = signal(str)
+    """Carries a key of the presenter remote from the remote's thread to the window's."""
 
     def __init__(
         self,
@@ -89,216 +96,84 @@ class Session(QObject):
         theme: str = "light",
         step: int | None = None,
     ) -> None:
+        """Prepare to step through a run or the recording at `path`, or to play a stored story.
+
+        The run opens at `step`, if that is given. Nothing is loaded until `start` is called.
+        """
         super().__init__()
-        self.path, self.first_step = path, step
-        self.story = run if isinstance(run, Story) else None
-        self.config = None if isinstance(run, Story) else run
+        self.path = path
+        self.first_step = step
+        self.story: Story | None = None
+        self.config: RunConfig | None = None
+        self._worker: RunThread | StoryPlayer
+        if isinstance(run, Story):
+            self.story = run
+            self.is_reference = not run.sources  # A reference solution is stored without its code.
+            self._worker = StoryPlayer(run)
+        else:
+            self.config = run
+            self.is_reference = runs_reference_solution(run)
+            self._worker = RunThread(run, path, step)
+        self._worker.reported.connect(self._on_report)
+        self._last_request_number = 0
+        self._is_closed = False
+
         self.snapshot: Snapshot | None = None
+        """The run at its current position, or None until it is loaded."""
         self.history = EventIndex()
+        """The events of the current branch, up to the current position."""
         self.names: Names = {}
-        self.selected_row = NONE
-        self.selected_device = NONE
-        self.selected_message = 0
-        self.step_filter = StepFilter()
         self.miniatures: dict[int, Snapshot] = {}
-        self.theme: Theme = themes.theme(theme)
-        # A story of a reference solution comes without its code.
-        self.is_reference = (
-            not run.sources if isinstance(run, Story) else runs_reference_solution(run)
-        )
-        self.shows_code = not self.is_reference
+        """The latest snapshot of each branch, by its number, for its preview."""
         self.is_running = False
         self.is_busy = False
         self.searched_states: int | None = None
         """How far the search of `explore` has come, or None if there is none."""
-        self._wants_to_run = False
-        self._closed = False
-        self._asked = 0
-        self._pace = Speed(0)
+
+        self.selected_row = NO_SELECTION
+        self.selected_device = NO_SELECTION
+        self.selected_message = NO_MESSAGE
+        self.step_filter = StepFilter()
+        self.theme: Theme = themes.theme(theme)
+        self.shows_code = not self.is_reference
+
+        self.playback = Playback(self._worker.allow, self)
+        self.playback.speed_changed.connect(self._on_speed_changed)
+        self._is_play_requested = False
+        self._requested_speed = PlaySpeed(0)
+
         self._remote = PresenterRemote(
-            *(partial(self._heard.emit, key) for key in (STEP, BACK, SPACE))
+            step=partial(self._remote_key_pressed.emit, STEP),
+            back=partial(self._remote_key_pressed.emit, BACK),
+            space=partial(self._remote_key_pressed.emit, SPACE),
         )
-        self._doubles = DuplicateKeys()
-        self._heard.connect(self._on_remote_key)
-        self._worker = StoryPlayer(run) if isinstance(run, Story) else RunThread(run, path, step)
-        self._worker.reported.connect(self._on_report)
-        self.playback = Playback(getattr(self._worker, "allow", lambda until: None), self)
-        self.playback.speed_changed.connect(self._on_speed)
+        self._duplicate_keys = DuplicateKeys()
+        self._remote_key_pressed.connect(self._on_remote_key)
 
     def start(self) -> None:
-        """Load the run in its thread; the signal `moved` reports that it is ready."""
+        """Load the run in its thread. The signal `moved` reports when it is ready."""
         self._set_busy(True)
-        garbage_collector().hold()
+        get_garbage_collector().hold()
         self._worker.start()
+
+    def close(self, patience: float = 15.0) -> bool:
+        """End the run and its thread. Return False if that takes more than `patience` seconds."""
+        if self._is_closed:
+            return True
+        self._remote.stop()
+        self.playback.stop()
+        has_stopped = self._worker.stop(patience)
+        if has_stopped:
+            self._is_closed = True
+            get_garbage_collector().release()
+        return has_stopped
+
+    # -- the state of the run
 
     @property
     def events(self) -> list[EventRow]:
-        """The events of the present branch up to where it stands."""
+        """The events of the current branch, up to the current position."""
         return self.history.rows
-
-    # -- moving
-
-    def step(self) -> None:
-        """Go to the next step that the filter lets pass; in a story, to the next caption."""
-        self.request("step")
-
-    def back(self) -> None:
-        """Go back as far as `step` goes on."""
-        self.request("back")
-
-    def turn(self, forwards: bool, listener: str = "window") -> None:
-        """Go to the next or the last bookmark, as a clicker does; without any, one step.
-
-        A key that the window and the presenter remote both hear counts once.
-        """
-        meaning = STEP if forwards else BACK
-        if self._remote.listening and not self._doubles.is_new(listener, meaning):
-            return
-        if self.snapshot is not None and self.snapshot.captions:
-            self.request("turn", forwards)
-        else:
-            self.request(meaning)
-
-    @property
-    def speed(self) -> float:
-        """The value of the speed of Play."""
-        return self.playback.speed.value
-
-    def run(self, speed: float | None = None) -> None:
-        """Play with a number of steps per second, 0 for as fast as possible, or as chosen."""
-        if speed is not None:
-            self.playback.choose(Speed(speed))
-        self._wants_to_run = True
-        self._run_at(self.playback.speed)
-
-    def _run_at(self, pace: Speed) -> None:
-        self._pace = pace
-        self.request("run", *(pace if pace.in_time else pace[:1]))
-        self.playback.start(pace)
-
-    def set_speed(self, speed: float, in_time: bool = False) -> None:
-        """Set the number of steps per second, or of virtual seconds."""
-        self.playback.choose(Speed(speed, in_time))
-
-    def _on_speed(self) -> None:
-        if self._wants_to_run:
-            self._run_at(self.playback.speed)
-
-    @property
-    def is_hurried(self) -> bool:
-        """Return whether the run is too fast to animate its steps one by one."""
-        return self.is_running and (self._pace.in_time or not 0 < self._pace.value <= SLOW)
-
-    def pause(self) -> None:
-        """Stop running, and interrupt what takes long."""
-        self._wants_to_run = False
-        self.playback.stop()
-        self.request("pause")
-        self._worker.interrupt()
-
-    def toggle_running(self) -> None:
-        """Start or stop running."""
-        if self._wants_to_run or self.is_running:
-            self.pause()
-        else:
-            self.run()
-
-    def fast_forward(self, on: bool) -> None:
-        """Start or stop running fast."""
-        if on:
-            self._run_at(Speed(FAST))
-        else:
-            self.pause()
-
-    def go_to_event(self, row: int) -> None:
-        """Move to where an event has just happened."""
-        self.request("go_to", self.history.get_step_number(row))
-
-    def next_of_device(self) -> None:
-        """Run to the next event of the selected device."""
-        if self.selected_device == NONE:
-            self.noted.emit(_SELECT_FIRST)
-        else:
-            self.request("next_of_device", self.selected_device)
-
-    def set_filter(self, stops: StepFilter) -> None:
-        """Choose the steps that are told."""
-        if stops != self.step_filter:
-            self.step_filter = stops
-            self.request("use_filter", stops)
-            self.filter_changed.emit(stops)
-
-    def join_broadcasts(self, on: bool) -> None:
-        """Tell a broadcast as one step, or message by message."""
-        self.set_filter(self.step_filter._replace(broadcasts=on))
-
-    def follow_device(self) -> None:
-        """Tell only the steps of the selected device, or those of all again."""
-        stops = self.step_filter
-        if self.selected_device == stops.device == NONE:
-            self.noted.emit(_SELECT_FIRST)
-        else:
-            device = NONE if self.selected_device == stops.device else self.selected_device
-            self.set_filter(stops._replace(device=device))
-
-    def set_clients(self, by_hand: bool) -> None:
-        """Make the run a live one, or begin it again with its automatic clients."""
-        if self.snapshot is None:
-            return
-        if by_hand and not self.snapshot.is_live:
-            self.request("act_as_typed", "live")
-        elif self.snapshot.by_hand and not by_hand:
-            self.request("restart", False, False)
-
-    def ask(self, question: Question) -> None:
-        """Ask why; the `Questions` of the window take that up."""
-        self.asked.emit(question)
-
-    def explore(self, check: str = "") -> None:
-        """Search for a run that goes wrong from the present step; `check` is as for `explore`."""
-        if self.is_running:
-            self.pause()
-        self.request("explore", check)
-
-    # -- acting
-
-    def undo(self) -> None:
-        """Take back the last thing done to the run or to its bookmarks."""
-        self.request("undo")
-
-    def redo(self) -> None:
-        """Restore what was undone last, and return to the step at which it was undone."""
-        self.request("redo")
-
-    @property
-    def undo_text(self) -> str:
-        """What `undo` would do, such as "Undo heal"; empty if there is nothing to undo."""
-        action = "" if self.snapshot is None else self.snapshot.last_action
-        return f"Undo {action}" if action else ""
-
-    @property
-    def redo_text(self) -> str:
-        """What `redo` would do, such as "Redo heal"; empty if there is nothing to redo."""
-        action = "" if self.snapshot is None else self.snapshot.undone_action
-        return f"Redo {action}" if action else ""
-
-    def refusal(self, kind: str, subject: int = NONE) -> str:
-        """Return why an action would be refused now, or an empty text if it would not.
-
-        `kind` is the word of the action, as it is typed. `subject` is the index of its device or
-        the number of its message; by default, the selected one is meant.
-        """
-        if self.snapshot is None:
-            return "the run is not loaded yet"
-        if self.story is not None:
-            return "a recording cannot be changed"
-        if kind == "release" and subject != NONE:  # without a subject, all messages are meant
-            return refusal_for_message(self.snapshot, kind, subject)
-        if subject != NONE:
-            return find_refusal(self.snapshot, kind, device=subject, serial=subject)
-        return find_refusal(self.snapshot, kind, self.selected_device, self.selected_message)
-
-    # -- what there is
 
     @property
     def waiting(self) -> Sequence[MessageInTransit]:
@@ -307,57 +182,247 @@ class Session(QObject):
 
     @property
     def last_message(self) -> EventRow | None:
-        """The event of the message of the present step; None at the beginning and the end."""
-        step = self.snapshot and self.snapshot.step
-        return self.events[step.event] if step and 0 <= step.event < len(self.events) else None
+        """The event that the current step is about, or None at the beginning and at the end."""
+        if self.snapshot is None:
+            return None
+        row = self.snapshot.step.event
+        return self.events[row] if 0 <= row < len(self.events) else None
 
-    def device(self, index: int) -> DeviceView | None:
-        """Return the present state of a device."""
+    def get_device(self, index: int) -> DeviceView | None:
+        """Return the current state of a device, or None if there is no such device."""
         devices = () if self.snapshot is None else self.snapshot.devices
         return devices[index] if 0 <= index < len(devices) else None
+
+    def find_current_line(self) -> tuple[int | None, SourceLocation] | None:
+        """Return the index of the running device and its line of code, or None if none runs."""
+        return self._worker.find_current_line() if self.is_busy else None
+
+    # -- moving
+
+    def step(self) -> None:
+        """Go to the next step that passes the filter. In a story, go to the next caption."""
+        self.request("step")
+
+    def back(self) -> None:
+        """Go to the previous step that passes the filter. In a story, go back one caption."""
+        self.request("back")
+
+    def turn_page(self, forwards: bool, listener: str = "window") -> None:
+        """Go to the next or the previous bookmark, as a clicker does. Without any, go one step.
+
+        `listener` is the source of the key press. One that both the window and the presenter remote
+        report counts only once.
+        """
+        direction = STEP if forwards else BACK
+        if self._remote.listening and not self._duplicate_keys.is_new(listener, direction):
+            return
+        if self.snapshot is not None and self.snapshot.captions:
+            self.request("turn_page", forwards)
+        elif forwards:
+            self.step()
+        else:
+            self.back()
+
+    def go_to_change(self, forwards: bool) -> None:
+        """Go to the next or the previous step that changes a mark of a device."""
+        self.request("go_to_change", forwards)
+
+    def go_to_event(self, row: int) -> None:
+        """Go to the step at which the event in this row has just happened."""
+        self.request("go_to", self.history.get_step_number(row))
+
+    def run_to_device_event(self) -> None:
+        """Run to the next message that the selected device sends or receives."""
+        if self.selected_device == NO_SELECTION:
+            self.noted.emit(_SELECT_DEVICE_NOTE)
+        else:
+            self.request("run_to_device_event", self.selected_device)
+
+    # -- playing
+
+    def run(self, speed: float | None = None) -> None:
+        """Start Play at the current speed, or at `speed` steps per second, 0 being the maximum."""
+        if speed is not None:
+            self.playback.choose(PlaySpeed(speed))
+        self._is_play_requested = True
+        self._play_at(self.playback.speed)
+
+    def _play_at(self, speed: PlaySpeed) -> None:
+        """Tell both the run and the window's clock to go on at this speed."""
+        self._requested_speed = speed
+        if speed.follows_clock:
+            self.request("run", speed.value, speed.follows_clock)
+        else:
+            self.request("run", speed.value)  # This is the only form that a story accepts.
+        self.playback.start(speed)
+
+    def set_speed(self, speed: float, follows_clock: bool = False) -> None:
+        """Set the steps per second of Play, or the simulated seconds if it `follows_clock`."""
+        self.playback.choose(PlaySpeed(speed, follows_clock))
+
+    def _on_speed_changed(self) -> None:
+        if self._is_play_requested:
+            self._play_at(self.playback.speed)
+
+    @property
+    def is_too_fast_to_animate(self) -> bool:
+        """Whether the run is going too fast for its steps to be animated one by one."""
+        if not self.is_running:
+            return False
+        speed = self._requested_speed
+        is_unlimited = speed.value == 0
+        return speed.follows_clock or is_unlimited or speed.value > MAX_ANIMATED_SPEED
+
+    def pause(self) -> None:
+        """Stop the run, and interrupt a request that takes long."""
+        self._is_play_requested = False
+        self.playback.stop()
+        self.request("pause")
+        self._worker.interrupt()
+
+    def toggle_running(self) -> None:
+        """Pause the run if it is running, and otherwise start Play."""
+        if self._is_play_requested or self.is_running:
+            self.pause()
+        else:
+            self.run()
+
+    def fast_forward(self, on: bool) -> None:
+        """Start or stop fast-forward. The speed that the user has chosen for Play stays."""
+        if on:
+            self._play_at(PlaySpeed(FAST_FORWARD_SPEED))
+        else:
+            self.pause()
+
+    # -- filtering steps
+
+    def set_filter(self, stops: StepFilter) -> None:
+        """Choose the filter that says at which steps the run stops."""
+        if stops != self.step_filter:
+            self.step_filter = stops
+            self.request("use_filter", stops)
+            self.filter_changed.emit(stops)
+
+    def join_broadcasts(self, on: bool) -> None:
+        """Choose whether a broadcast is one step, instead of one step for each message."""
+        self.set_filter(self.step_filter._replace(broadcasts=on))
+
+    def follow_device(self) -> None:
+        """Stop only at the steps of the selected device. If that is already so, stop at all."""
+        if self.selected_device != self.step_filter.device:
+            self.set_filter(self.step_filter._replace(device=self.selected_device))
+        elif self.selected_device == NO_SELECTION:
+            self.noted.emit(_SELECT_DEVICE_NOTE)
+        else:
+            self.set_filter(self.step_filter._replace(device=NOBODY))
+
+    # -- asking and acting
+
+    def ask(self, question: Question) -> None:
+        """Ask why. The `WhyNavigator` of the window passes the question to the run."""
+        self.asked.emit(question)
+
+    def explore(self, check: str = "") -> None:
+        """Search for a run that goes wrong from here. `check` is as for ``explore --check``."""
+        if self.is_running:
+            self.pause()
+        self.request("explore", check)
+
+    def set_live(self, on: bool) -> None:
+        """Make the run live, or start it over with its automatic clients."""
+        if self.snapshot is None:
+            return
+        if on and not self.snapshot.is_live:
+            self.request("act_as_typed", "live")
+        elif not on and self.snapshot.has_been_live:
+            self.request("restart_with_clients")
+
+    def undo(self) -> None:
+        """Undo the last edit of the run or of its bookmarks."""
+        self.request("undo")
+
+    def redo(self) -> None:
+        """Restore what was undone last, and return to the step at which it was undone."""
+        self.request("redo")
+
+    @property
+    def undo_text(self) -> str:
+        """What `undo` would do, such as "Undo heal", or "" if there is nothing to undo."""
+        description = "" if self.snapshot is None else self.snapshot.undo_description
+        return f"Undo {description}" if description else ""
+
+    @property
+    def redo_text(self) -> str:
+        """What `redo` would do, such as "Redo heal", or "" if there is nothing to redo."""
+        description = "" if self.snapshot is None else self.snapshot.redo_description
+        return f"Redo {description}" if description else ""
+
+    def find_refusal(self, kind: str, subject: int = NO_SELECTION) -> str:
+        """Return why an action would be refused now, or an empty string if it would not.
+
+        `kind` is the keyword of the action. `subject` is the index of its device or the number of
+        its message. By default, the selected one is meant.
+        """
+        snapshot = self.snapshot
+        if snapshot is None:
+            return refusals.NOT_LOADED
+        if self.story is not None:
+            return refusals.STORY_IS_READ_ONLY
+        if subject == NO_SELECTION:
+            return refusals.find_refusal(
+                snapshot, kind, device=self.selected_device, serial=self.selected_message
+            )
+        if kind == "release":  # Without a subject, this would be about all messages.
+            return refusals.find_message_refusal(snapshot, kind, subject)
+        return refusals.find_refusal(snapshot, kind, device=subject, serial=subject)
 
     # -- selecting
 
     def select(self, row: int) -> None:
-        """Select an event with its device and message, or nothing."""
+        """Select the event in a row, with its device and its message. `NO_SELECTION` clears it."""
         if row == self.selected_row:
             return
-        self.selected_row = row if 0 <= row < len(self.events) else NONE
+        self.selected_row = row if 0 <= row < len(self.events) else NO_SELECTION
         self.selected.emit(self.selected_row)
-        if self.selected_row != NONE:
+        if self.selected_row != NO_SELECTION:
             event = self.events[row]
             self.select_message(event.message)
             if event.device is not None:
                 self.select_device(event.device)
 
     def select_device(self, index: int) -> None:
-        """Select a device, or nothing."""
-        if index == self.selected_device:
-            return
-        self.selected_device = index
-        self.request("inspect", index)
-        self.device_selected.emit(index)
+        """Select a device, or none with `NO_SELECTION`."""
+        if index != self.selected_device:
+            self.selected_device = index
+            self.request("inspect", index)
+            self.device_selected.emit(index)
 
     def select_message(self, serial: int) -> None:
-        """Select a message by its number; 0 selects nothing."""
+        """Select a message by its number, or none with `NO_MESSAGE`."""
         if serial != self.selected_message:
             self.selected_message = serial
             self.message_selected.emit(serial)
 
-    # -- looks
+    # -- appearance
 
     def set_theme(self, name: str) -> None:
-        """Change the color theme."""
+        """Change the color theme, and keep the size of the text."""
         self._use_theme(themes.theme(name).scaled(self.theme.font_scale))
 
     @property
     def is_presented(self) -> bool:
-        """Whether the run is shown to a class, in the hall or on slides."""
+        """Whether the run is shown to a class, in a lecture hall or on slides."""
         return self.theme.font_scale == themes.PRESENTATION
 
     def set_presentation(self, on: bool) -> None:
-        """Switch large type on or off."""
-        self._use_theme(self.theme.scaled(themes.PRESENTATION if on else 1.0))
+        """Switch the large text for a lecture hall on or off."""
+        font_scale = themes.PRESENTATION if on else 1.0
+        self._use_theme(self.theme.scaled(font_scale))
+
+    def _use_theme(self, theme: Theme) -> None:
+        if theme != self.theme:
+            self.theme = theme
+            self.theme_changed.emit(theme)
 
     def show_code(self, on: bool) -> None:
         """Show or hide the program's code. That of a reference solution is hidden at first."""
@@ -366,15 +431,10 @@ class Session(QObject):
             self.request("show_code", on)
             self.code_toggled.emit(on)
 
-    def _use_theme(self, theme: Theme) -> None:
-        if theme != self.theme:
-            self.theme = theme
-            self.theme_changed.emit(theme)
-
-    # -- the presenter's keys
+    # -- the presenter remote
 
     def set_remote(self, on: bool) -> None:
-        """Switch a presenter remote on or off."""
+        """Start or stop listening to a presenter remote while other windows have the focus."""
         if on:
             try:
                 self._remote.start()
@@ -385,99 +445,104 @@ class Session(QObject):
         self.remote_changed.emit(self._remote.listening)
 
     def _on_remote_key(self, key: str) -> None:
-        """Follow a key of the presenter remote, unless the window has another use for it."""
-        is_typed = isinstance(QApplication.focusWidget(), QLineEdit)
-        is_chosen = QApplication.activeModalWidget() or QApplication.activePopupWidget()
-        if not (is_typed or is_chosen or (key == SPACE and QApplication.activeWindow())):
-            self.turn(key != BACK, "remote")
+        """Turn the page for a key of the presenter remote, unless the window has a use for it."""
+        is_typing = isinstance(QApplication.focusWidget(), QLineEdit)
+        if is_typing or is_menu_or_dialog_open():
+            return
+        if key == SPACE and QApplication.activeWindow() is not None:
+            return  # The window has its own shortcut for this key.
+        self.turn_page(forwards=key != BACK, listener="remote")
 
-    # -- ending
-
-    def close(self, patience: float = 15.0) -> bool:
-        """End the run and its thread; return False if that takes too long."""
-        if self._closed:
-            return True
-        self._remote.stop()
-        self.playback.stop()
-        ended = self._worker.stop(patience)
-        if ended:
-            self._closed = True
-            garbage_collector().release()
-        return ended
-
-    def current_line(self) -> tuple[int | None, SourceLocation] | None:
-        """Return the device that is running now, and its line of code."""
-        return self._worker.current_line() if self.is_busy else None
-
-    # -- the worker
+    # -- requests and reports
 
     def request(self, name: str, *arguments: object) -> None:
-        """Let the run do something: any method of `Walk` or `StoryPlayer`, by its name."""
-        if not self._closed:
-            if name not in ("pause", "inspect"):
-                self._set_busy(True)
-            if name in (*ACTING, "step", "back", "go_to", "finish"):  # even while Play is busy
-                self.going_on.emit()
-            self._asked = self._worker.request(name, *arguments)
+        """Queue a request for the `RunThread` or the `StoryPlayer`, which explain the names."""
+        if self._is_closed:
+            return
+        if name not in ("pause", "inspect"):
+            self._set_busy(True)
+        if name in _MOVING_REQUESTS:
+            self.move_requested.emit()
+        self._last_request_number = self._worker.request(name, *arguments)
 
-    def _set_busy(self, on: bool) -> None:
-        if on != self.is_busy:
-            self.is_busy = on
-            self.busy.emit(on)
+    def _set_busy(self, is_busy: bool) -> None:
+        if is_busy != self.is_busy:
+            self.is_busy = is_busy
+            self.busy.emit(is_busy)
 
     @pyqtSlot(str, object)
-    def _on_report(self, what: str, value: object) -> None:
-        """Handle a report of the run's thread, or pass it on as a signal."""
-        if self._closed:
+    def _on_report(self, name: str, value: object) -> None:
+        """Handle a report from the run. Most are just passed on, as the signal of the same name."""
+        if self._is_closed:
             return
-        own = getattr(self, f"_on_{what}", None) or getattr(self, what).emit
-        own(value)
+        handlers: dict[str, Callable[[Any], None]] = {
+            "snapshot": self._on_snapshot,
+            "config": self._on_run_opened,
+            "filter_checked": self.set_filter,
+            "searched": self._on_searched,
+            "running": self._on_running,
+            "idle": self._on_idle,
+        }
+        if name in handlers:
+            handlers[name](value)
+        else:
+            getattr(self, name).emit(value)
 
     def _on_snapshot(self, snapshot: Snapshot) -> None:
-        history, was_ended = self.history, self.snapshot is not None and self.snapshot.ended
-        history.truncate(snapshot.kept)
-        if len(history.lanes) > len(snapshot.devices):  # another run
-            self.history = EventIndex()
-            self.history.extend(history.rows)
-        self.history.ensure_lane(max(0, len(snapshot.devices) - 1))
-        self.history.extend(snapshot.events)
-        self.snapshot, self.names = snapshot, collect_device_names(snapshot.devices)
-        picture = replace(snapshot, events=(), branches=(), output="")
-        self.miniatures[snapshot.branch] = picture
+        """Adopt a new snapshot, let the views show it, and then let the run go on."""
+        was_ended = self.snapshot is not None and self.snapshot.ended
+        self._update_history(snapshot)
+        self.snapshot = snapshot
+        self.names = collect_device_names(snapshot.devices)
+        self.miniatures[snapshot.branch] = replace(snapshot, events=(), branches=(), output="")
+
         if self.selected_row >= len(self.events):
-            self.select(NONE)
-        if all(one.serial != self.selected_message for one in snapshot.waiting):
-            self.select_message(0)
-        if snapshot.ended and not was_ended:  # so that the results are seen
-            self.select_device(NONE)
+            self.select(NO_SELECTION)
+        if snapshot.find_message(self.selected_message) is None:
+            self.select_message(NO_MESSAGE)
+        if snapshot.ended and not was_ended:  # The panel of a device would hide the results.
+            self.select_device(NO_SELECTION)
+
         self.playback.follow(snapshot)
         self.moved.emit(snapshot)
         self._worker.acknowledge()
 
-    def _on_config(self, config: RunConfig) -> None:
+    def _update_history(self, snapshot: Snapshot) -> None:
+        """Make the history hold the events up to a snapshot, with a lane for each device."""
+        device_count = len(snapshot.devices)
+        self.history.truncate(snapshot.kept_event_count)
+        if len(self.history.lanes) > device_count:  # A run with fewer devices has been opened.
+            kept_rows = self.history.rows
+            self.history = EventIndex()
+            self.history.extend(kept_rows)
+        self.history.ensure_lane(max(0, device_count - 1))
+        self.history.extend(snapshot.events)
+
+    def _on_run_opened(self, config: RunConfig) -> None:
+        """Reset the choices that belong to the previous run, and announce the new one."""
         self.config = config
-        was_reference, self.is_reference = self.is_reference, runs_reference_solution(config)
-        if self.snapshot is not None or self.is_reference != was_reference:  # another program
+        was_reference = self.is_reference
+        self.is_reference = runs_reference_solution(config)
+        replaces_earlier_run = self.snapshot is not None
+        if replaces_earlier_run or self.is_reference != was_reference:
             self.show_code(not self.is_reference)
-        self.set_filter(StepFilter(self.step_filter.broadcasts))
+        self.set_filter(StepFilter(broadcasts=self.step_filter.broadcasts))
         self.miniatures.clear()
         self.playback.forget_run()
-        self.select(NONE)
-        self.select_device(NONE)
+        self.select(NO_SELECTION)
+        self.select_device(NO_SELECTION)
         self.opened.emit(config)
 
-    def _on_filter_checked(self, stops: StepFilter) -> None:
-        self.set_filter(stops)
+    def _on_searched(self, state_count: int | None) -> None:
+        self.searched_states = state_count
 
-    def _on_searched(self, states: int | None) -> None:
-        self.searched_states = states
+    def _on_running(self, is_running: bool) -> None:
+        self.is_running = is_running
+        self.running.emit(is_running)
 
-    def _on_going(self, on: bool) -> None:
-        self.is_running = on
-        self.running.emit(on)
-
-    def _on_idle(self, done: int) -> None:
-        if done == self._asked:
-            self._wants_to_run = False
+    def _on_idle(self, request_number: int) -> None:
+        """Note that the run is at rest, unless a later request is already on its way to it."""
+        if request_number == self._last_request_number:
+            self._is_play_requested = False
             self.playback.stop()
             self._set_busy(False)

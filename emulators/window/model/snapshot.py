@@ -1,114 +1,114 @@
-"""Snapshots of a run: immutable values that the window displays."""
+"""Snapshots of a run: immutable values that its thread creates, and that the window displays."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from emulators.runs.stepping.bookmarks import Bookmark
+from emulators.runs.stepping.bookmarks import BookmarksView
 from emulators.visualization.description import DeviceView, EventRow, Light, Step
 from emulators.visualization.landmarks import Landmark
 from emulators.visualization.sentences import name_device
 from emulators.visualization.story import Caption
 
+NO_STEP = -1
+"""Takes the place of the number of a step that does not exist, or is not known yet."""
+NO_BRANCH = 0
+"""Takes the place of the parent of the root. Branches are numbered from 1."""
+
 
 @dataclass(frozen=True, slots=True)
 class MessageInTransit:
-    """A message in transit, as the lists show it. `ready`: its device could receive it now.
-
-    `sent` and `arrives` are ticks; one that is held back arrives `NEVER`.
-    """
+    """A message that has been sent but not yet received, as the window lists it."""
 
     serial: int
     source: int
     destination: int
     text: str
     ready: bool
+    """Whether its destination could receive it now."""
     names: Mapping[int, str] = field(default_factory=dict, compare=False, repr=False)
+    """The names of the devices, by their indices."""
     sent: int = 0
+    """The simulated time at which it was sent, in ticks."""
     arrives: int = 0
+    """The simulated time at which it arrives, in ticks, or `NEVER` if it is held back."""
 
     @property
-    def about(self) -> str:
-        """The message in a line."""
-        ready = "can be received now" if self.ready else "in transit"
-        source, to = (name_device(end, self.names).text for end in (self.source, self.destination))
-        return f"{self.text}, from {source} to {to}, {ready}"
+    def description(self) -> str:
+        """One line that says what the message is, where it goes, and whether it has arrived."""
+        source = name_device(self.source, self.names).text
+        destination = name_device(self.destination, self.names).text
+        status = "can be received now" if self.ready else "in transit"
+        return f"{self.text}, from {source} to {destination}, {status}"
 
 
 @dataclass(frozen=True, slots=True)
 class BranchView:
-    """A branch of the run, as the tree of branches shows it.
-
-    One that `is_undone` was left by Undo.
-    """
+    """A branch of the run, as the tree of branches shows it. See `Branch` for its fields."""
 
     number: int
     parent: int
-    at: int
+    """The number of the parent, or `NO_BRANCH`."""
+    fork_step: int
     steps: int
     title: str
     is_undone: bool = False
-
-
-@dataclass(frozen=True, slots=True)
-class BookmarksView:
-    """The bookmarks of a run: those of its `own` branch, and of `others`.
-
-    `here` is that of the present step, or the one that it would get.
-    """
-
-    here: Bookmark
-    own: tuple[Bookmark, ...]
-    others: tuple[Bookmark, ...]
-    are_saved: bool
+    """Whether the user has left the branch by Undo."""
 
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """A run at one position: the description of its `step`, and what a person can act on.
-
-    `events` are those after the first `kept` ones: after going back, `kept` is smaller than what
-    the window has, which then forgets the rest. `files` has the path of each file of a place.
-    `failure_step` is where the branch is known to fail, or -1. The step may have a `caption`,
-    whose question `is_answered` or not yet. `end` is the position of the branch's end, or -1.
-    `captions` and `landmarks` are those of the whole branch. A story has no `bookmarks`.
-    Undo would take back the `last_action`, and Redo restore the `undone_action`; both are in words.
-    `refusals` says why actions on the whole run are not possible now, by their kinds.
-    The clients may be `by_hand`. The run then `is_live` until it is let end, and `is_waiting` if
-    only the person can make it go on.
-    Play can follow the time of a run that `has_clock`; then `next_time` is that of the next step.
-    """
+    """A run at one position: the description of its step, and what the user can do there."""
 
     step: Step
     round: int
     synchronous: bool
-    kept: int
+    kept_event_count: int
+    """How many of its events the window keeps. After going back, it forgets the others."""
     events: tuple[EventRow, ...]
+    """The events that follow those that the window keeps."""
     waiting: tuple[MessageInTransit, ...]
     failures: tuple[str, ...]
     branches: tuple[BranchView, ...]
     branch: int
+    """The number of the current branch."""
     output: str
     seed: int
     files: Mapping[str, str]
+    """The path of each file that the description of the step names."""
     title: str = ""
     about: str = ""
-    failure_step: int = -1
+    """The subtitle: the number of devices, the kind of network, the seed and the lecture."""
+    failure_step: int = NO_STEP
+    """The step at which the branch is known to fail."""
     caption: Caption | None = None
     is_answered: bool = False
-    end: int = -1
+    """Whether the caption is a question whose answer has been revealed."""
+    end: int = NO_STEP
+    """The position at which the branch ends, if that is known."""
     captions: tuple[Caption, ...] = ()
+    """The captions of the whole branch."""
     landmarks: tuple[Landmark, ...] = ()
+    """The landmarks of the whole branch."""
     bookmarks: BookmarksView | None = None
-    last_action: str = ""
-    undone_action: str = ""
+    """The bookmarks, or None for a story, in which they cannot be edited."""
+    undo_description: str = ""
+    """The edit that Undo would take back, if there is one."""
+    redo_description: str = ""
+    """The edit that Redo would restore, if there is one."""
     refusals: Mapping[str, str] = field(default_factory=dict)
-    by_hand: bool = False
+    """For each kind of action on the whole run, why it is not possible now."""
+    has_been_live: bool = False
+    """Whether the user has switched off the automatic clients."""
     is_live: bool = False
+    """Whether the run would wait for the user instead of ending."""
     is_waiting: bool = False
+    """Whether the run cannot go on until the user acts."""
     has_clock: bool = False
+    """Whether the run has a simulated time that Play can follow."""
     next_time: int | None = None
+    """The simulated time of the next step, while Play follows the clock."""
 
     @property
     def position(self) -> int:
@@ -117,9 +117,9 @@ class Snapshot:
 
     @property
     def fails_later(self) -> bool:
-        """Whether the branch has been at a failure that comes after this step."""
-        steps = next(view.steps for view in self.branches if view.number == self.branch)
-        return self.position < self.failure_step <= steps
+        """Whether the branch has already been run to a failure that comes after this step."""
+        branch = next(view for view in self.branches if view.number == self.branch)
+        return self.position < self.failure_step <= branch.steps
 
     @property
     def ended(self) -> bool:
@@ -128,10 +128,17 @@ class Snapshot:
 
     @property
     def devices(self) -> tuple[DeviceView, ...]:
-        """The devices at the step."""
+        """The devices at this step."""
         return self.step.devices
 
     @property
     def lights(self) -> tuple[Light, ...]:
-        """The verdicts of the properties at the step."""
+        """The indicators that show whether each property holds at this step."""
         return self.step.lights
+
+    def find_message(self, serial: int) -> MessageInTransit | None:
+        """Return the message with this number, or None if it is not in transit."""
+        for message in self.waiting:
+            if message.serial == serial:
+                return message
+        return None

@@ -1,140 +1,199 @@
-"""Takes snapshots: the description of the present step, with the branches and messages of a run."""
+"""Takes the snapshots of a window's run, in the thread of that run."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from itertools import takewhile
+from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from emulators.base.device_names import with_names
+from emulators.base.device_names import Names, with_names
 from emulators.base.time_units import NEVER
 from emulators.explanation.answer import Why
 from emulators.runs.config import OWN_CLOCKS_LABEL
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Branch, Stepper
-from emulators.visualization.description import EventRow
+from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
+from emulators.visualization.description import EventRow, Step
 from emulators.visualization.failure.chain_focus import focus_on_chain
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import collect_device_names
-from emulators.window.model.refusals import refusals_of_run
-from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
+from emulators.window.model.refusals import list_run_refusals
+from emulators.window.model.snapshot import (
+    NO_BRANCH,
+    NO_STEP,
+    BranchView,
+    MessageInTransit,
+    Snapshot,
+)
 
 
 class SnapshotMaker:
-    """Creates snapshots, each with the events that the one before has not had.
-
-    `ends` has the position of the end of each branch that has reached one, and `chains` that of the
-    failure of each that has been explained. `undone` are the branches that Undo has left.
-    Unless it `shows_code`, a failure has only its headline, because its report quotes the program.
-    """
+    """Takes snapshots. Each has only the events that the window lacks after the previous one."""
 
     def __init__(self) -> None:
         self.lookahead = Lookahead()
-        self.ends: dict[int, int] = {}
-        self.chains: dict[Branch, Why] = {}
-        self.undone: set[int] = set()
+        self.end_positions: dict[int, int] = {}
+        """For the number of each branch that has been run to its end, the position of that end."""
+        self.failure_explanations: dict[Branch, Why] = {}
+        self.undone_branches: set[int] = set()
+        """The numbers of the branches that the user has left by Undo."""
         self.shows_code = False
-        self._rows: Sequence[EventRow] = ()
-        self._count = 0
-        self._texts: dict[int, str] = {}
-        self._transit: dict[int, MessageInTransit] = {}
+        """Without this, a failure has only its headline, because its report quotes the program."""
 
-    def snapshot(self, config: RunConfig, stepper: Stepper, output: str, slow: bool) -> Snapshot:
-        """Return the snapshot of a run at its present position; a `slow` one may go back soon."""
+        # What the window knows from the previous snapshots.
+        self._previous_rows: Sequence[EventRow] = ()
+        self._previous_row_count = 0
+        self._message_texts: dict[int, str] = {}
+        self._messages_in_transit: dict[int, MessageInTransit] = {}
+
+    def start_run(self, stepper: Stepper) -> None:
+        """Forget the branches of the previous run, because this stepper has replaced it."""
+        self.undone_branches = set()
+        self.end_positions = {}
+        self._remember_end(stepper)
+
+    def take_snapshot(
+        self, config: RunConfig, stepper: Stepper, output: str, slow: bool
+    ) -> Snapshot:
+        """Return a snapshot of a run at its current position, where it has printed `output`.
+
+        If the run is `slow`, the user may soon go back, so the previous steps are described too.
+        """
         emulator = stepper.emulator
-        step = self.lookahead.describe_step(config, stepper, stepper.position, hurried=not slow)
-        if step.is_focused and (why := self.chains.get(stepper.branch)):
-            step = focus_on_chain(step, self.lookahead.rows, why)
-        kept, events = self._new_events(self.lookahead.rows, step.rows)
+        step = self._describe_current_step(config, stepper, hurried=not slow)
+        kept_event_count, new_events = self._take_new_events(self.lookahead.rows, step.rows)
         failure = self.lookahead.findings.failure
-        if stepper.ended:
-            self.ends[stepper.branch.number] = stepper.position
-        done = [action for action in stepper.branch.actions if action.step <= stepper.position]
-        names = collect_device_names(step.devices)
+        device_names = collect_device_names(step.devices)
+        self._remember_end(stepper)
         return Snapshot(
             step=step,
             round=emulator.number_of_rounds,
             synchronous=emulator.synchronous,
-            kept=kept,
-            events=events,
-            waiting=self._in_transit(stepper, names),
-            failures=tuple(
-                failure.text if self.shows_code else failure.headline
-                for failure in emulator.failures
-            ),
-            branches=_branches(stepper, self.undone, names),
+            kept_event_count=kept_event_count,
+            events=new_events,
+            waiting=self._list_messages_in_transit(stepper, device_names),
+            failures=self._format_failures(emulator),
+            branches=self._list_branches(stepper, device_names),
             branch=stepper.branch.number,
             output=output,
             seed=stepper.branch.seed,
             files=dict(self.lookahead.files),
             title=config.algorithm,
-            about=_about(config, stepper),
-            failure_step=-1 if failure is None else failure.step,
-            end=self.ends.get(stepper.branch.number, -1),
-            refusals=refusals_of_run(emulator),
-            by_hand=any(action.kind == "live" for action in done),
+            about=_format_subtitle(config, stepper),
+            failure_step=NO_STEP if failure is None else failure.step,
+            end=self.end_positions.get(stepper.branch.number, NO_STEP),
+            refusals=list_run_refusals(emulator),
+            has_been_live=stepper.has_been_live,
             is_live=stepper.is_live and not stepper.ended,
             is_waiting=stepper.is_waiting,
             has_clock=not emulator.timing.is_scheduled,
         )
 
-    def _new_events(self, rows: Sequence[EventRow], count: int) -> tuple[int, tuple[EventRow, ...]]:
-        """Return how many of the events that were told stay, and the others up to `count`."""
-        kept = min(self._count, count)
-        if rows is not self._rows:
-            pairs = zip(self._rows[:kept], rows, strict=False)
-            kept = sum(1 for _ in takewhile(lambda pair: _is_same(*pair), pairs))
-            self._transit.clear()
-        self._rows, self._count = rows, count
-        events = tuple(rows[kept:count])
-        self._texts.update({event.message: event.text for event in events})
-        return kept, events
+    def _remember_end(self, stepper: Stepper) -> None:
+        if stepper.ended:
+            self.end_positions[stepper.branch.number] = stepper.position
 
-    def _in_transit(
-        self, stepper: Stepper, names: Mapping[int, str]
+    def _describe_current_step(self, config: RunConfig, stepper: Stepper, hurried: bool) -> Step:
+        """Describe the current step. At a failure that has been explained, highlight its causes."""
+        step = self.lookahead.describe_step(config, stepper, stepper.position, hurried=hurried)
+        explanation = self.failure_explanations.get(stepper.branch)
+        if step.is_focused and explanation is not None:
+            return focus_on_chain(step, self.lookahead.rows, explanation)
+        return step
+
+    def _take_new_events(
+        self, rows: Sequence[EventRow], row_count: int
+    ) -> tuple[int, tuple[EventRow, ...]]:
+        """Return how many of its events the window can keep, and those that it needs after them.
+
+        Afterward, the window is taken to have the first `row_count` of the `rows`.
+        """
+        kept_count = min(self._previous_row_count, row_count)
+        if rows is not self._previous_rows:  # They come from a new copy, perhaps of another branch.
+            kept_count = _count_common_events(self._previous_rows[:kept_count], rows)
+            self._messages_in_transit.clear()
+        self._previous_rows = rows
+        self._previous_row_count = row_count
+
+        new_events = tuple(rows[kept_count:row_count])
+        for event in new_events:
+            self._message_texts[event.message] = event.text
+        return kept_count, new_events
+
+    def _list_messages_in_transit(
+        self, stepper: Stepper, device_names: Names
     ) -> tuple[MessageInTransit, ...]:
-        known, self._transit = self._transit, {}
-        for pending in stepper.waiting():
-            serial, envelope = pending.serial, pending.envelope
-            before, arrives = known.get(serial), NEVER if pending.is_held else envelope.arrives
-            if before is None or (before.ready, before.arrives) != (pending.ready, arrives):
-                ends, text = (
-                    (envelope.sender, int(envelope.destination)),
-                    self._texts.get(serial, ""),
-                )
-                times = envelope.sent, arrives
-                before = MessageInTransit(serial, *ends, text, pending.ready, names, *times)
-            self._transit[serial] = before
-        return tuple(self._transit.values())
+        """Return the messages in transit, and remember them for the next snapshot."""
+        self._messages_in_transit = {
+            pending.serial: self._describe_message(pending, device_names)
+            for pending in stepper.waiting()
+        }
+        return tuple(self._messages_in_transit.values())
 
-
-def _about(config: RunConfig, stepper: Stepper) -> str:
-    kind = "sync" if stepper.emulator.synchronous else "async"
-    kind = OWN_CLOCKS_LABEL if config.has_own_clocks else kind
-    devices = len(stepper.emulator.ports)
-    about = (
-        f"{devices} devices, {kind}, seed {stepper.branch.seed} · {config.declared_lecture.title}"
-    )
-    return f"live · {about}" if stepper.is_live and not stepper.ended else about
-
-
-def _is_same(event: EventRow, other: EventRow) -> bool:
-    """Return whether two events are equal, but for lines of code, which only some know."""
-    return event == other or replace(event, line=other.line) == other
-
-
-def _branches(
-    stepper: Stepper, undone: set[int], names: Mapping[int, str]
-) -> tuple[BranchView, ...]:
-    return tuple(
-        BranchView(
-            branch.number,
-            0 if branch.parent is None else branch.parent.number,
-            branch.fork_step,
-            branch.steps,
-            with_names(branch.title, names),
-            branch.number in undone and branch is not stepper.branch,
+    def _describe_message(self, pending: PendingMessage, device_names: Names) -> MessageInTransit:
+        """Describe a message in transit, reusing its previous description if that still holds."""
+        envelope = pending.envelope
+        arrives = NEVER if pending.is_held else envelope.arrives
+        previous = self._messages_in_transit.get(pending.serial)
+        if previous is not None and previous.ready == pending.ready and previous.arrives == arrives:
+            return previous
+        return MessageInTransit(
+            serial=pending.serial,
+            source=envelope.sender,
+            destination=int(envelope.destination),
+            text=self._message_texts.get(pending.serial, ""),
+            ready=pending.ready,
+            names=device_names,
+            sent=envelope.sent,
+            arrives=arrives,
         )
-        for branch in stepper.branches()
-    )
+
+    def _format_failures(self, emulator: SteppingEmulator) -> tuple[str, ...]:
+        """Return the report of each failure, or only its headline if the code is hidden."""
+        if self.shows_code:
+            return tuple(failure.text for failure in emulator.failures)
+        return tuple(failure.headline for failure in emulator.failures)
+
+    def _list_branches(self, stepper: Stepper, device_names: Names) -> tuple[BranchView, ...]:
+        """Return all branches of a stepper, parents before their children."""
+        views = []
+        for branch in stepper.branches():
+            view = BranchView(
+                number=branch.number,
+                parent=NO_BRANCH if branch.parent is None else branch.parent.number,
+                fork_step=branch.fork_step,
+                steps=branch.steps,
+                title=with_names(branch.title, device_names),
+                is_undone=branch.number in self.undone_branches and branch is not stepper.branch,
+            )
+            views.append(view)
+        return tuple(views)
+
+
+def _format_subtitle(config: RunConfig, stepper: Stepper) -> str:
+    """Return a line such as "3 devices, async, seed 7", followed by the title of the lecture."""
+    if config.has_own_clocks:
+        network = OWN_CLOCKS_LABEL
+    elif stepper.emulator.synchronous:
+        network = "sync"
+    else:
+        network = "async"
+    device_count = len(stepper.emulator.ports)
+    lecture_title = config.declared_lecture.title
+    subtitle = f"{device_count} devices, {network}, seed {stepper.branch.seed} · {lecture_title}"
+    if stepper.is_live and not stepper.ended:
+        return f"live · {subtitle}"
+    return subtitle
+
+
+def _count_common_events(first_rows: Sequence[EventRow], second_rows: Sequence[EventRow]) -> int:
+    """Return with how many equal events two runs begin.
+
+    Lines of code are not compared, because only some copies of a run know them.
+    """
+    count = 0
+    for first, second in zip(first_rows, second_rows, strict=False):
+        if first != second and replace(first, line=second.line) != second:
+            break
+        count += 1
+    return count

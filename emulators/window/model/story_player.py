@@ -1,9 +1,9 @@
-"""Player of a story: takes the requests of a window like the thread of a run, with no program."""
+"""Plays a stored story in the window. It takes the same requests as a run, but runs no program."""
 
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 from PyQt6.QtCore import QObject, Qt, QTimer
@@ -12,236 +12,332 @@ from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.export.formats import FORMATS, SLIDE_FORMATS, check_path
 from emulators.export.run_data import story_to_data
+from emulators.visualization.description import NO_ROW, Step
 from emulators.visualization.history import EventIndex
 from emulators.visualization.landmarks import find_landmarks
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Caption, Story
 from emulators.window.model.run_controller import export_run
-from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
-from emulators.window.model.stop_search import none_found
+from emulators.window.model.snapshot import (
+    NO_BRANCH,
+    NO_STEP,
+    BranchView,
+    MessageInTransit,
+    Snapshot,
+)
+from emulators.window.model.stop_search import describe_failed_search
 from emulators.window.widgets.basic import signal
 
-Moment = tuple[int, int]
-"""The number of a step, and how many captions and answers of it were told before."""
+_ONLY_BRANCH = 1
+
+
+class StoryPosition(NamedTuple):
+    """A position in a story. A step has a page for each caption, and one more for each answer."""
+
+    step: int
+    page: int = 0
+
+
+class _CaptionPage(NamedTuple):
+    """What is shown at a position with a caption."""
+
+    caption: Caption
+    is_answered: bool
+
+
+def _list_caption_pages(story: Story) -> dict[StoryPosition, _CaptionPage]:
+    """Return the pages of all captions by their positions. An answer follows its question."""
+    pages_by_step: dict[int, list[_CaptionPage]] = {}
+    for caption in story.captions:
+        pages = pages_by_step.setdefault(caption.step, [])
+        pages.append(_CaptionPage(caption, is_answered=False))
+        if caption.answer:
+            pages.append(_CaptionPage(caption, is_answered=True))
+
+    pages_by_position = {}
+    for step, pages in pages_by_step.items():
+        for index, page in enumerate(pages):
+            pages_by_position[StoryPosition(step, index)] = page
+    return pages_by_position
 
 
 class StoryPlayer(QObject):
-    """Plays a story from caption to caption; a question is told first, and then its answer.
+    """Plays a story from caption to caption, with the interface of a `RunThread`.
 
-    `reported` brings what happened: the name of a signal or handler of the session, and a value.
+    It works in the window's thread. A request names one of its methods.
     """
 
     reported = signal(str, object)
+    """Emitted with the name of a signal or a report that the session knows, and a value."""
     _requested = signal(int, str, object)
 
     def __init__(self, story: Story) -> None:
         super().__init__()
         self._story = story
         self._steps = {step.number: step for step in story.steps}
-        self._first, self._last = min(self._steps), max(self._steps)
-        self._captions: dict[Moment, tuple[Caption, bool]] = {}
-        for caption in story.captions:
-            for is_answered in (False, True) if caption.answer else (False,):
-                before = sum(step == caption.step for step, _ in self._captions)
-                self._captions[caption.step, before] = caption, is_answered
-        self._moment: Moment = (story.start, 0)
-        self._landmarks = tuple(
-            find_landmarks(story.rows, collect_device_names(story.steps[-1].devices))
-        )
-        self._stops = StepFilter()
+        self._first_step = min(self._steps)
+        self._last_step = max(self._steps)
+        self._caption_pages = _list_caption_pages(story)
+        device_names = collect_device_names(story.steps[-1].devices)
+        self._landmarks = tuple(find_landmarks(story.rows, device_names))
+
+        self._position = StoryPosition(story.start)
+        self._step_filter = StepFilter()
         self._history = EventIndex()
         self._shows_code = True
-        self._asked = 0
+        self._request_count = 0
         self._timer = QTimer(self)
-        self._timer.timeout.connect(lambda: self._do(self._asked, "_play", ()))
-        self._requested.connect(self._do, Qt.ConnectionType.QueuedConnection)
+        self._timer.timeout.connect(self._play_one_step)
+        self._requested.connect(self._handle, Qt.ConnectionType.QueuedConnection)
 
-    # -- what a session asks of its source
+    # -- the interface of a `RunThread`
 
     def start(self) -> None:
         """Show the step at which the story opens."""
-        self._requested.emit(0, "go_to", (self._story.start,))
+        request_number = 0  # The session has not asked for anything yet.
+        self._requested.emit(request_number, "go_to", (self._story.start,))
 
     def request(self, name: str, *arguments: Any) -> int:
-        """Do what a method says as soon as the window has time; return the request's number."""
-        self._asked += 1
-        self._requested.emit(self._asked, name, arguments)
-        return self._asked
+        """Queue a call of the method with this name, and return the number of the request."""
+        self._request_count += 1
+        self._requested.emit(self._request_count, name, arguments)
+        return self._request_count
 
     def acknowledge(self) -> None:
-        """Do nothing: a snapshot is shown before the next one is made."""
+        """Do nothing, because a snapshot is always shown before the next one is made."""
+
+    def allow(self, until: float) -> None:
+        """Do nothing, because a story is not played in simulated time."""
 
     def interrupt(self) -> None:
-        """Do nothing: no request takes long."""
+        """Do nothing, because no request takes long."""
 
     def stop(self, patience: float) -> bool:
-        """Stop playing."""
+        """Stop playing, and return True. That takes no time, so `patience` is not needed."""
         self._timer.stop()
         return True
 
-    def current_line(self) -> tuple[int | None, SourceLocation] | None:
-        """Return None: no program runs."""
+    def find_current_line(self) -> tuple[int | None, SourceLocation] | None:
+        """Return None, because no program is running."""
         return None
 
-    def _do(self, number: int, name: str, arguments: tuple[Any, ...]) -> None:
+    def _handle(self, request_number: int, name: str, arguments: tuple[Any, ...]) -> None:
+        """Call the method that a request names. Those that would change the run have none."""
+        handler = getattr(self, name, self._refuse)
         try:
-            getattr(self, name, self._refuse)(*arguments)
+            handler(*arguments)
         except UsageError as error:
             self.reported.emit("failed", str(error))
-        if not self._timer.isActive():
-            self.reported.emit("idle", number)
+        self._report_if_idle(request_number)
 
     def _refuse(self, *arguments: object) -> None:
         self.reported.emit("noted", "This run is a recording: you can watch it, but not change it")
 
-    # -- moving
+    def _report_if_idle(self, request_number: int) -> None:
+        if not self._timer.isActive():
+            self.reported.emit("idle", request_number)
+
+    # -- requests
 
     def step(self) -> None:
-        """Go to the next caption or answer; where there are none, to the next step."""
-        self._go(min(self._told(forwards=True), default=self._edge(forwards=True)))
+        """Go to the next caption or answer, or else to the end. Without captions, take one step."""
+        if not self._caption_pages:
+            self.go_one_step(forwards=True)
+        elif next_caption := self._find_nearest_caption(forwards=True):
+            self._move_to(next_caption)
+        else:
+            # The last step may have pages of its own, through which this must not go back.
+            self._move_to(max(self._position, StoryPosition(self._last_step)))
 
     def back(self) -> None:
-        """Go back as far as `step` goes on."""
-        self._go(max(self._told(forwards=False), default=self._edge(forwards=False)))
-
-    def turn(self, forwards: bool) -> None:
-        """Go on or back, as a presenter remote asks; it stays at the last caption."""
-        if forwards and self._moment == max(self._captions, default=None):
-            advice = "; press Space to continue" if self._moment[0] < self._last else ""
-            self.reported.emit("noted", f"This is the last caption{advice}")
+        """Go to the previous caption or answer, or else to the start. Without any, go one step."""
+        if not self._caption_pages:
+            self.go_one_step(forwards=False)
+        elif previous_caption := self._find_nearest_caption(forwards=False):
+            self._move_to(previous_caption)
         else:
-            (self.step if forwards else self.back)()
+            self._move_to(StoryPosition(self._first_step))
 
-    def single(self, forwards: bool) -> None:
-        """Go to the next or the last step that the filter lets pass, but past no caption."""
-        self._go(self._single(forwards))
+    def turn_page(self, forwards: bool) -> None:
+        """Go forward or back as a presenter's clicker does, which stays at the last caption."""
+        last_caption = max(self._caption_pages, default=None)
+        if not forwards:
+            self.back()
+        elif self._position != last_caption:
+            self.step()
+        else:
+            has_more_steps = self._position.step < self._last_step
+            advice = "; press Space to continue" if has_more_steps else ""
+            self.reported.emit("noted", f"This is the last caption{advice}")
 
-    def change(self, forwards: bool) -> None:
-        """Go to the next or the last step that changes a mark."""
-        self._seek(self._stops._replace(changes=True), forwards)
+    def go_one_step(self, forwards: bool) -> None:
+        """Go to the next or the previous step that passes the filter, but not past a caption."""
+        self._move_to(self._find_adjacent_position(forwards))
 
-    def next_of_device(self, index: int) -> None:
-        """Go to the next message that a device sends or receives."""
-        self._seek(StepFilter(device=index), forwards=True)
+    def go_to_change(self, forwards: bool) -> None:
+        """Go to the next or the previous step that changes a mark of a device."""
+        self._go_to_nearest_stop(self._step_filter._replace(changes=True), forwards)
+
+    def run_to_device_event(self, index: int) -> None:
+        """Go to the next message that the device with this index sends or receives."""
+        self._go_to_nearest_stop(StepFilter(device=index), forwards=True)
 
     def go_to(self, position: int) -> None:
-        """Go to a step."""
-        self._go((min(max(position, self._first), self._last), 0))
+        """Go to the step with this number, or to the closest one that the story has."""
+        step = min(max(position, self._first_step), self._last_step)
+        self._move_to(StoryPosition(step))
 
     def finish(self) -> None:
-        """Go to the end."""
-        self.go_to(self._last)
+        """Go to the last step."""
+        self.go_to(self._last_step)
 
     def run(self, speed: float) -> None:
-        """Play with a number of steps per second, up to the next caption."""
-        self._timer.start(round(1000 / speed) if speed else 0)
-        self.reported.emit("going", True)
+        """Play up to the next caption, at `speed` steps per second, or 0 for the maximum."""
+        interval_ms = round(1000 / speed) if speed else 0
+        self._timer.start(interval_ms)
+        self.reported.emit("running", True)
 
     def pause(self) -> None:
         """Stop playing."""
         if self._timer.isActive():
             self._timer.stop()
-            self.reported.emit("going", False)
+            self.reported.emit("running", False)
 
     def use_filter(self, stops: StepFilter) -> None:
-        """Choose the steps that are told."""
-        self._stops = stops
-        self._show()
+        """Choose the filter that says at which steps the story stops."""
+        self._step_filter = stops
+        self._send_snapshot()
 
     def inspect(self, index: int) -> None:
-        """Do nothing: a story has all that it shows of a device."""
+        """Do nothing, because a story already has all that it can show of each device."""
 
     def show_code(self, on: bool) -> None:
-        """Choose whether an exported page has the code, if the story has any."""
+        """Choose whether an exported page includes the code, if the story has any."""
         self._shows_code = on
 
     def export(self, path: str) -> None:
-        """Write the story as a page, as slides, or in the format of another program."""
-        check_path(Path(path), *FORMATS, *SLIDE_FORMATS)
-        if Path(path).suffix.lower() in SLIDE_FORMATS:
-            self.reported.emit("slides_wanted", (self._story, Path(path)))
-        else:
-            story = self._story if self._shows_code else replace(self._story, sources=())
-            self.reported.emit("noted", export_run(story_to_data(story), Path(path)))
-
-    def _play(self) -> None:
-        self._moment = self._single(forwards=True)
-        if self._moment in self._captions or self._moment[0] == self._last:
-            self.pause()
-        self._show()
-
-    def _told(self, forwards: bool) -> list[Moment]:
-        """Return the later or the earlier moments that have a caption."""
-        now = self._moment
-        return [other for other in self._captions if other != now and (other > now) == forwards]
-
-    def _edge(self, forwards: bool) -> Moment:
-        if not self._captions:
-            return self._single(forwards)
-        return max(self._moment, (self._last, 0)) if forwards else (self._first, 0)
-
-    def _single(self, forwards: bool) -> Moment:
-        moments = [*self._told(forwards), (self._next_stop(self._stops, forwards), 0)]
-        return max(self._moment, min(moments)) if forwards else max(moments)
-
-    def _next_stop(self, stops: StepFilter, forwards: bool) -> int:
-        edge, way = (self._last, 1) if forwards else (self._first, -1)
-        for number in range(self._moment[0] + way, edge, way):
-            step = self._steps[number]
-            if stops.stops_at(step, self._story.rows[step.event] if step.event >= 0 else None):
-                return number
-        return edge
-
-    def _seek(self, stops: StepFilter, forwards: bool) -> None:
-        position, found = self._moment[0], self._next_stop(stops, forwards)
-        step = self._steps[found]
-        if any((told < (found, 0)) == forwards for told in self._told(forwards)):
-            self._go((min if forwards else max)(self._told(forwards)))  # past no caption
+        """Export the story in the format that the suffix of the path selects."""
+        file = Path(path)
+        check_path(file, *FORMATS, *SLIDE_FORMATS)
+        if file.suffix.lower() in SLIDE_FORMATS:
+            self.reported.emit("slides_wanted", (self._story, file))
             return
-        self.go_to(found)
-        if step.event < 0 and abs(found - position) != 1:
-            self.reported.emit(
-                "noted", none_found(stops, collect_device_names(step.devices), position, forwards)
-            )
+        story = self._story if self._shows_code else replace(self._story, sources=())
+        self.reported.emit("noted", export_run(story_to_data(story), file))
 
-    def _go(self, moment: Moment) -> None:
+    # -- moving
+
+    def _play_one_step(self) -> None:
+        """Take the next step of Play, and pause at a caption or at the end."""
+        self._position = self._find_adjacent_position(forwards=True)
+        if self._position in self._caption_pages or self._position.step == self._last_step:
+            self.pause()
+        self._send_snapshot()
+        self._report_if_idle(self._request_count)
+
+    def _find_nearest_caption(self, forwards: bool) -> StoryPosition | None:
+        """Return the next or the previous position that has a caption, or None."""
+        if forwards:
+            later = [position for position in self._caption_pages if position > self._position]
+            return min(later, default=None)
+        earlier = [position for position in self._caption_pages if position < self._position]
+        return max(earlier, default=None)
+
+    def _find_adjacent_position(self, forwards: bool) -> StoryPosition:
+        """Return the next or the previous position that passes the filter or has a caption."""
+        candidates = [StoryPosition(self._find_nearest_stop(self._step_filter, forwards))]
+        if caption_position := self._find_nearest_caption(forwards):
+            candidates.append(caption_position)
+        if forwards:
+            # On a later page of the last step, the stop that was found is the first page.
+            return max(self._position, min(candidates))
+        return max(candidates)
+
+    def _find_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> int:
+        """Return the next or the previous step that passes a filter, or else the last or first."""
+        boundary = self._last_step if forwards else self._first_step
+        direction = 1 if forwards else -1
+        for number in range(self._position.step + direction, boundary, direction):
+            step = self._steps[number]
+            event = None if step.event == NO_ROW else self._story.rows[step.event]
+            if step_filter.stops_at(step, event):
+                return number
+        return boundary
+
+    def _go_to_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> None:
+        """Go to the next or the previous step that passes a filter, but not past a caption."""
+        origin = self._position.step
+        stop = StoryPosition(self._find_nearest_stop(step_filter, forwards))
+        caption_position = self._find_nearest_caption(forwards)
+        if caption_position is not None:
+            is_on_the_way = caption_position < stop if forwards else caption_position >= stop
+            if is_on_the_way:
+                self._move_to(caption_position)
+                return
+
+        self._move_to(stop)
+        step = self._steps[stop.step]
+        is_start_or_end = step.event == NO_ROW
+        is_adjacent = abs(stop.step - origin) == 1
+        if is_start_or_end and not is_adjacent:
+            device_names = collect_device_names(step.devices)
+            note = describe_failed_search(step_filter, device_names, origin, forwards)
+            self.reported.emit("noted", note)
+
+    def _move_to(self, position: StoryPosition) -> None:
         self.pause()
-        self._moment = moment
-        self._show()
+        self._position = position
+        self._send_snapshot()
 
-    def _show(self) -> None:
-        story, history, step = self._story, self._history, self._steps[self._moment[0]]
-        history.truncate(step.rows)
-        kept, names = len(history), collect_device_names(step.devices)
-        history.extend(story.rows[kept : step.rows])
-        waiting = tuple(
-            MessageInTransit(row.message, row.source, row.destination, row.text, False, names)
-            for row in history.list_sends_in_transit()
-            if row.source is not None and row.destination is not None
+    # -- snapshots
+
+    def _send_snapshot(self) -> None:
+        """Send the window a snapshot of the current position, with the events that it lacks."""
+        story = self._story
+        step = self._steps[self._position.step]
+        self._history.truncate(step.rows)
+        kept_event_count = len(self._history)
+        new_events = story.rows[kept_event_count : step.rows]
+        self._history.extend(new_events)
+
+        page = self._caption_pages.get(self._position)
+        last_step = story.steps[-1]
+        branch = BranchView(
+            _ONLY_BRANCH, parent=NO_BRANCH, fork_step=0, steps=self._last_step, title=story.title
         )
-        caption, is_answered = self._captions.get(self._moment, (None, False))
-        failure = story.steps[-1].failure
         snapshot = Snapshot(
             step=step,
-            round=len(history.rounds),
+            round=len(self._history.rounds),
             synchronous=False,
-            kept=kept,
-            events=story.rows[kept : step.rows],
-            waiting=waiting,
+            kept_event_count=kept_event_count,
+            events=new_events,
+            waiting=self._list_messages_in_transit(step),
             failures=(),
-            branches=(BranchView(1, 0, 0, self._last, story.title),),
-            branch=1,
+            branches=(branch,),
+            branch=_ONLY_BRANCH,
             output="",
             seed=0,
             files={},
             title=story.title,
             about=story.about,
-            end=self._last if story.steps[-1].is_end else -1,
-            failure_step=-1 if failure is None else failure.step,
-            caption=caption,
-            is_answered=is_answered,
+            end=self._last_step if last_step.is_end else NO_STEP,
+            failure_step=NO_STEP if last_step.failure is None else last_step.failure.step,
+            caption=None if page is None else page.caption,
+            is_answered=page is not None and page.is_answered,
             captions=story.captions,
             landmarks=self._landmarks,
         )
         self.reported.emit("snapshot", snapshot)
+
+    def _list_messages_in_transit(self, step: Step) -> tuple[MessageInTransit, ...]:
+        """Return the messages in transit at the current step. A story knows no arrival times."""
+        names = collect_device_names(step.devices)
+        messages = []
+        for row in self._history.list_sends_in_transit():
+            if row.source is not None and row.destination is not None:
+                message = MessageInTransit(
+                    row.message, row.source, row.destination, row.text, ready=False, names=names
+                )
+                messages.append(message)
+        return tuple(messages)

@@ -1,201 +1,186 @@
-"""Carries out a typed line in the window: an action, or any other command of the terminal."""
+"""Carries out the stepping commands that the user types in the window.
+
+`emulators.runs.stepping.command_syntax` parses them, as it does for the terminal. The handlers here
+work in the window's thread, so they read the latest snapshot and send requests to the run.
+"""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
-from typing import NamedTuple
+from functools import partial
 
 from emulators.base.input_limits import check_digits
-from emulators.base.usage_error import UsageError, closest_match
-from emulators.runs.stepping.action_syntax import ACTION_SYNTAX
-from emulators.runs.stepping.bookmarks import Bookmark
+from emulators.base.usage_error import UsageError
+from emulators.runs.stepping.bookmarks import Bookmark, BookmarksView
+from emulators.runs.stepping.command_syntax import (
+    ACTION_KEYWORDS,
+    CommandHandlers,
+    QueuePosition,
+    dispatch_command,
+    parse_message_selection,
+    split_command,
+)
+from emulators.runs.stepping.refusals import NO_BOOKMARKS, NO_MESSAGE_IN_TRANSIT, check_device_index
 from emulators.visualization.description import NOBODY
-from emulators.window.model.session import NONE, Session
+from emulators.window.model.refusals import NOT_LOADED, STORY_IS_READ_ONLY
+from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 
-
-class _Command(NamedTuple):
-    """A function of the text after a command's word. An `example` shows that it takes such text."""
-
-    do: Callable[[str], object]
-    example: str = ""
-    needs_argument: bool = False
+_COMMANDS_WITH_NUMBERS = ("goto", "only", "queue", "pick", "menu", "state")
 
 
 class TypedCommands:
-    """The commands of the stepping terminal, for the run of a window.
+    """Carries out typed commands for the run of a session.
 
-    Those that only show something emit the session's `view_wanted` with their word.
+    A command that only shows something emits the session's signal `view_wanted` with its keyword.
     """
 
     def __init__(self, session: Session) -> None:
         self._session = session
-        self._commands = {
-            "step": _Command(lambda text: session.step()),
-            "back": _Command(lambda text: session.back()),
-            "goto": _Command(self._go_to, "goto 12", needs_argument=True),
-            "until": _Command(self._until, "until round 5", needs_argument=True),
-            "next": _Command(lambda text: session.request("change", True)),
-            "together": _Command(self._switch_broadcasts),
-            "only": _Command(self._only, "only 2"),
-            "exit": _Command(lambda text: session.request("finish")),
-            "quit": _Command(lambda text: session.view_wanted.emit("quit")),
-            "queue": _Command(self._queue, "queue 2"),
-            "pick": _Command(self._pick, "pick 5"),
-            "undo": _Command(lambda text: session.undo()),
-            "redo": _Command(lambda text: session.redo()),
-            "menu": _Command(lambda text: self._show_device("menu", text), "menu 2"),
-            "state": _Command(lambda text: self._show_device("state", text), "state 2"),
-            "why": _Command(session.ask, "why 1 routing_table[5]"),
-            "explore": _Command(session.explore, "explore can_finish"),
-            "code": _Command(lambda text: session.show_code(not session.shows_code)),
-            "bookmark": _Command(self._bookmark, "bookmark Who wins?"),
-            "answer": _Command(self._answer, "answer Nobody"),
-            "unbookmark": _Command(self._unbookmark),
-            "bookmarks": _Command(self._list_bookmarks),
-            "save": _Command(self._save, "save run.jsonl", needs_argument=True),
-            "help": _Command(lambda text: session.view_wanted.emit("help")),
+        self._handlers: CommandHandlers = {
+            "step": session.step,
+            "back": session.back,
+            "goto": partial(session.request, "go_to"),
+            "until": partial(session.request, "run_until"),
+            "next": partial(session.go_to_change, forwards=True),
+            "together": self._toggle_broadcasts,
+            "only": self._filter_messages,
+            "exit": partial(session.request, "finish"),
+            "quit": partial(session.view_wanted.emit, "quit"),
+            "queue": self._show_queue,
+            "pick": self._pick,
+            "undo": session.undo,
+            "redo": session.redo,
+            "menu": partial(self._show_device, "menu"),
+            "state": partial(self._show_device, "state"),
+            "why": session.ask,
+            "explore": session.explore,
+            "code": self._toggle_code,
+            "bookmark": self._set_caption,
+            "answer": self._set_answer,
+            "unbookmark": self._remove_bookmark,
+            "bookmarks": self._list_bookmarks,
+            "save": self._save,
+            "help": partial(session.view_wanted.emit, "help"),
         }
 
     @property
-    def words(self) -> list[str]:
-        """The first words of all lines that are understood."""
-        return list(dict.fromkeys([*self._commands, *ACTION_SYNTAX]))
+    def keywords(self) -> list[str]:
+        """The first words of all commands and actions."""
+        return [*self._handlers, *ACTION_KEYWORDS]
 
-    def do(self, line: str) -> None:
-        """Carry out a line. The session's signal `failed` says why if that is not possible."""
+    def execute(self, line: str) -> None:
+        """Carry out a typed line. If that is not possible, the session's `failed` says why."""
+        keyword, argument = split_command(line)
+        if keyword in ACTION_KEYWORDS:
+            self._session.request("act_as_typed", line)
+            return
         try:
-            self._do(line)
+            if keyword in _COMMANDS_WITH_NUMBERS:
+                check_digits(argument, "the command")
+            dispatch_command(keyword, argument, self._handlers)
         except UsageError as error:
             self._session.failed.emit(str(error))
 
-    def _do(self, line: str) -> None:
-        word, _, text = line.strip().partition(" ")
-        word, text = word.lower() or "step", text.strip()
-        if word not in self.words:
-            match = closest_match(word, self.words)
-            advice = f"did you mean {match}?" if match else "type help for a list"
-            raise UsageError(f"there is no command {word!r}; {advice}")
-        command = self._commands.get(word)
-        if command is None:
-            self._session.request("act_as_typed", line)
-            return
-        if text and not command.example:
-            raise UsageError(f"{word} takes no argument: {text!r}")
-        if not text and command.needs_argument:
-            raise UsageError(f"{word} needs an argument, as in: {command.example}")
-        try:
-            command.do(text)
-        except ValueError:
-            raise UsageError(f"{word} takes a number, as in: {command.example}") from None
-
-    @property
-    def _snapshot(self) -> Snapshot:
+    def _require_snapshot(self) -> Snapshot:
+        """Return the latest snapshot. Raises `UsageError` if there is none yet."""
         if self._session.snapshot is None:
-            raise UsageError("the run is not loaded yet")
+            raise UsageError(NOT_LOADED)
         return self._session.snapshot
 
-    # -- moving
+    def _check_device(self, index: int) -> None:
+        """Raise `UsageError` unless the run has a device with this index."""
+        check_device_index(index, len(self._require_snapshot().devices))
 
-    def _go_to(self, text: str) -> None:
-        self._session.request("go_to", _parse_number(text))
+    # -- what is shown
 
-    def _until(self, text: str) -> None:
-        self._session.request("run_until", text)
-
-    def _switch_broadcasts(self, text: str) -> None:
+    def _toggle_broadcasts(self) -> None:
         self._session.join_broadcasts(not self._session.step_filter.broadcasts)
 
-    def _only(self, text: str) -> None:
-        words = [word for word in text.split() if word != "device"]
-        devices = [self._parse_device(word) for word in words if word.isdecimal()]
-        classes = [word for word in words if not word.isdecimal()]
-        if len(devices) > 1 or len(classes) > 1:
-            raise UsageError("only takes a device, a message class, or both, as in: only 2 Vote")
-        device = devices[0] if devices else NOBODY
-        stops = self._session.step_filter._replace(device=device, type="".join(classes))
-        self._session.request("check_filter", stops)
+    def _toggle_code(self) -> None:
+        self._session.show_code(not self._session.shows_code)
 
-    # -- devices and messages
+    def _filter_messages(self, words: list[str]) -> None:
+        """Stop only at the messages that the words after ``only`` select."""
+        selection = parse_message_selection(words)
+        if selection.device is not None:
+            self._check_device(selection.device)
+        # Only the thread of the run knows the message classes, so it has to confirm the filter.
+        self._session.request("check_filter", self._session.step_filter.with_selection(selection))
 
-    def _parse_device(self, text: str) -> int:
-        index = _parse_number(text)
-        count = len(self._snapshot.devices)
-        if index >= count:
-            raise UsageError(f"there is no device {index}; the devices are 0 to {count - 1}")
-        return index
+    def _show_device(self, view: str, index: int | None) -> None:
+        """Select a device, and ask the window for a view of it.
 
-    def _show_device(self, view: str, text: str) -> None:
-        """Select the device that a text names, by default the acting one, and ask for a view."""
-        if text:
-            self._session.select_device(self._parse_device(text))
-        elif self._session.selected_device == NONE:
-            self._session.select_device(max(self._snapshot.step.actor, 0))
+        Without an index, the selection stays. If there is none, the acting device is selected.
+        """
+        if index is not None:
+            self._check_device(index)
+            self._session.select_device(index)
+        elif self._session.selected_device == NO_SELECTION:
+            actor = self._require_snapshot().step.actor
+            self._session.select_device(0 if actor == NOBODY else actor)
         self._session.view_wanted.emit(view)
 
-    def _queue(self, text: str) -> None:
-        serials = self._serials_to(self._parse_device(text)) if text else []
+    # -- messages in transit
+
+    def _show_queue(self, device: int | None) -> None:
+        """Show the list of messages in transit. With a device, select its first message."""
+        serials = [] if device is None else self._list_serials_to(device)
         self._session.view_wanted.emit("queue")
         if serials:
             self._session.select_message(serials[0])
 
-    def _serials_to(self, device: int) -> list[int]:
-        waiting = self._snapshot.waiting
-        return [message.serial for message in waiting if message.destination == device]
+    def _list_serials_to(self, device: int) -> list[int]:
+        """Return the numbers of the messages in transit to a device. Raises `UsageError`."""
+        self._check_device(device)
+        messages = self._require_snapshot().waiting
+        return [message.serial for message in messages if message.destination == device]
 
-    def _pick(self, text: str) -> None:
-        words = text.split()
-        if len(words) == 2:
-            serials = self._serials_to(self._parse_device(words[0]))
-            position = _parse_number(words[1])
-            if position >= len(serials):
-                raise UsageError(f"there is no message {position} to device {words[0]}")
-            serial = serials[position]
-        elif words:
-            serial = _parse_number(text)
-        elif self._snapshot.waiting:
-            serial = self._snapshot.waiting[0].serial
-        else:
-            raise UsageError("no message is in transit")
-        self._session.request("act_as_typed", f"pick {serial}")
+    def _pick(self, choice: QueuePosition | int | None) -> None:
+        self._session.request("act_as_typed", f"pick {self._find_serial(choice)}")
+
+    def _find_serial(self, choice: QueuePosition | int | None) -> int:
+        """Return the number of the message that the user has named, or else of the first one."""
+        if isinstance(choice, int):
+            return choice
+        if choice is None:
+            messages = self._require_snapshot().waiting
+            if not messages:
+                raise UsageError(NO_MESSAGE_IN_TRANSIT)
+            return messages[0].serial
+        serials = self._list_serials_to(choice.device)
+        if choice.position >= len(serials):
+            raise UsageError(f"there is no message {choice.position} to device {choice.device}")
+        return serials[choice.position]
 
     # -- bookmarks and files
 
-    def _bookmark_here(self, must_exist: bool) -> Bookmark:
-        bookmarks = self._snapshot.bookmarks
+    def _require_bookmarks(self) -> BookmarksView:
+        """Return the bookmarks of the run. Raises `UsageError` if they cannot be edited."""
+        bookmarks = self._require_snapshot().bookmarks
         if bookmarks is None:
-            raise UsageError("a recording cannot be changed")
-        if must_exist and bookmarks.here not in bookmarks.own:
-            raise UsageError(f"step {bookmarks.here.step} has no bookmark; bookmark TEXT sets one")
-        return bookmarks.here
+            raise UsageError(STORY_IS_READ_ONLY)
+        return bookmarks
 
-    def _bookmark(self, text: str) -> None:
-        old = self._bookmark_here(must_exist=False)
-        self._session.request("keep_bookmark", old, text or old.text, old.answer)
+    def _set_caption(self, text: str) -> None:
+        self._put_bookmark(self._require_bookmarks().make_captioned_bookmark(text))
 
-    def _answer(self, text: str) -> None:
-        old = self._bookmark_here(must_exist=True)
-        self._session.request("keep_bookmark", old, old.text, text)
+    def _set_answer(self, answer: str) -> None:
+        self._put_bookmark(self._require_bookmarks().make_answered_bookmark(answer))
 
-    def _unbookmark(self, text: str) -> None:
-        self._session.request("remove_bookmark", self._bookmark_here(must_exist=True))
+    def _put_bookmark(self, bookmark: Bookmark) -> None:
+        self._session.request("put_bookmark", bookmark, bookmark.text, bookmark.answer)
 
-    def _list_bookmarks(self, text: str) -> None:
-        # Only their steps, because a later caption may give away the answer to a question.
-        steps = [caption.step for caption in self._snapshot.captions]
+    def _remove_bookmark(self) -> None:
+        self._session.request("remove_bookmark", self._require_bookmarks().require_bookmark())
+
+    def _list_bookmarks(self) -> None:
+        """Name the bookmarked steps, but not their captions, which may give away an answer."""
+        steps = [str(caption.step) for caption in self._require_snapshot().captions]
         if steps:
-            self._session.noted.emit(f"Steps with a bookmark: {', '.join(map(str, steps))}")
+            self._session.noted.emit(f"Steps with a bookmark: {', '.join(steps)}")
         else:
-            self._session.noted.emit("There are no bookmarks; bookmark TEXT sets one")
+            self._session.noted.emit(NO_BOOKMARKS)
 
-    def _save(self, text: str) -> None:
-        self._session.request("save", os.path.expanduser(text))
-
-
-def _parse_number(text: str) -> int:
-    """Parse a text that consists only of digits. Raises `ValueError` for any other."""
-    check_digits(text, "the command")
-    if not text.isdecimal():
-        raise ValueError(text)
-    return int(text)
+    def _save(self, path: str) -> None:
+        self._session.request("save", os.path.expanduser(path))

@@ -1,4 +1,4 @@
-"""Asks why for a window, and remembers the way back.
+"""Asks the "why" questions of a window, and remembers the way back through their answers.
 
 A question never moves the run. The user moves it by choosing a step of the answer.
 """
@@ -9,187 +9,236 @@ from PyQt6.QtCore import QObject
 
 from emulators.properties.subjects import Subject
 from emulators.visualization.why_questions.inquiry import find_next_subject
-from emulators.window.model.answers import Answer, Question
-from emulators.window.model.session import NONE, Session
-from emulators.window.model.snapshot import Snapshot
+from emulators.window.model.answers import Question, WhyAnswer
+from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
+from emulators.window.model.snapshot import NO_STEP, Snapshot
 from emulators.window.widgets.basic import signal
 
 
-class Questions(QObject):
-    """Passes the questions of a session to its run, and keeps the answers that one has followed.
+class WhyNavigator(QObject):
+    """Passes questions to the run of a session, and keeps the trail of their answers.
 
-    A newer question supersedes one that is still open. Where the run stops at a failure, that is
-    explained unasked. So is the failure of a run that opens at another step.
+    A new question supersedes one that is still unanswered. When the run stops at a failure, that is
+    explained without being asked. So is the failure of a run that opens at another step.
     """
 
     changed = signal()
 
     def __init__(self, session: Session) -> None:
         super().__init__(session)
-        self._is_quiet = False
         self._session = session
-        self._trail: list[Answer] = []
-        self._closed: Answer | None = None
-        """The first of the answers that were closed last, so that one can still return to it."""
-        self._count = 0
-        self._open = 0
-        """The number of the question whose answer is awaited, or 0."""
-        self._failure: Answer | None = None
-        self._is_offered = False
-        """Whether the failure was explained since the run has come to it."""
-        self._is_first = session.first_step is not None
-        self._is_kept = False
-        """Whether the chain of the failure stays at all steps, until it is closed."""
+        self._question_count = 0
+        self._pending_question: int | None = None
+        """The number of the question whose answer is awaited."""
+        self._trail: list[WhyAnswer] = []
+        """The answers that the user has followed. The last one is shown."""
+        self._closed_trail_start: WhyAnswer | None = None
+        """The first answer of the trail that was closed last, so that Back can still go there."""
+
+        self._failure_answer: WhyAnswer | None = None
+        self._is_quiet = False
+        self._has_explained_failure = False
+        """Whether the failure has been explained since the run came to it."""
+        self._is_opening_at_chosen_step = session.first_step is not None
+        self._is_failure_pinned = False
+        """Whether the explanation of the failure stays at all steps, until it is closed."""
+
         session.asked.connect(self.ask)
         session.answered.connect(self._on_answered)
         session.moved.connect(self._on_moved)
-        session.running.connect(lambda on: self._offer_failure())
+        session.running.connect(lambda is_running: self._explain_failure_if_due())
         session.busy.connect(self._on_busy)
-        session.compared.connect(lambda found: self.close())
-        session.opened.connect(lambda config: self._forget())
+        session.compared.connect(lambda comparison: self.close())
+        session.opened.connect(lambda config: self._forget_answers())
 
     @property
-    def answer(self) -> Answer | None:
+    def answer(self) -> WhyAnswer | None:
         """The answer that is shown."""
         return self._trail[-1] if self._trail else None
 
     @property
     def is_waiting(self) -> bool:
-        """Whether an answer is awaited."""
-        return bool(self._open)
+        """Whether a question has not been answered yet."""
+        return self._pending_question is not None
 
     @property
     def is_away(self) -> bool:
-        """Whether the run has left the step at which the present question was asked."""
-        answer, snapshot = self.answer, self._session.snapshot
+        """Whether the run has left the step at which the question of the shown answer was asked."""
+        answer = self.answer
+        snapshot = self._session.snapshot
         if answer is None or snapshot is None:
             return False
-        is_at_failure = answer.subject is None and snapshot.step.is_focused
-        return not is_at_failure and snapshot.position != answer.position
+        if answer.explains_failure and snapshot.step.is_focused:
+            return False
+        return snapshot.position != answer.position
 
     @property
     def can_go_back(self) -> bool:
         """Whether there is an earlier answer, or another step at which the last one was asked."""
         if self.answer is None:
-            return self._closed is not None
+            return self._closed_trail_start is not None
         return len(self._trail) > 1 or self.is_away
 
-    def keep_quiet(self, on: bool) -> None:
-        """Choose whether a failure is explained only when one asks."""
-        self._is_quiet = on
-        if on and self.answer is not None and self.answer.subject is None:
+    def set_quiet(self, is_quiet: bool) -> None:
+        """Choose whether a failure is explained only when the user asks."""
+        self._is_quiet = is_quiet
+        if is_quiet and self.answer is not None and self.answer.explains_failure:
             self.close()
 
     def ask(self, question: Question) -> None:
-        """Ask about the present step."""
-        session, snapshot = self._session, self._session.snapshot
+        """Ask a question about the current step. A story has no program that could answer it."""
+        session = self._session
+        snapshot = session.snapshot
         if snapshot is None or session.story is not None:
             return
         if session.is_running:
             session.pause()
-        self._open = self._count = self._count + 1
-        if question is None and self._failure is not None:
-            self._on_answered(self._failure._replace(number=self._open, position=snapshot.position))
+        if question is None and self._failure_answer is not None:
+            known_answer = self._failure_answer._replace(
+                question_number=self._start_question(), position=snapshot.position
+            )
+            self._on_answered(known_answer)
         else:
-            session.request("why", self._open, snapshot.position, question)
+            self._send_question(question, snapshot.position)
 
     def follow_up(self, subject: Subject) -> None:
-        """Ask a further question about the step of the present answer, wherever the run stands."""
+        """Ask a further question about the step of the shown answer, wherever the run is."""
         if self.answer is not None:
-            self._open = self._count = self._count + 1
-            self._session.request("why", self._open, self.answer.position, subject)
+            self._send_question(subject, self.answer.position)
 
     def ask_again(self) -> None:
-        """Ask about the selected message; else follow the answer, or ask about the present step."""
-        session, answer = self._session, self.answer
-        row = session.events[session.selected_row] if session.selected_row != NONE else None
-        selected = session.selected_message or (row.message if row else 0)
-        if selected or answer is None or not self._stands_at(answer):
-            self.ask(selected or "")
+        """Ask about the selected message, else follow the shown answer, else ask about the step."""
+        answer = self.answer
+        selected_message = self._find_selected_message()
+        if selected_message != NO_MESSAGE:
+            self.ask(selected_message)
+        elif answer is None or not self._is_run_at_step_of(answer):
+            self.ask("")  # As in the terminal, an empty question is about the current step.
         elif subject := find_next_subject(answer.why):
             self.follow_up(subject)
         else:
-            session.noted.emit("No message led to this. Click a value or an annotation to ask more")
+            note = "No message led to this. Click a value or an annotation to ask more"
+            self._session.noted.emit(note)
+
+    def _find_selected_message(self) -> int:
+        """Return the number of the selected message, or of that of the selected event."""
+        session = self._session
+        if session.selected_message == NO_MESSAGE and session.selected_row != NO_SELECTION:
+            return session.events[session.selected_row].message
+        return session.selected_message
+
+    def _start_question(self) -> int:
+        """Return the number for a new question. From now on, only its answer is accepted."""
+        self._question_count += 1
+        self._pending_question = self._question_count
+        return self._question_count
+
+    def _send_question(self, question: Question, position: int) -> None:
+        self._session.request("why", self._start_question(), position, question)
 
     def back(self) -> None:
-        """Return to the step of the question. From there, return to the answer before it."""
+        """Return to the step at which the question was asked. From there, show the prior answer."""
         if self.answer is None:
-            if self._closed is not None:
-                self._session.request("go_to", self._closed.position)
-                self._closed = None
+            if self._closed_trail_start is not None:
+                self._session.request("go_to", self._closed_trail_start.position)
+                self._closed_trail_start = None
                 self.changed.emit()
         elif self.is_away:
             self._session.request("go_to", self.answer.position)
         else:
-            self._open = 0
+            self.cancel()
             self._trail.pop()
             self.changed.emit()
 
     def close(self) -> None:
-        """Put the answers away, and wait for none."""
+        """Put the answers away, and stop waiting for one."""
         if self._trail:
-            self._closed = self._trail[0] if self.is_away or self._trail[1:] else None
-        self._open = 0
+            self._closed_trail_start = self._trail[0] if self.can_go_back else None
+        self.cancel()
         self._trail = []
-        self._is_kept = False
+        self._is_failure_pinned = False
         self.changed.emit()
 
     def cancel(self) -> None:
-        """Wait for no answer."""
-        self._open = 0
+        """Stop waiting for an answer. If it still comes, it is ignored."""
+        self._pending_question = None
 
-    def _forget(self) -> None:
-        self._failure = None
-        self._is_offered = False
+    def _forget_answers(self) -> None:
+        """Drop all answers, because they are about another run or branch."""
+        self._failure_answer = None
+        self._has_explained_failure = False
         self._trail = []
-        self._closed = None
+        self._closed_trail_start = None
         self.close()
 
-    def _stands_at(self, answer: Answer) -> bool:
-        """Return whether the run stands at one of the steps of an answer."""
-        why, snapshot = answer.why, self._session.snapshot
-        steps = {answer.position, why.step, *(step.step for step in why.steps)}
-        steps.update(line.step for line in why.lines)
-        is_at_failure = answer.subject is None and snapshot is not None and snapshot.step.is_focused
-        return is_at_failure or (snapshot is not None and snapshot.position in steps)
+    def _is_run_at_step_of(self, answer: WhyAnswer) -> bool:
+        """Return whether the run is at one of the steps that an answer is about or refers to."""
+        snapshot = self._session.snapshot
+        if snapshot is None:
+            return False
+        if answer.explains_failure and snapshot.step.is_focused:
+            return True
+        why = answer.why
+        step_numbers = {answer.position, why.step}
+        step_numbers.update(step.step for step in why.steps)
+        step_numbers.update(line.step for line in why.lines)
+        return snapshot.position in step_numbers
 
-    def _on_answered(self, answer: Answer) -> None:
-        session, subject = self._session, answer.subject
-        if answer.number != self._open:
+    def _on_answered(self, answer: WhyAnswer) -> None:
+        """Show an answer, unless its question has been superseded or canceled."""
+        if answer.question_number != self._pending_question:
             return
-        self._open = 0
-        if subject is None:
-            self._failure, self._trail, self._is_offered = answer, [], True
-        else:  # so that asking again follows this answer, and not the selected message
-            session.select(NONE)
-            session.select_message(0)
+        self._pending_question = None
+        if answer.explains_failure:
+            self._failure_answer = answer
+            self._has_explained_failure = True
+            self._trail = []
+        else:
+            # Asking again should follow this answer, and not be about the selected message.
+            self._session.select(NO_SELECTION)
+            self._session.select_message(NO_MESSAGE)
         self._trail.append(answer)
         self.changed.emit()
 
-    def _on_busy(self, on: bool) -> None:
-        if not on:  # a question that was refused has no answer
-            self._open = 0
+    def _on_busy(self, is_busy: bool) -> None:
+        if not is_busy:  # A question that the run has refused is never answered.
+            self.cancel()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        answer = self.answer
-        known_answers = (answer, self._failure, self._closed)
-        if any(known and known.branch != snapshot.branch for known in known_answers):
-            self._forget()
-        elif answer and answer.subject is None and not (self._is_kept or self._stands_at(answer)):
+        """Drop the answers that no longer apply after a move, and explain a failure if due."""
+        if self._has_answer_from_other_branch(snapshot.branch):
+            self._forget_answers()
+        elif self._has_left_failure_explanation():
             self._trail = []
-            self._is_offered = False
+            self._has_explained_failure = False
             self.changed.emit()
-        self._is_offered = self._is_offered and snapshot.step.is_focused
-        if self._is_first and snapshot.failure_step >= 0 and not snapshot.step.is_focused:
-            self._is_kept, self._open = True, self._count + 1
-            self._count += 1
-            self._session.request("why", self._open, snapshot.failure_step, None)
-        self._is_first = False
-        self._offer_failure()
 
-    def _offer_failure(self) -> None:
-        session, snapshot = self._session, self._session.snapshot
-        is_busy = self._is_quiet or session.is_running or self._trail or self._open
-        if snapshot and snapshot.step.is_focused and not (is_busy or self._is_offered):
-            self._is_offered = True
-            self.ask(None)
+        is_at_failure = snapshot.step.is_focused
+        if not is_at_failure:
+            self._has_explained_failure = False
+            if self._is_opening_at_chosen_step and snapshot.failure_step != NO_STEP:
+                self._is_failure_pinned = True
+                self._send_question(question=None, position=snapshot.failure_step)
+        self._is_opening_at_chosen_step = False
+        self._explain_failure_if_due()
+
+    def _has_answer_from_other_branch(self, branch_number: int) -> bool:
+        answers = (self.answer, self._failure_answer, self._closed_trail_start)
+        return any(answer is not None and answer.branch != branch_number for answer in answers)
+
+    def _has_left_failure_explanation(self) -> bool:
+        """Return whether a failure is explained, but the run is at none of the steps involved."""
+        answer = self.answer
+        if answer is None or not answer.explains_failure or self._is_failure_pinned:
+            return False
+        return not self._is_run_at_step_of(answer)
+
+    def _explain_failure_if_due(self) -> None:
+        """Ask why the run has failed if it has stopped there, and nothing else is being asked."""
+        snapshot = self._session.snapshot
+        if snapshot is None or not snapshot.step.is_focused or self._session.is_running:
+            return
+        if self._is_quiet or self._has_explained_failure or self._trail or self.is_waiting:
+            return
+        self._has_explained_failure = True
+        self.ask(question=None)

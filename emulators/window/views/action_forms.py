@@ -19,7 +19,7 @@ from PyQt6.QtWidgets import (
 from emulators.visualization.description import RequestView
 from emulators.visualization.device_menu import build_request_offer
 from emulators.visualization.sentences import name_device
-from emulators.window.model.session import NONE, Session
+from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.widgets.basic import FlatButton, describe_widget
 
 _MOST_BUTTONS, _IN_A_ROW = 18, 3
@@ -117,7 +117,7 @@ class PartitionForm(ActionForm):
 
     def __init__(self, session: Session, parent: QWidget) -> None:
         count = 0 if session.snapshot is None else len(session.snapshot.devices)
-        first = "" if session.selected_device == NONE else str(session.selected_device)
+        first = "" if session.selected_device == NO_SELECTION else str(session.selected_device)
         super().__init__(session, "Partition", {"Cut off": first}, "Partition", parent)
         self.fields[0].setPlaceholderText("devices: 0 1, or groups: 0 | 1 | 2")
         hint = QLabel("You can also drag a line between the devices, or a loop around some.")

@@ -27,11 +27,11 @@ class BookmarkMenu(QMenu):
         snapshot = self._session.snapshot
         if snapshot is not None and snapshot.bookmarks is not None:
             keeps_secrets = has_pending_question(snapshot)
-            for bookmark in snapshot.bookmarks.own:
+            for bookmark in snapshot.bookmarks.on_branch:
                 self._add(bookmark, "", keeps_secrets and bookmark.step > snapshot.position)
-            if snapshot.bookmarks.others:
+            if snapshot.bookmarks.on_other_branches:
                 self.addSeparator()
-            for bookmark in snapshot.bookmarks.others:
+            for bookmark in snapshot.bookmarks.on_other_branches:
                 self._add(bookmark, " on another branch", keeps_secrets)
         if self.isEmpty() and (placeholder := self.addAction("No bookmarks yet")):
             placeholder.setEnabled(False)

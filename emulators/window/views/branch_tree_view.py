@@ -128,11 +128,11 @@ class HistoryView(QWidget):
         keeps_secrets = has_pending_question(snapshot)
         for branch in snapshot.branches:
             item = self._items[branch.number]
-            is_later = branch.at > snapshot.position
+            is_later = branch.fork_step > snapshot.position
             title = HIDDEN if keeps_secrets and is_later else branch.title
             here = branch.number == snapshot.branch
             item.setText(0, ("● " if here else "○ ") + title)
-            item.setText(1, f"{branch.at} – {branch.steps}")
+            item.setText(1, f"{branch.fork_step} – {branch.steps}")
             font = QFont()
             font.setBold(here)
             item.setFont(0, font)
@@ -161,7 +161,7 @@ class HistoryView(QWidget):
         number = item.data(0, _ROLE)
         for branch in self._shown:
             if branch.number == number and number != self._here:
-                self.session.request("travel", number, branch.steps)
+                self.session.request("go_to_branch", number, branch.steps)
 
     def show_miniature(self, number: int) -> None:
         """Show a small picture of the last known state of a branch."""

@@ -92,7 +92,7 @@ class CaptionEditor(QWidget):
         """Keep what is typed, and close the fields."""
         if (bookmark := self._close()) is not None:
             self._is_sent = True
-            self._session.request("keep_bookmark", bookmark, self.text.text(), self.answer.text())
+            self._session.request("put_bookmark", bookmark, self.text.text(), self.answer.text())
 
     def remove(self) -> None:
         """Remove the bookmark of the present step."""

@@ -73,9 +73,9 @@ def network_menu(session: Session, parent: QWidget) -> QMenu:
     if session.story is None:
         menu.addSeparator()
         open_form = partial(_open_partition_form, session, parent)
-        add_item(menu, "Partition…", open_form, session.refusal("partition"))
+        add_item(menu, "Partition…", open_form, session.find_refusal("partition"))
         heal = partial(session.request, "act_as_typed", "heal")
-        add_item(menu, "Heal the network", heal, session.refusal("heal"))
+        add_item(menu, "Heal the network", heal, session.find_refusal("heal"))
     return menu
 
 

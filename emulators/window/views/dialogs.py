@@ -58,13 +58,13 @@ def action_dialog(session: Session, parent: QWidget) -> QInputDialog:
         f"<tr><td><b>{escape(example)}</b>&nbsp;&nbsp;</td><td>{effect}</td></tr>"
         for example, effect in _COMMAND_EXAMPLES
     )
-    all_words = f"<p>All commands: {', '.join(sorted(TypedCommands(session).words))}.</p>"
+    all_words = f"<p>All commands: {', '.join(sorted(TypedCommands(session).keywords))}.</p>"
     dialog.setWindowTitle("Type a command")
     dialog.setLabelText(f"<table>{rows}</table>{all_words}")
     for label in dialog.findChildren(QLabel):
         label.setWordWrap(True)
     dialog.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-    dialog.textValueSelected.connect(lambda line: TypedCommands(session).do(line))
+    dialog.textValueSelected.connect(lambda line: TypedCommands(session).execute(line))
     return dialog
 
 

@@ -12,7 +12,7 @@ from emulators.visualization.description import NOBODY, Place
 from emulators.visualization.failure.wording import find_raising_device
 from emulators.visualization.sentences import name_device
 from emulators.visualization.story import Story
-from emulators.window.model.session import NONE, Session
+from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.views.code_view import CodeView, HiddenCode, hidden_code_note
 from emulators.window.views.state_view import Lines, StateView, link, monospaced
 from emulators.window.widgets.basic import TextTabs, changes_room, describe_widget
@@ -74,7 +74,7 @@ class Inspector(QWidget):
     def index(self) -> int:
         """Index of the device that is shown: the selected, the failed or the last acting one."""
         session = self.session
-        if session.selected_device != NONE:
+        if session.selected_device != NO_SELECTION:
             return session.selected_device
         if (
             session.snapshot is not None
@@ -95,12 +95,14 @@ class Inspector(QWidget):
     def refresh(self) -> None:
         """Show the present state of the device."""
         session, theme = self.session, self.session.theme
-        snapshot, device = session.snapshot, session.device(self.index)
+        snapshot, device = session.snapshot, session.get_device(self.index)
         if device is None or snapshot is None or not self.isVisible():
             return
         is_error = device.index == find_raising_device(snapshot.step)
         has_results = (
-            snapshot.ended and session.selected_device == NONE and _RESULTS in snapshot.output
+            snapshot.ended
+            and session.selected_device == NO_SELECTION
+            and _RESULTS in snapshot.output
         )
         shows_results = has_results and not is_error
         place = None if shows_results else device.place

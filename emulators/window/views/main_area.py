@@ -11,7 +11,7 @@ from emulators.visualization.failure.wording import find_raising_device
 from emulators.visualization.network.lane_table import measure_comfortable_height
 from emulators.window.actions import Actions
 from emulators.window.model.session import Session
-from emulators.window.model.why_navigation import Questions
+from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.pictures import EQUAL, USUAL, WIDE_NETWORK, Pictures, divide
 from emulators.window.views.spacetime_view import SpaceTimeView
@@ -52,7 +52,7 @@ class MainArea(QSplitter):
     def __init__(
         self,
         session: Session,
-        questions: Questions,
+        questions: WhyNavigator,
         actions: Actions,
         *,
         network: NetworkView,

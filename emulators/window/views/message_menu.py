@@ -49,8 +49,8 @@ def message_menu(session: Session, messages: Sequence[MessageInTransit], parent:
 
 def _fill(menu: QMenu, session: Session, serial: int) -> None:
     deliver = partial(session.request, "deliver", serial)
-    add_item(menu, "Deliver now", deliver, session.refusal("deliver", serial))
+    add_item(menu, "Deliver now", deliver, session.find_refusal("deliver", serial))
     for kind, text in _ON_MESSAGES:
         act = partial(session.request, "act", kind, serial)
-        add_item(menu, text, act, session.refusal(kind, serial))
+        add_item(menu, text, act, session.find_refusal(kind, serial))
     add_item(menu, "Why was it sent?", partial(session.ask, subjects.message(serial)))

@@ -100,7 +100,7 @@ class NetworkCanvas(QWidget):
         forwards = snapshot.position == self._last_position + 1
         self._last_position = snapshot.position
         self.refresh()
-        slow = self.is_animated and not self._session.is_hurried and _desktop_animates()
+        slow = self.is_animated and not self._session.is_too_fast_to_animate and _desktop_animates()
         has_message = self._session.last_message and not self.shows_table
         if slow and forwards and has_message and self._traffic is None:
             self.motion.start()

@@ -35,7 +35,7 @@ from emulators.visualization.why_questions.question_parser import (
     make_mark_subject,
 )
 from emulators.window.model.answers import Question
-from emulators.window.model.session import NONE, Session
+from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import MessageInTransit
 from emulators.window.views.device_menu import device_menu, network_menu
 from emulators.window.views.message_menu import message_menu
@@ -60,7 +60,7 @@ class _Press:
 
     place: QPointF
     click: Callable[[], object] | None
-    device: int = NONE
+    device: int = NO_SELECTION
     points: list[Point] | None = None
     is_dragged: bool = False
 
@@ -76,7 +76,7 @@ class NetworkView(NetworkCanvas):
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(session, parent)
         self._press: _Press | None = None
-        self._pointed = NONE
+        self._pointed = NO_SELECTION
         self._on_message = False
         self._name = "Network"
         describe_widget(self, self._name, _ABOUT)
@@ -131,7 +131,9 @@ class NetworkView(NetworkCanvas):
     def _button_at(self, place: QPointF) -> int:
         """Return the device whose menu button is at a point of the widget."""
         spot = Box(*self._spot(place), 0, 0)
-        return next((at for at, box in self.menu_buttons().items() if spot.is_inside(box)), NONE)
+        return next(
+            (at for at, box in self.menu_buttons().items() if spot.is_inside(box)), NO_SELECTION
+        )
 
     def _is_on_heal(self, place: QPointF) -> bool:
         heal = self.picture and self.picture.heal
@@ -152,7 +154,7 @@ class NetworkView(NetworkCanvas):
         pieces, spot = self._pieces_at(place), self._spot(place)
         for piece in pieces:  # a message that flies over a device does not take its click
             if (
-                piece.device != NONE
+                piece.device != NO_SELECTION
                 and piece.box
                 and math.dist(spot, piece.at) < piece.box.width / 2
             ):
@@ -160,11 +162,11 @@ class NetworkView(NetworkCanvas):
         known = {message.serial: message for message in self._session.waiting}
         serials = dict.fromkeys(map(self._serial, pieces))
         found = [known[serial] for serial in serials if serial in known]
-        devices = (piece.device for piece in pieces if piece.device != NONE)
+        devices = (piece.device for piece in pieces if piece.device != NO_SELECTION)
         if found:
-            return NONE, found
+            return NO_SELECTION, found
         if self.picture is None or self.picture.mark_at(spot) or self._is_on_heal(place):
-            return next(devices, NONE), []
+            return next(devices, NO_SELECTION), []
         return next(devices, self.picture.row_at(spot)), []
 
     def _question_at(self, place: QPointF) -> Question:
@@ -175,7 +177,7 @@ class NetworkView(NetworkCanvas):
         if pieces := self._pieces_at(place):
             return next(filter(None, map(self._serial, pieces)), None)
         mark = picture.mark_at(spot)
-        view = None if mark is None else self._session.device(mark[0])
+        view = None if mark is None else self._session.get_device(mark[0])
         if mark is None or view is None:
             return None
         line = find_attribute_line(view, mark[1])
@@ -185,21 +187,25 @@ class NetworkView(NetworkCanvas):
         """Return the device or message for which the menu key opens a menu."""
         serial = self._session.selected_message
         found = [message for message in self._session.waiting if message.serial == serial]
-        return (NONE, found) if self._on_message and found else (self._session.selected_device, [])
+        return (
+            (NO_SELECTION, found)
+            if self._on_message and found
+            else (self._session.selected_device, [])
+        )
 
     def _text_of(self, index: int, messages: Sequence[MessageInTransit]) -> str:
         if messages:
             asks = ["Shift+click to ask why it was sent."] * (self._session.story is None)
-            abouts = (message.about for message in messages[:12])
+            abouts = (message.description for message in messages[:12])
             return "\n".join([*abouts, "Click to deliver it.", *asks])
-        view = self._session.device(index)
+        view = self._session.get_device(index)
         return "" if view is None else describe_card(view)
 
     def tip_at(self, place: QPointF) -> str:
         """Return the text of the tooltip at a position."""
         if self._is_on_heal(place):
             return as_tooltip("End the partition")
-        if self._button_at(place) != NONE:
+        if self._button_at(place) != NO_SELECTION:
             return as_tooltip("What this device can do; a right-click opens the same menu")
         text, question = self._text_of(*self._at(place)), self._question_at(place)
         if isinstance(question, Subject):
@@ -219,14 +225,14 @@ class NetworkView(NetworkCanvas):
             return
         place = QPointF(event.pos())
         index, messages = self._at(place)
-        if index == NONE and (mark := self.picture.mark_at(self._spot(place))):
+        if index == NO_SELECTION and (mark := self.picture.mark_at(self._spot(place))):
             index = mark[0]
         self._open(index, messages, event.globalPos())
 
     def open_menu(self) -> None:
         """Open the menu of what is selected, or else that of all devices."""
         place, device = QPointF(self.rect().center()), self._session.selected_device
-        if self.picture and self._session.device(device):
+        if self.picture and self._session.get_device(device):
             place = self._transform().map(qpoint(self.picture.centers[device]) * self.em)
         self._open(*self._chosen(), self.mapToGlobal(place.toPoint()))
 
@@ -234,7 +240,7 @@ class NetworkView(NetworkCanvas):
         session = self._session
         if messages:
             open_menu(message_menu(session, messages, self), place)
-        elif device := session.device(index):
+        elif device := session.get_device(index):
             open_menu(device_menu(session, device, self), place)
         else:
             open_menu(network_menu(session, self), place)
@@ -282,24 +288,24 @@ class NetworkView(NetworkCanvas):
         question, on_screen = self._question_at(place), self.mapToGlobal(place.toPoint())
         if self._is_on_heal(place):
             return partial(session.request, "act_as_typed", "heal")
-        if (button := self._button_at(place)) != NONE:
+        if (button := self._button_at(place)) != NO_SELECTION:
             return partial(self._open, button, (), on_screen)
-        if question and (has_shift if messages else index == NONE):
+        if question and (has_shift if messages else index == NO_SELECTION):
             return partial(session.ask, question)
         if len(messages) == 1:
             return partial(session.request, "deliver", messages[0].serial)
         is_direct = self.opens_menu_at_once and session.story is None
-        if messages or (index != NONE and (is_direct or index == session.selected_device)):
+        if messages or (index != NO_SELECTION and (is_direct or index == session.selected_device)):
             return partial(self._open, index, messages, on_screen)
         link = self.picture.channel_at(self._spot(place)) if self.picture else None
-        if link and index == NONE:
+        if link and index == NO_SELECTION:
             return partial(session.request, "act", "cut", link[0] * LINK_BASE + link[1])
         return None
 
     def _hold(self, press: _Press | None) -> None:
         """Note that the button is down or up; while it is down, Play stands still."""
         self._press = press
-        self._session.playback.is_touched = press is not None
+        self._session.playback.is_picture_pressed = press is not None
         self.update()
 
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
@@ -311,12 +317,16 @@ class NetworkView(NetworkCanvas):
         index, messages = self._at(place)
         press = _Press(place, self._click_at(place, has_shift), index)
         if self.shows_table:  # Rows stay in their place, so a stroke may begin anywhere.
-            press.device = NONE
-        if press.device == NONE and self._session.story is None and (self._zoom == 1 or has_shift):
+            press.device = NO_SELECTION
+        if (
+            press.device == NO_SELECTION
+            and self._session.story is None
+            and (self._zoom == 1 or has_shift)
+        ):
             press.points = [self._spot(place)]
         self._hold(press)
         self._on_message = bool(messages)
-        if press.device != NONE:
+        if press.device != NO_SELECTION:
             self._session.select_device(index)
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
@@ -333,7 +343,7 @@ class NetworkView(NetworkCanvas):
         if press.points:
             press.points.append(self._spot(place))
             self.update()
-        elif press.device != NONE:
+        elif press.device != NO_SELECTION:
             (x, y), (_, _, width, height) = self._spot(place), self.frame
             shares = (min(0.97, max(0.03, share)) for share in (x / width, y / height))
             self._moved[press.device] = Point(*shares)
@@ -345,11 +355,11 @@ class NetworkView(NetworkCanvas):
     def _point_at(self, place: QPointF) -> None:
         """Show the button of the device under the mouse, and by the cursor what can be done."""
         button = self._button_at(place)
-        pointed = self._at(place)[0] if button == NONE else button
+        pointed = self._at(place)[0] if button == NO_SELECTION else button
         if pointed != self._pointed:
             self._pointed = pointed
             self.update()
-        if pointed != NONE or self._click_at(place, has_shift=False):
+        if pointed != NO_SELECTION or self._click_at(place, has_shift=False):
             self.setCursor(Qt.CursorShape.PointingHandCursor)
         elif self._session.story is None and self._zoom == 1:
             self.setCursor(Qt.CursorShape.CrossCursor)
@@ -358,7 +368,7 @@ class NetworkView(NetworkCanvas):
 
     def leaveEvent(self, event: QEvent | None) -> None:  # noqa: N802
         """Hide the button of the device that was under the mouse."""
-        self._pointed = NONE
+        self._pointed = NO_SELECTION
         self.update()
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
@@ -368,7 +378,7 @@ class NetworkView(NetworkCanvas):
         if press and press.is_dragged and press.points:
             self._cut(Stroke(press.points))
         elif press and not press.is_dragged:
-            if self.shows_table and (index := self._at(press.place)[0]) != NONE:
+            if self.shows_table and (index := self._at(press.place)[0]) != NO_SELECTION:
                 self._session.select_device(index)
             if press.click:
                 press.click()

@@ -10,7 +10,7 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.window.model.session import NONE, Session
+from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_tree_view import HistoryView
 from emulators.window.views.condition_field import ConditionField
@@ -62,7 +62,7 @@ class DeviceList(TableView):
         self.menu_of = lambda row: device_menu(session, self.table.items[row], self)
 
     def _on_selected(self, index: int) -> None:
-        if index == NONE:
+        if index == NO_SELECTION:
             self.setCurrentIndex(QModelIndex())
         elif index != self.currentIndex().row():
             self.setCurrentIndex(self.table.index(index, 0))

@@ -125,7 +125,7 @@ class SpaceTimeView(SpaceTimeCanvas):
             messages = self._in_transit_at(place) or self._in_transit([self._message_at(place)])
         if messages:
             self._open_message_menu(messages, event.globalPos())
-        elif device := session.device(index):
+        elif device := session.get_device(index):
             open_menu(device_menu(session, device, self), event.globalPos())
 
     def _open_message_menu(self, messages: Sequence[MessageInTransit], at: QPoint) -> None:

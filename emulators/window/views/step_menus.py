@@ -13,7 +13,7 @@ from emulators.visualization.description import NOBODY
 from emulators.visualization.sentences import name_device
 from emulators.visualization.step_filter import StepFilter
 from emulators.window.actions import Actions
-from emulators.window.model.playback import IN_STEPS, IN_TIME
+from emulators.window.model.playback import CLOCK_SPEEDS, STEP_SPEEDS
 from emulators.window.model.session import Session
 from emulators.window.views.open_questions import has_pending_question
 from emulators.window.widgets.theme import short
@@ -30,16 +30,16 @@ class SpeedMenu(QMenu):
         super().__init__("Speed")
         self._playback = session.playback
         self._choices = {}
-        for speeds in (IN_STEPS, IN_TIME):
+        for speeds in (STEP_SPEEDS, CLOCK_SPEEDS):
             self.addSeparator()
             for speed in speeds:
                 choose = partial(session.set_speed, *speed)
-                self._choices[speed] = _add_choice(self, speed.in_words, choose)
+                self._choices[speed] = _add_choice(self, speed.description, choose)
         self.aboutToShow.connect(self._update)
 
     def _update(self) -> None:
         for speed, action in self._choices.items():
-            is_refused = speed.in_time and not self._playback.has_clock
+            is_refused = speed.follows_clock and not self._playback.has_clock
             action.setChecked(speed == self._playback.speed)
             action.setEnabled(not is_refused)
             action.setToolTip(_NO_CLOCK if is_refused else "")

@@ -23,7 +23,7 @@ from PyQt6.QtWidgets import QComboBox, QHBoxLayout, QLabel, QVBoxLayout, QWidget
 from emulators.base.time_units import seconds
 from emulators.visualization.description import DeviceView, EventRow
 from emulators.visualization.sentences import format_event_row
-from emulators.window.model.session import NONE, Session
+from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.views.open_questions import has_pending_question
 from emulators.window.widgets.basic import LineEdit, describe_widget
@@ -126,7 +126,7 @@ class EventTable(TextTable):
 
     def show_snapshot(self, snapshot: Snapshot) -> None:
         """Update the rows to a snapshot: remove events that were undone, add new ones."""
-        kept = min(snapshot.kept, len(self.items))
+        kept = min(snapshot.kept_event_count, len(self.items))
         self.replace(range(len(self.session.events)), kept)
 
     def event_at(self, row: int) -> EventRow:
@@ -326,7 +326,7 @@ class EventView(QWidget):
             self.device.addItems([_ALL, *names])
         if has_pending_question(snapshot):
             for name, row in list(self._first_row_of_kind.items()):
-                if row >= snapshot.kept:  # it was seen before the user went back
+                if row >= snapshot.kept_event_count:  # it was seen before the user went back
                     del self._first_row_of_kind[name]
                     self.kind.removeItem(self.kind.findText(name))
         for event in snapshot.events:
@@ -339,7 +339,7 @@ class EventView(QWidget):
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         self._offer(snapshot)
-        if self.session.selected_row == NONE:
+        if self.session.selected_row == NO_SELECTION:
             self.list.scrollToBottom()
 
     def _on_row(self, row: int) -> None:
@@ -347,7 +347,7 @@ class EventView(QWidget):
 
     def show_row(self, row: int) -> None:
         """Select the row of an event, and scroll to it."""
-        if row == NONE:
+        if row == NO_SELECTION:
             self._selection.clear()
             return
         index = self.filtered.mapFromSource(self.table.index(row, 0))

@@ -13,9 +13,9 @@ from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.visualization.why_questions.question_parser import format_question
 from emulators.window.actions import Actions
-from emulators.window.model.answers import Answer
+from emulators.window.model.answers import WhyAnswer
 from emulators.window.model.session import Session
-from emulators.window.model.why_navigation import Questions
+from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.code_view import hidden_code_note, show_code_button
 from emulators.window.views.state_view import Lines
 from emulators.window.views.why_html import WhyHtml, name_of_step
@@ -36,7 +36,7 @@ class WhyPane(QWidget):
 
     laid_out = signal()
 
-    def __init__(self, session: Session, questions: Questions, actions: Actions) -> None:
+    def __init__(self, session: Session, questions: WhyNavigator, actions: Actions) -> None:
         super().__init__()
         self._session, self._questions = session, questions
         self._room: tuple[object, ...] = ()
@@ -191,7 +191,7 @@ class WhyPane(QWidget):
         marked = [number for number, row in enumerate(rows) if row.is_marked]
         in_view = [] if self._reader_has_scrolled else marked[:1]
         self.steps.show_html("".join(row.html for row in rows), in_view)
-        room = answer.number, self.width(), self.steps.fontInfo().pixelSize()
+        room = answer.question_number, self.width(), self.steps.fontInfo().pixelSize()
         if room != self._room:
             self._room = room
             self.laid_out.emit()
@@ -238,7 +238,7 @@ def _width_of(buttons: Iterable[QWidget]) -> int:
     return sum(button.sizeHint().width() + _SPACING for button in buttons if not button.isHidden())
 
 
-def _other_end(answer: Answer | None) -> Subject | None:
+def _other_end(answer: WhyAnswer | None) -> Subject | None:
     """Return the question about the other end of the message that an answer is about."""
     subject = answer.subject if answer else None
     if answer is None or subject is None or subject.kind not in _OTHER_END:

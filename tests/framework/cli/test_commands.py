@@ -6,16 +6,17 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from emulators.cli.stepping.step_commands import COMMANDS, Walk
-from emulators.cli.stepping.step_input import by_lines
+from emulators.cli.stepping.step_input import read_commands
+from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.runs.run import RunConfig, in_steps
+from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
 
 CONFIG = RunConfig(0, "PingPong", "stepping", 3, seed=1)
 
 
 @pytest.fixture
 def walk():
-    made = Walk(*in_steps(CONFIG, quiet=False))
+    made = TerminalStepper(*in_steps(CONFIG, quiet=False))
     yield made
     made.close()
 
@@ -26,7 +27,7 @@ def say(walk, capsys):
 
     def typed(*lines):
         capsys.readouterr()
-        by_lines(walk, io.StringIO("\n".join([*lines, ""])))
+        read_commands(walk, io.StringIO("\n".join([*lines, ""])))
         return capsys.readouterr().out
 
     return typed
@@ -162,7 +163,7 @@ def test_save_writes_what_replay_reads_over_no_other_file(say, tmp_path):
 
 
 def test_help_names_every_command(say):
-    assert all(word in say("help") for word in COMMANDS)
+    assert all(word in say("help") for word in COMMAND_SYNTAX)
     assert say("?") == say("HELP") == say("help")
 
 
@@ -171,7 +172,7 @@ def test_help_names_every_command(say):
 
 def test_lines_go_on_after_a_wrong_word_until_exit(walk, say):
     assert "there is no command 'nonsense'" in say("", "nonsense", "", "exit", "", "")
-    assert walk.left
+    assert walk.has_user_left
     assert walk.stepper.position == 2
 
 
@@ -183,9 +184,9 @@ def test_the_end_of_an_input_ends_it_and_so_do_empty_lines_without_end(walk):
     closed = io.StringIO()
     closed.close()
     for stream in (None, closed):
-        by_lines(walk, stream)
+        read_commands(walk, stream)
         assert walk.stepper.position == 0
-    by_lines(walk, Endless())
+    read_commands(walk, Endless())
     assert walk.stepper.ended
 
 
@@ -193,7 +194,9 @@ def test_rounds_in_which_nothing_happens_are_one_line(tmp_path, capsys):
     waiting = "from exercises.demo import *\n\n\nclass Idle(Device):\n    def run(self):\n"
     waiting += "        for _ in range(50):\n            self.medium.wait_for_next_round()\n"
     (tmp_path / "demo.py").write_text(waiting, encoding="utf-8")
-    Walk(*in_steps(RunConfig(0, "Idle", "stepping", 2, 1, tmp_path), quiet=False)).finish()
+    TerminalStepper(
+        *in_steps(RunConfig(0, "Idle", "stepping", 2, 1, tmp_path), quiet=False)
+    ).finish()
     assert "## ROUNDS 2 to 51: nothing happens ##" in capsys.readouterr().out
 
 
@@ -202,7 +205,7 @@ LINES = st.lists(
         st.sampled_from(["", "", "back", "queue", "pick", "swap", "state", "exit", "help"]),
         st.builds(
             "{} {}".format,
-            st.sampled_from([*COMMANDS, "until round", "until device"]),
+            st.sampled_from([*COMMAND_SYNTAX, "until round", "until device"]),
             st.integers(0, 6),
         ),
         st.text(max_size=12),
@@ -216,8 +219,8 @@ LINES = st.lists(
 @given(LINES)
 def test_whatever_is_typed_is_done_or_refused(lines):
     typed = [line for line in lines if not line.strip().lower().startswith("save")]
-    made = Walk(*in_steps(CONFIG))
-    by_lines(made, io.StringIO("\n".join(typed)))
+    made = TerminalStepper(*in_steps(CONFIG))
+    read_commands(made, io.StringIO("\n".join(typed)))
     made.stepper.close()
 
 

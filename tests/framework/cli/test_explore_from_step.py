@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from emulators.api.scripts import RunConfig, UsageError, explore, in_steps
-from emulators.cli.stepping.step_commands import Walk, do
+from emulators.cli.stepping.step_commands import execute_line
+from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.commands.branch_search import search_from_here
 from emulators.runs.default_checks import with_default_checks
 from emulators.scenarios.actions import Action
@@ -33,9 +34,9 @@ def walk(tmp_path, monkeypatch):
         def walk(source, *lines):
             Path("race.py").write_text(source, encoding="utf-8")
             config = RunConfig(-1, "Talker", "async", 2, SEED, Path("race.py"))
-            terminal = stack.enter_context(contextlib.closing(Walk(*in_steps(config))))
+            terminal = stack.enter_context(contextlib.closing(TerminalStepper(*in_steps(config))))
             for line in lines:
-                do(terminal, line)
+                execute_line(terminal, line)
             return terminal
 
         yield walk
@@ -133,7 +134,7 @@ def test_an_edited_program_is_not_searched_from_a_run_of_the_old_one(walk):
     terminal = walk(FAILS, "goto 2")
     Path("race.py").write_text(HARMLESS, encoding="utf-8")
     with pytest.raises(UsageError, match="the program has changed"):
-        do(terminal, "explore")
+        execute_line(terminal, "explore")
 
 
 @pytest.mark.slow

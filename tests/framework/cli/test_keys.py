@@ -8,8 +8,9 @@ from queue import SimpleQueue
 
 import pytest
 
-from emulators.cli.stepping.step_commands import KEYS, Walk
-from emulators.cli.stepping.step_input import ByKeys
+from emulators.cli.stepping.step_commands import KEY_HELP
+from emulators.cli.stepping.step_input import KeyDispatcher
+from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.runs.run import RunConfig, in_steps
 from emulators.stand_ins.loader import PROJECT_ROOT
 
@@ -38,13 +39,13 @@ class Typist:
 
 def walked(*keys, remote=()):
     config = RunConfig(0, "PingPong", "stepping", 20, seed=1)
-    walk = Walk(*in_steps(config, quiet=False))
+    walk = TerminalStepper(*in_steps(config, quiet=False))
     typist = Typist(*keys)
-    control = ByKeys(walk, typist, pause=0.03, clock=lambda: typist.now)
+    control = KeyDispatcher(walk, typist, pause=0.03, clock=lambda: typist.now)
     if remote:
-        control.remote = SimpleQueue()
+        control.remote_requests = SimpleQueue()
         for asked in remote:
-            control.remote.put(asked)
+            control.remote_requests.put(asked)
     control.run()
     return walk
 
@@ -89,7 +90,7 @@ def test_what_a_key_does(keys, steps, said, capsys):
 def test_the_help_names_every_key(capsys):
     walked("?")
     said = capsys.readouterr().out
-    assert all(f"  {key} " in said for key, _ in KEYS)
+    assert all(f"  {key} " in said for key, _ in KEY_HELP)
 
 
 # -- fast-forward

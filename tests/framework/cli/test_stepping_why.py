@@ -5,7 +5,8 @@ import contextlib
 import pytest
 
 from emulators.api.scripts import RunConfig, UsageError, ask_why, in_steps
-from emulators.cli.stepping.step_commands import Walk, do
+from emulators.cli.stepping.step_commands import execute_line
+from emulators.cli.stepping.step_navigation import TerminalStepper
 from tests.framework.offers import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
 
 
@@ -17,7 +18,7 @@ def walked(tmp_path):
         def walked(source=OFFERS):
             (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
             config = RunConfig(1, "Talker", "stepping", 3, seed=1, exercises=tmp_path)
-            walk = stack.enter_context(contextlib.closing(Walk(*in_steps(config))))
+            walk = stack.enter_context(contextlib.closing(TerminalStepper(*in_steps(config))))
             walk.stepper.finish()
             return walk
 
@@ -31,7 +32,7 @@ def typed(capsys):
     def typed(walk, *lines):
         for line in lines:
             capsys.readouterr()
-            do(walk, line)
+            execute_line(walk, line)
         return walk.stepper.position, capsys.readouterr().out
 
     return typed

@@ -14,7 +14,7 @@ if os.name == "nt":  # without a screen, Qt does not ask Windows for its fonts
 from PyQt6.QtCore import QEvent, QtMsgType, qInstallMessageHandler
 
 from emulators.window.app import application
-from emulators.window.model.session import garbage_collector
+from emulators.window.model.garbage_collector import get_garbage_collector
 from emulators.window.widgets.theme import VARIABLE
 from tests.framework.window.walking import TALK, config, started, window
 
@@ -33,10 +33,10 @@ def app():
 @pytest.fixture(scope="package", autouse=True)
 def tidy(app):
     """Destroy windows in this thread, before other tests make threads that would do it."""
-    garbage_collector().hold()
+    get_garbage_collector().hold()
     yield
     gc.collect()
-    garbage_collector().release()
+    get_garbage_collector().release()
 
 
 @pytest.fixture(autouse=True)

@@ -83,7 +83,7 @@ def test_a_form_keeps_its_error_until_the_value_is_right(counter):
     form.fields[0].selectAll()
     type_in(counter, form, "7")
     assert QApplication.activeModalWidget() is None
-    assert counter.session.snapshot.last_action == "ask device 1: increment 7"
+    assert counter.session.snapshot.undo_description == "ask device 1: increment 7"
 
 
 @pytest.mark.slow
@@ -93,7 +93,7 @@ def test_a_request_is_left_out_if_one_steps_back_and_acts_differently(counter):
     counter.session.request("go_to", 5)
     counter.session.request("act", "crash", 9)
     settled(counter.session)
-    assert counter.session.snapshot.last_action == "ask device 1: increment 1"
+    assert counter.session.snapshot.undo_description == "ask device 1: increment 1"
     choose(counter, 2, "Decrement by 1")
     go_to(counter, 20)
     assert [event.device for event in counter.session.events if event.kind == "request"] == [2]
@@ -125,7 +125,7 @@ def test_the_groups_are_named_while_drawing_and_escape_cancels(shown):
     QTest.keyClick(shown.network, Key.Key_Escape)
     QTest.mouseRelease(shown.network, LEFT)
     settled(shown.session)
-    assert shown.session.snapshot.last_action == ""
+    assert shown.session.snapshot.undo_description == ""
 
 
 def test_a_stroke_that_cuts_nothing_more_is_no_action(shown):
@@ -153,7 +153,7 @@ def test_undo_returns_to_the_step_without_the_action(shown):
     go_to(shown, 6)
     undo.click()
     settled(shown.session)
-    assert (shown.session.snapshot.position, shown.session.device(1).flags) == (3, ())
+    assert (shown.session.snapshot.position, shown.session.get_device(1).flags) == (3, ())
     assert shown.banner.text == "Undone: crash device 1"
 
 
@@ -180,7 +180,7 @@ def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
     press(shown, Key.Key_Return)
     assert shown.session.snapshot.ended
     press(shown, Key.Key_V)
-    assert (shown.session.snapshot.position, shown.session.snapshot.by_hand) == (0, False)
+    assert (shown.session.snapshot.position, shown.session.snapshot.has_been_live) == (0, False)
 
 
 @pytest.mark.slow

@@ -44,7 +44,7 @@ def test_a_counterexample_opens_as_a_branch_and_is_explained(opened, source, che
     window.session.explore(check)
     settled(window.session)
     snapshot = window.session.snapshot
-    assert (snapshot.branches[-1].at, snapshot.branches[-1].title) == (2, "search from here")
+    assert (snapshot.branches[-1].fork_step, snapshot.branches[-1].title) == (2, "search from here")
     assert snapshot.step.failure.title == title
     assert window.questions.answer.why.lines
     assert window.banner.text.startswith("Yes, this can go wrong from step 2")
@@ -97,11 +97,11 @@ def test_acting_in_the_branch_leaves_its_violation_behind(explored):
 
 def test_the_branch_is_saved_with_its_violation_and_bookmarks(explored, tmp_path):
     session = explored(HARMLESS, A_COMES_FIRST)
-    do(session, "keep_bookmark", session.snapshot.bookmarks.here, "Too early", "")
+    do(session, "put_bookmark", session.snapshot.bookmarks.here, "Too early", "")
     do(session, "save", str(tmp_path / "run.jsonl"))
     other = explored(HARMLESS)
     do(other, "open", str(tmp_path / "run.jsonl"))
-    do(other, "turn", True)
+    do(other, "turn_page", True)
     assert other.snapshot.caption.text == "Too early"
     assert other.snapshot.step.failure.title == A_COMES_FIRST
 
@@ -109,5 +109,5 @@ def test_the_branch_is_saved_with_its_violation_and_bookmarks(explored, tmp_path
 def test_a_counterexample_is_compared_with_another_order(explored):
     session = explored(HANGS)
     noted = Heard(session.noted)
-    do(session, "avoid")
+    do(session, "avoid_violation")
     assert noted.values[-1].startswith("This does not happen if device 1 receives")

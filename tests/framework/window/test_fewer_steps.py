@@ -61,7 +61,7 @@ def test_a_long_search_can_be_stopped_where_it_began(begin):
     noted = Heard(session.noted)
     session.step()
     session.step()
-    wait(lambda: session._worker._walk.is_searching)
+    wait(lambda: session._worker._controller.is_searching)
     session.pause()
     settled(session)
     assert (session.snapshot.position, noted.values) == (0, [])

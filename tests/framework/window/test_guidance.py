@@ -5,7 +5,7 @@ from PyQt6.QtCore import QCoreApplication, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QMessageBox
 
-from emulators.cli.stepping.step_navigation import Walk
+from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.runs.run import in_steps
 from emulators.runs.stepping.breakpoints import parse_mark_name
 from emulators.window.main_window import MainWindow
@@ -42,8 +42,8 @@ def test_window_and_terminal_stop_at_the_step_that_shows_a_role(opened, tmp_path
     assert roles(shown).count("Old hand") == 1
     go_to(shown, position - 1)
     assert "Old hand" not in roles(shown)
-    walk = Walk(*in_steps(config(tmp_path, ROLES), operations=True))
-    walk.until("old hand")
+    walk = TerminalStepper(*in_steps(config(tmp_path, ROLES), operations=True))
+    walk.run_until("old hand")
     assert walk.stepper.position == position
     walk.close()
 
@@ -85,7 +85,7 @@ def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened,
     shown = opened()
     for step in (2, 6):
         go_to(shown, step)
-        request(shown, "keep_bookmark", shown.session.snapshot.bookmarks.here, "It ends badly", "")
+        request(shown, "put_bookmark", shown.session.snapshot.bookmarks.here, "It ends badly", "")
     request(shown, "act", "crash", 1)
     request(shown, "save", str(tmp_path / "run.jsonl"))
     shown.actions_table["present"].setChecked(True)

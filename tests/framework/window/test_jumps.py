@@ -15,7 +15,7 @@ STEPS_NEAR_TARGET = 30
 @pytest.fixture(autouse=True)
 def short_slices(monkeypatch):
     """End each slice of time after one step, so that even a short jump has many of them."""
-    monkeypatch.setattr(navigation, "SLICE", 0.0)
+    monkeypatch.setattr(navigation, "SLICE_SECONDS", 0.0)
 
 
 @pytest.fixture

@@ -118,7 +118,7 @@ def test_undo_and_redo_are_named_after_what_they_do(opened):
     press_with_control(shown, Key.Key_Z)
     assert (undo.isEnabled(), redo.text()) == (False, "Redo crash device 1")
     press_with_control(shown, Key.Key_Y)
-    assert shown.session.device(1).flags == ("crashed",)
+    assert shown.session.get_device(1).flags == ("crashed",)
 
 
 def test_a_disabled_action_gives_its_reason_in_its_tooltip_and_for_its_key(opened):
@@ -174,7 +174,7 @@ def quiz(opened):
     shown = opened(TALK.replace('print("device", self.index, "is done")', "1 / 0"))
     for step, *caption in ((3, "Who fails?", "Device 1."), (8, "Device 1 is gone.", "")):
         go_to(shown, step)
-        request(shown, "keep_bookmark", shown.session.snapshot.bookmarks.here, *caption)
+        request(shown, "put_bookmark", shown.session.snapshot.bookmarks.here, *caption)
     go_to(shown, 9)
     request(shown, "act", "crash", 1)
     request(shown, "finish")

@@ -27,7 +27,7 @@ class Talker(Device):
 def play(shown, speed=0.1):
     """Begin to play in simulated time, with a clock that only the test moves."""
     session = shown.session
-    session.set_speed(speed, in_time=True)
+    session.set_speed(speed, follows_clock=True)
     session.run()
     session.playback._timer.stop()
     wait(lambda: session.is_running and session.playback.time is not None)
@@ -112,7 +112,7 @@ def test_play_goes_on_when_a_person_acts_on_a_run_that_waits(opened):
     shown = opened(BOTH, devices=4)
     session = shown.session
     press(shown, Qt.Key.Key_V)
-    assert session.playback.speed.in_time
+    assert session.playback.speed.follows_clock
     session.run(0)
     wait(lambda: session.snapshot.is_waiting and session.is_running)
     waited = session.snapshot.position
@@ -123,7 +123,7 @@ def test_play_goes_on_when_a_person_acts_on_a_run_that_waits(opened):
 
 def test_play_passes_the_pause_of_a_run_that_keeps_itself_busy(begin):
     session = begin(TICKING, devices=2, synchronous=False)
-    session.set_clients(by_hand=True)
+    session.set_live(on=True)
     settled(session)
     session.run(0)
     wait(lambda: sum(event.kind == "idle" for event in session.events) > 1, session.moved)

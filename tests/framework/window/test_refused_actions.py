@@ -27,7 +27,7 @@ def paxos(app):
 
 @pytest.mark.slow
 def test_a_request_that_would_be_refused_is_disabled_with_its_reason(paxos):
-    menu = device_menu(paxos.session, paxos.session.device(0), paxos)
+    menu = device_menu(paxos.session, paxos.session.get_device(0), paxos)
     items = [action for action in menu.actions() if action.text().startswith("Propose")]
     assert [action.isEnabled() for action in items] == [False, False]
     assert all("(device 0 has already proposed" in action.text() for action in items)
@@ -56,6 +56,6 @@ def test_an_action_has_a_reason_exactly_if_it_is_refused(begin, before, line):
     settled(session)
     do(session, *before)
     kind, *subject = line.split()
-    reason, problems = session.refusal(kind, *map(int, subject)), Heard(session.failed)
+    reason, problems = session.find_refusal(kind, *map(int, subject)), Heard(session.failed)
     do(session, line)
     assert bool(reason) == bool(problems.values)

@@ -166,7 +166,7 @@ def test_a_key_that_window_and_remote_both_hear_steps_once_while_it_is_listened_
     session.set_remote(True)
     press("page_down")
     QCoreApplication.processEvents()  # the key comes from another thread
-    session.turn(forwards=True)
+    session.turn_page(forwards=True)
     session.set_remote(False)
     press("page_down")
     settled(session)

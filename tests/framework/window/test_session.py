@@ -8,8 +8,9 @@ import pytest
 
 from emulators.runs.run import in_steps, save_recording
 from emulators.simulation import watchdog
+from emulators.window.model.garbage_collector import get_garbage_collector
 from emulators.window.model.run_thread import RunThread
-from emulators.window.model.session import NONE, Session, garbage_collector
+from emulators.window.model.session import NO_SELECTION, Session
 from tests.framework.window.walking import LOOP, TALK, Heard, config, sending, settled, wait
 
 
@@ -47,7 +48,7 @@ def test_a_busy_run_skips_only_steps_that_repeat_the_last_two(keys, position, tm
 
 def test_a_step_in_the_other_direction_is_no_repeat(tmp_path):
     thread = RunThread(config(tmp_path))
-    numbers = [thread.request("change", forwards) for forwards in (True, True, False)]
+    numbers = [thread.request("go_to_change", forwards) for forwards in (True, True, False)]
     assert numbers == [1, 2, 3]
 
 
@@ -88,7 +89,7 @@ def test_selecting_an_event_selects_its_device_and_message(session):
     assert session.selected_message == session.events[row].message
     session.request("go_to", 1)
     settled(session)
-    assert session.selected_row == NONE
+    assert session.selected_row == NO_SELECTION
 
 
 # -- student code that does not do what it should
@@ -137,7 +138,7 @@ def test_an_endless_loop_is_reported_and_closing_in_the_middle_of_one_ends_the_t
     assert re.match(r"(?s)Device 0 .*exercise1\.py, line", session.snapshot.failures[0])
     session.request("restart")
     session.step()
-    wait(session.current_line)
+    wait(session.find_current_line)
     assert session.close()
     assert threading.active_count() < before + 1
 
@@ -214,7 +215,7 @@ def test_garbage_is_destroyed_in_the_thread_of_the_window_while_a_run_goes_on(be
 
 
 def test_python_collects_again_when_the_last_run_has_ended(begin):
-    garbage_collector().release()  # that of all these tests
+    get_garbage_collector().release()  # that of all these tests
     try:
         runs = [begin() for _ in range(2)]
         seen = [gc.isenabled()]
@@ -224,7 +225,7 @@ def test_python_collects_again_when_the_last_run_has_ended(begin):
             seen.append(gc.isenabled())
         assert seen == [False, False, True]
     finally:
-        garbage_collector().hold()
+        get_garbage_collector().hold()
 
 
 def test_a_window_that_starts_with_a_recording_of_another_program_says_only_that(app, tmp_path):

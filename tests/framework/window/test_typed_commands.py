@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.cli.stepping.step_commands import COMMANDS
+from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
 from emulators.window.model.typed_commands import TypedCommands
 from emulators.window.views.dialogs import action_dialog
 from tests.framework.window.walking import Heard, settled
@@ -12,13 +12,13 @@ def typed(session, *lines):
     """Carry out some lines, and return the errors."""
     problems = Heard(session.failed)
     for line in lines:
-        TypedCommands(session).do(line)
+        TypedCommands(session).execute(line)
         settled(session)
     return problems.values
 
 
 def test_the_window_knows_every_word_of_the_terminal(begin):
-    assert set(COMMANDS) <= set(TypedCommands(begin()).words)
+    assert set(COMMAND_SYNTAX) <= set(TypedCommands(begin()).keywords)
 
 
 @pytest.mark.parametrize(

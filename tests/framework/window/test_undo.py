@@ -11,7 +11,7 @@ def do(session, name, *arguments):
 
 
 def bookmark(session, text):
-    do(session, "keep_bookmark", session.snapshot.bookmarks.here, text, "")
+    do(session, "put_bookmark", session.snapshot.bookmarks.here, text, "")
 
 
 def state_of(session):

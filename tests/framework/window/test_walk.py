@@ -123,7 +123,7 @@ def test_running_until_a_device_is_in_a_state(shown):
 @pytest.mark.slow
 def test_the_next_event_of_a_device(shown):
     for _ in range(4):
-        shown.do("next_of_device", 1)
+        shown.do("run_to_device_event", 1)
         assert shown.events[-1].device == 1
 
 
@@ -289,7 +289,7 @@ def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, 
     compared = Heard(shown.session.compared)
     shown.do("finish")
     assert not shown.snapshot.lights[0].holds
-    shown.do("avoid")
+    shown.do("avoid_violation")
     ((one, other, left, right),) = compared.values
     assert shown.noted.values[-1].startswith("This does not happen if device")
     assert [f"Branch {branch.number}" for branch in shown.snapshot.branches] == [one, other]
@@ -303,7 +303,7 @@ def test_a_saved_counterexample_is_compared_with_the_order_that_explore_names(wa
     shown = walk(RunConfig(0, "PingPong", "stepping", seed=1))
     compared = Heard(shown.session.compared)
     shown.do("open", str(tmp_path / "run"))
-    shown.do("avoid")
+    shown.do("avoid_violation")
     ((_, _, left, right),) = compared.values
     assert (
         shown.noted.values[-1].removesuffix(": see the lower diagram").split("happen")[1] in printed

@@ -17,7 +17,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.runs.run import RunConfig
-from emulators.window.model.session import NONE
+from emulators.window.model.session import NO_SELECTION
 from emulators.window.views.dialogs import KeysDialog
 from emulators.window.widgets import theme as themes
 from tests.framework.window.walking import LOOP, go_to, press, settled, wait, window
@@ -129,7 +129,7 @@ def test_the_views_share_the_selection(shown, session):
     go_to(shown, 6)
     for _ in range(12):
         press(shown, Key.Key_F6)  # taking the keyboard selects nothing
-    assert session.selected_row == NONE
+    assert session.selected_row == NO_SELECTION
     panels = shown.panels
     panels.devices.setCurrentIndex(panels.devices.table.index(2, 0))
     assert session.selected_device == 2
@@ -141,7 +141,7 @@ def test_the_views_share_the_selection(shown, session):
     index = panels.events.list.currentIndex()
     assert panels.events.filtered.mapToSource(index).row() == row
     press(shown, Key.Key_Escape)
-    assert (session.selected_row, session.selected_device) == (NONE, NONE)
+    assert (session.selected_row, session.selected_device) == (NO_SELECTION, NO_SELECTION)
 
 
 @pytest.mark.slow
@@ -149,7 +149,7 @@ def test_the_inspector_shows_the_line_and_what_changed(shown, session):
     inspector = shown.inspector
     session.request("run_until", "kind == 'receive'")
     settled(session)
-    place = session.device(inspector.index).place
+    place = session.get_device(inspector.index).place
     assert inspector.code_tab.tabText(0) == f"exercise1.py, line {place.line}"
     (lit,) = inspector.code.marked
     assert "for message in self" in inspector.code.toPlainText().splitlines()[lit]
@@ -383,7 +383,7 @@ def test_another_run_takes_the_place_of_this_one(shown, opened, session, tmp_pat
     shown.open_run(str(tmp_path / "small.jsonl"))
     settled(session)
     assert len(session.history.lanes) == len(session.snapshot.devices) == 2
-    assert session.selected_device == NONE
+    assert session.selected_device == NO_SELECTION
     assert shown.banner.text == ""
     go_to(shown, 2)
     session.request("act", "swap")

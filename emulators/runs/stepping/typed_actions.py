@@ -1,0 +1,41 @@
+"""Carries out an action that the user has typed or chosen, and words what they are told of it."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from emulators.base.device_names import Names, with_names
+from emulators.runs.config import RunConfig
+from emulators.runs.stepping.action_syntax import describe_action
+from emulators.runs.stepping.stepper import Stepper
+from emulators.runs.untolerated_faults import describe_untolerated_action
+from emulators.scenarios.actions import Action
+
+
+class PerformedAction(NamedTuple):
+    """An action that a stepper has carried out, with what the user should know about it."""
+
+    action: Action
+    side_effect: str
+    """What else the action made necessary, such as restarting the run, or an empty string."""
+    warning: str
+    """A warning that the algorithm need not tolerate the action, or an empty string."""
+
+    @property
+    def notes(self) -> list[str]:
+        """The side effect and the warning, as far as there are any."""
+        return [note for note in (self.side_effect, self.warning) if note]
+
+    def format_confirmation(self, device_names: Names) -> str:
+        """Return the line that confirms an action for which the run itself shows no event."""
+        return f"Done: {with_names(describe_action(self.action), device_names)}"
+
+
+def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedAction:
+    """Carry out a line such as ``crash 2``. Raises `UsageError` if that is not possible.
+
+    The stepper does not move on to the effect of the action. Call `Stepper.follow` for that.
+    """
+    action = stepper.do(line)
+    warning = describe_untolerated_action(config, action)
+    return PerformedAction(action, stepper.action_note, warning)

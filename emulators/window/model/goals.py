@@ -1,0 +1,112 @@
+"""Says where a moving run stops: at its goal, or at a breakpoint on the way."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+from emulators.events.model import Event
+from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition, parse_mark_name
+from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.visualization.step_filter import StepFilter
+
+
+@dataclass
+class RunGoal:
+    """Where the user has sent the run, and how fast it goes there. Most goals set few fields."""
+
+    target: float = math.inf
+    """The position at which to stop."""
+    condition: BreakCondition | None = None
+    """Stop after the first step at which this holds."""
+    note_if_never_met: str = ""
+    """What to tell the user if the run ends on the way to `condition`."""
+    awaited_message: int = 0
+    """Stop when the message with this number has been received. There is no message 0."""
+    awaited_timeout: int | None = None
+    """Stop when the device with this index times out. Each step up to there is shown."""
+    is_end_of_run: bool = False
+    """Go on even where a live run is idle, until the run is over."""
+
+    is_play: bool = False
+    """Whether this is the Play button, the only goal that stops at breakpoints and bookmarks."""
+    speed: float = 0.0
+    """The number of steps per second, or 0 for as many as possible."""
+    follows_clock: bool = False
+    """Whether Play takes each step when the window's clock has reached its simulated time."""
+
+    search: Iterator[int | None] | None = None
+    """An unfinished search for `next_stop`. It yields None for each step that is not a stop."""
+    next_stop: int = 0
+    """The position that `search` has found."""
+    step_filter: StepFilter = field(default_factory=StepFilter)
+    """The filter that `search` applies, which is named to the user if no step passes it."""
+
+    @property
+    def is_awaiting_event(self) -> bool:
+        """Whether the run stops at the receipt of a certain message, or at a certain timeout."""
+        return bool(self.awaited_message) or self.awaited_timeout is not None
+
+    @property
+    def has_destination(self) -> bool:
+        """Whether the run goes to a definite step, instead of on and on until it is stopped."""
+        is_searching_for_target = self.search is not None and not self.is_play
+        return self.target != math.inf or self.is_awaiting_event or is_searching_for_target
+
+    @property
+    def is_unconditional(self) -> bool:
+        """Whether nothing that happens on the way can stop the run before its target."""
+        return self.condition is None and not self.is_awaiting_event and not self.is_play
+
+
+class BreakpointList:
+    """The breakpoints that the user has set for Play.
+
+    A breakpoint is a condition, or a word that names a mark of a device, such as ``leader``. A
+    condition about a lasting state stops the run when it becomes true, but not while it stays true.
+    """
+
+    def __init__(self) -> None:
+        self.mark_names: list[str] = []
+        self._conditions: dict[str, BreakCondition] = {}
+        self._is_still_true: dict[str, bool] = {}
+        """For the text of each condition: whether it is a state that held at the previous step."""
+
+    @property
+    def texts(self) -> tuple[str, ...]:
+        """All breakpoints, as the window lists them."""
+        return (*self._conditions, *self.mark_names)
+
+    def add(self, text: str, emulator: SteppingEmulator) -> None:
+        """Add a typed breakpoint. Raises `UsageError` if it does not fit the run."""
+        mark_name = parse_mark_name(text)
+        if not mark_name:
+            condition = parse_condition(text)
+            condition.validate(emulator)
+            self._conditions[text] = condition
+        elif mark_name not in self.mark_names:
+            self.mark_names.append(mark_name)
+
+    def remove(self, text: str) -> None:
+        """Remove the breakpoint with this text, if there is one."""
+        self._conditions.pop(text, None)
+        if text in self.mark_names:
+            self.mark_names.remove(text)
+
+    def arm(self, emulator: SteppingEmulator, last_event: Event | None) -> None:
+        """Note which conditions hold as the run sets off, so that these do not stop it at once."""
+        self._is_still_true = {
+            text: not condition.depends_on_event and condition(emulator, last_event)
+            for text, condition in self._conditions.items()
+        }
+
+    def find_hit(self, emulator: SteppingEmulator, event: Event) -> str | None:
+        """Return the text of the first condition that has become true with an event, or None."""
+        for text, condition in self._conditions.items():
+            was_true = self._is_still_true.get(text, False)
+            is_true = condition(emulator, event)
+            self._is_still_true[text] = is_true and not condition.depends_on_event
+            if is_true and not was_true:
+                return text
+        return None

@@ -1,0 +1,145 @@
+"""The run of a window with its output, and the moves that are done at once, by a replay.
+
+This is the lowest of three classes that make up the controller of a run. `navigation` adds the
+moves that take time, and `run_controller` adds actions and files.
+"""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Callable
+from dataclasses import replace
+
+from emulators.base.errors import UsageError
+from emulators.runs.device_results import print_results
+from emulators.runs.run import Result, RunConfig
+from emulators.runs.stepping.stepper import Branch, Stepper
+from emulators.runs.stepping.undo_history import UndoHistory
+from emulators.runs.verdict import verdict_of
+from emulators.visualization.description import Failure, Step
+from emulators.visualization.lookahead import Lookahead, build_current_result
+from emulators.window.model.captured_output import CapturedOutput
+from emulators.window.model.goals import RunGoal
+from emulators.window.model.snapshot_maker import SnapshotMaker
+
+_SEED_BITS = 32
+
+
+class WindowRunState:
+    """Keeps a stepper, what its run has printed, and the goal to which it is moving.
+
+    `report` tells the window what has happened. It takes the name of a signal or a report that the
+    session knows, and a value.
+    """
+
+    stepper: Stepper
+    """Exists only once the run `is_loaded`."""
+    edits: UndoHistory
+    """Exists only once the run `is_loaded`."""
+
+    def __init__(self, config: RunConfig, report: Callable[[str, object], None]) -> None:
+        self.config = config
+        self.report = report
+        self.is_loaded = False
+        self.output = CapturedOutput()
+        self.snapshot_maker = SnapshotMaker()
+        self.goal: RunGoal | None = None
+        self._has_printed_results = False
+
+    @property
+    def lookahead(self) -> Lookahead:
+        """The copy of the run from which its steps are described."""
+        return self.snapshot_maker.lookahead
+
+    def describe_step(self, position: int) -> Step:
+        """Return the description of a step of the current branch."""
+        return self.lookahead.describe_step(self.config, self.stepper, position, hurried=True)
+
+    def build_result(self) -> Result:
+        """Return the result of the current branch so far."""
+        config = replace(self.config, actions=tuple(self.stepper.branch.actions))
+        return build_current_result(config, self.stepper.emulator)
+
+    def get_branch(self, number: int) -> Branch:
+        """Return the branch with this number. Raises `UsageError` if there is none."""
+        for branch in self.stepper.branches():
+            if branch.number == number:
+                return branch
+        raise UsageError(f"there is no branch {number}")
+
+    def pause(self) -> None:
+        """Stop the run where it is."""
+        self.goal = None
+
+    def restart(self, new_seed: bool = False, live: bool | None = None) -> None:
+        """Start the run over, with the same seed or a new one.
+
+        `live` says whether the new run is live. By default, it is if this one has been.
+        """
+        seed = secrets.randbits(_SEED_BITS) if new_seed else None
+        self._prepare_replay()
+        self.output.clear()
+        self.lookahead.student_calls.reset()
+        with self.output.capture(), self.edits.editing_run("restart"):
+            self.stepper.restart(seed, live)
+
+    def restart_with_clients(self) -> None:
+        """Start a live run over as an ordinary one, with its automatic clients."""
+        self.restart(live=False)
+        self.report("noted", "The run has restarted and is no longer live")
+
+    def go_to_branch(self, number: int, position: int) -> None:
+        """Move to a position of the branch with this number."""
+        self.move_to(self.get_branch(number), position)
+
+    def move_to(self, branch: Branch, position: int) -> None:
+        """Replay a branch from its start up to a position."""
+        self._prepare_replay()
+        self.stepper.close()
+        self.output.clear()
+        with self.output.capture():
+            self.stepper.go_to_branch(branch, position)
+        self._print_results_if_ended()
+
+    def go_to_first_failure(self) -> None:
+        """Move to the first failure of a branch that a search has just run to its end."""
+        stepper = self.stepper
+        self.snapshot_maker.end_positions[stepper.branch.number] = stepper.position
+        self.snapshot_maker.undone_branches.discard(stepper.branch.number)
+        failure = self._find_failure()
+        position = stepper.position if failure is None else failure.step
+        self.move_to(stepper.branch, position)
+
+    def rebuild_if_closed(self) -> None:
+        """Replay the run if it has no emulator, because an earlier attempt to start one failed."""
+        if self.stepper.emulator.closed:
+            self.move_to(self.stepper.branch, self.stepper.position)
+
+    def _find_failure(self) -> Failure | None:
+        """Return the first failure up to the current step, or None.
+
+        This describes the last few steps too, so that going to a failure among them needs no new
+        copy of the run.
+        """
+        step = self.lookahead.describe_step(self.config, self.stepper, self.stepper.position)
+        return step.failure
+
+    def _prepare_replay(self) -> None:
+        """Give up the goal, and let the results be printed again if the replay reaches the end."""
+        self.goal = None
+        self._has_printed_results = False
+
+    def _print_results_if_ended(self) -> None:
+        """Add the results, the statistics and the verdict to the output of a run that is over."""
+        if self._has_printed_results or not self.stepper.ended:
+            return
+        self._has_printed_results = True
+        emulator = self.stepper.emulator
+        self.output.default_steps = emulator.steps  # so that going back removes the results
+        with self.output.capture():
+            print("Results")
+            print_results(emulator)
+            print("Statistics")
+            emulator.print_statistics()
+            print(verdict_of(self.build_result()))
+        self.output.default_steps = 0
