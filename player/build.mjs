@@ -1,33 +1,92 @@
-/** Builds the page into the Python package; with --tests, the tests into build/. */
+/**
+ * Builds the player as a single HTML file, `emulators/export/player.html`.
+ * With `--tests`, it bundles the tests into `build/` instead.
+ */
 
 import { createHash } from "node:crypto";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { findInternalProperties } from "./internal_properties.mjs";
 
-const here = new URL(".", import.meta.url).pathname;
-const source = (name) => readFileSync(`${here}src/${name}`, "utf8");
+const ROOT = fileURLToPath(new URL(".", import.meta.url));
+const SOURCE_FOLDER = join(ROOT, "src");
+const TEST_FOLDER = join(ROOT, "tests");
+const TARGET = join(ROOT, "..", "emulators", "export", "player.html");
 
-if (process.argv.includes("--tests")) {
-  mkdirSync(`${here}build`, { recursive: true });
-  const tests = readdirSync(`${here}tests`).filter((name) => name.endsWith(".test.ts"));
-  await build({ entryPoints: tests.map((name) => `${here}tests/${name}`), outdir: `${here}build`, bundle: true,
-    platform: "node", format: "esm", outExtension: { ".js": ".mjs" }, external: ["playwright-core", "axe-core"] });
-} else {
-  const dark = `color-scheme: dark;
+const STYLE_SHEETS = ["style.css", "controls.css", "site.css", "site_pictures.css"];
+/**
+ * The dark theme. It replaces `DARK` in style.css, which needs it twice: for the system's choice and for the user's.
+ */
+const DARK_THEME = `color-scheme: dark;
   --paper: #14171c; --card: #1c2027; --ink: #eceff3; --soft: #a3acb8; --line: #2b313a; --lane: #3a424e;
   --inside: #b294ff; --good: #4fd0a0; --bad: #ff8672; --open: #f0c64e; --lit: #4a4320; --on-colour: #14171c;
   --device-0: #3598cf; --device-1: #dd8a19; --device-2: #3cc79c; --device-3: #f59bc8;
   --device-4: #89939d; --device-5: #d6bc62; --device-6: #6ee3f4; --device-7: #b3866b;`;
-  const script = await build({ entryPoints: [`${here}src/main.ts`], bundle: true, minify: true, write: false,
-    target: "es2022", format: "iife" });
-  const sheets = ["style.css", "controls.css", "site.css", "site_pictures.css"].map(source).join("");
-  const style = await build({ stdin: { contents: sheets.replaceAll("DARK", dark), loader: "css" },
-    minify: true, write: false, supported: { nesting: false } });
-  const digest = createHash("sha256");
-  for (const name of readdirSync(`${here}src`).sort()) digest.update(source(name));
-  const page = source("page.html").replace("STYLE", () => style.outputFiles[0].text.trim())
-    .replace("SCRIPT", () => script.outputFiles[0].text.trim().replaceAll("</script", "<\\/script"));
-  const target = `${here}../emulators/export/player.html`;
-  writeFileSync(target, `${page.trimEnd()}\n<!-- built from player/src: ${digest.digest("hex").slice(0, 16)} -->\n`);
-  console.log(`${target}: ${(page.length / 1000).toFixed(0)} kB`);
+
+function readSource(name) {
+  return readFileSync(join(SOURCE_FOLDER, name), "utf8");
 }
+
+async function bundleScript() {
+  const entryPoint = join(SOURCE_FOLDER, "main.ts");
+  const internalProperties = findInternalProperties(entryPoint, join(ROOT, "tsconfig.json"));
+  const { outputFiles: [script] } = await build({
+    entryPoints: [entryPoint],
+    bundle: true,
+    format: "iife",
+    target: "es2022",
+    charset: "utf8",
+    minify: true,
+    inject: [join(ROOT, "math_aliases.mjs")],
+    mangleProps: new RegExp(`^(${internalProperties.join("|")})$`),
+    write: false,
+  });
+  return script.text.trim().replaceAll("</script", "<\\/script");
+}
+
+async function bundleStyle() {
+  const contents = STYLE_SHEETS.map(readSource).join("").replaceAll("DARK", DARK_THEME);
+  const { outputFiles: [style] } = await build({
+    stdin: { contents, loader: "css" },
+    charset: "utf8",
+    minify: true,
+    supported: { nesting: false },
+    write: false,
+  });
+  return style.text.trim();
+}
+
+/** Return a digest of the sources, by which a Python test notices that the built page is out of date. */
+function computeSourceDigest() {
+  const hash = createHash("sha256");
+  for (const name of readdirSync(SOURCE_FOLDER).sort()) hash.update(readSource(name));
+  return hash.digest("hex").slice(0, 16);
+}
+
+async function buildPage() {
+  const [script, style] = await Promise.all([bundleScript(), bundleStyle()]);
+  const template = readSource("page.html").replace(/^ +/gm, "").trimEnd();
+  // The replacements are functions, because `$` would have a special meaning in a string.
+  const page = template.replace("STYLE", () => style).replace("SCRIPT", () => script);
+  const contents = `${page}\n<!-- built from player/src: ${computeSourceDigest()} -->\n`;
+  writeFileSync(TARGET, contents);
+  console.log(`${TARGET}: ${(Buffer.byteLength(contents) / 1000).toFixed(1)} kB`);
+}
+
+async function buildTests() {
+  const testNames = readdirSync(TEST_FOLDER).filter((name) => name.endsWith(".test.ts"));
+  await build({
+    entryPoints: testNames.map((name) => join(TEST_FOLDER, name)),
+    outdir: join(ROOT, "build"),
+    outExtension: { ".js": ".mjs" },
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    external: ["playwright-core", "axe-core"],
+  });
+}
+
+if (process.argv.includes("--tests")) await buildTests();
+else await buildPage();

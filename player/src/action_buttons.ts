@@ -1,43 +1,54 @@
-/** The buttons that act on the whole run: partition, heal, undo, redo, and the switch of the automatic clients. */
+/** The buttons that act on the whole run: Heal, Undo, Redo, and the one that starts or ends a live run. */
 
 import type { Step } from "./description";
-import { find, setRefusal } from "./elements";
-import { type Playing, typed } from "./offers";
-import type { Action } from "./site_messages";
+import { getElement, isRefused, setRefusal } from "./elements";
+import type { InteractionData } from "./offers";
 
-const MODE_SWITCHES = {
-  live: ["Go live", "Switch the automatic clients off: the run waits for your requests and does not end"],
-  end: ["End run", "Let the live run finish, and check its properties"],
-} as const;
+const GO_LIVE_TOOLTIP = "Switch the automatic clients off: the run waits for your requests and does not end";
+const END_RUN_TOOLTIP = "Let the live run finish, and check its properties";
 
 export class ActionButtons {
+  /** Whether the run is live at the step that is shown. */
   private isLive = false;
 
-  constructor(private readonly playing: Playing, act: (action: Action) => void, partition: (place: DOMRect) => void) {
-    const connect = (selector: string, line: () => string) => {
-      const control = find(selector);
-      control.onclick = () => { if (!control.classList.contains("refused")) act(typed(line())); };
-    };
-    connect("#heal", () => "heal");
-    connect("#undo", () => "undo");
-    connect("#redo", () => "redo");
-    connect("#live", () => (this.isLive ? "end" : "live"));
-    find("#partition").onclick = () => partition(find("#more").getBoundingClientRect());
-    describe("#undo", `Undo “${playing.undo}” (Ctrl+Z)`, playing.undo ? "" : "There is nothing to undo");
-    describe("#redo", `Redo “${playing.redo}”`, playing.redo ? "" : "There is nothing to redo");
+  constructor(private readonly interaction: InteractionData, runCommand: (command: string) => void) {
+    for (const command of ["heal", "undo", "redo"]) {
+      const button = getElement(`#${command}`);
+      button.onclick = () => {
+        if (!isRefused(button)) runCommand(command);
+      };
+    }
+    getElement("#live").onclick = () => runCommand(this.isLive ? "end" : "live");
+    const { undo, redo } = interaction;
+    updateButton("#undo", `Undo “${undo}” (Ctrl+Z)`, undo ? "" : "There is nothing to undo");
+    updateButton("#redo", `Redo “${redo}”`, redo ? "" : "There is nothing to redo");
   }
 
-  show({ number, network }: Step): void {
-    const switches = this.playing.deeds.filter(([step, kind]) => step <= number && kind in MODE_SWITCHES);
-    this.isLive = switches.at(-1)?.[1] === "live";
-    const [textContent, title] = MODE_SWITCHES[this.isLive ? "end" : "live"];
-    Object.assign(find("#live"), { textContent, title });
-    describe("#heal", "End all partitions", network.splits.length ? "" : "The network is not partitioned");
+  show(step: Step): void {
+    this.isLive = this.isLiveAt(step.number);
     document.body.classList.toggle("live", this.isLive);
+    const liveButton = getElement("#live");
+    liveButton.textContent = this.isLive ? "End run" : "Go live";
+    liveButton.title = this.isLive ? END_RUN_TOOLTIP : GO_LIVE_TOOLTIP;
+    const isPartitioned = step.network.splits.length > 0;
+    updateButton("#heal", "End all partitions", isPartitioned ? "" : "The network is not partitioned");
+  }
+
+  /** Return whether the user has made the run live by a step, and has not ended it since. */
+  private isLiveAt(stepNumber: number): boolean {
+    let isLive = false;
+    for (const [actionStep, kind] of this.interaction.deeds) {
+      if (actionStep > stepNumber) continue;
+      if (kind === "live") isLive = true;
+      if (kind === "end") isLive = false;
+    }
+    return isLive;
   }
 }
 
-function describe(selector: string, purpose: string, refusal: string): void {
-  find(selector).title = purpose;
-  setRefusal(find(selector), refusal);
+/** Give a button its tooltip. If `refusal` is not empty, disable the button and show that reason instead. */
+function updateButton(selector: string, tooltip: string, refusal: string): void {
+  const button = getElement(selector);
+  button.title = tooltip;
+  setRefusal(button, refusal);
 }

@@ -1,142 +1,191 @@
-/** The list "Play the network": the messages on their way, the devices and the links, with what can be done to each. */
+/** The card "Play the network". It lists the messages in transit, the devices and the links, each with its actions. */
 
-import { type Choice, type Choices, type Option, placeWithPick } from "./choices";
-import { NOBODY, type RequestView } from "./description";
-import { button, coloured, find, make, setRefusal } from "./elements";
-import { typed } from "./offers";
+import { type ActionHandler, renderChoiceButtons, renderChoiceTitle } from "./choice_buttons";
+import { findStepWithDeliverableMessage } from "./choices";
+import { NOBODY } from "./description";
+import { createButton, createElement, getElement, getSiblingIndex, hasFocusWithin } from "./elements";
+import type { ActionTarget } from "./network";
+import { parseCommand } from "./offers";
 import type { Player } from "./player";
-import { nameOf } from "./run";
-import type { Action } from "./site_messages";
+import { BACKWARD, FORWARD } from "./run";
+import { formatDeviceName } from "./sentences";
 
-const HEADINGS = ["Messages in transit", "Devices", "Links"];
-const DEVICES = HEADINGS.indexOf("Devices");
-const EXAMPLES = ["lose from 0 to 1", "hold all for 0.5", "release", "crash 2 for 1", "partition 0 | 1 | 2", "change 5 term 3"];
-/** So many rows has a part of the list, until somebody asks for more. */
-const ROWS = 30;
-/** From so many devices on, the list can be narrowed to one. */
-const CROWD = 6;
+const SECTION_HEADINGS = ["Messages in transit", "Devices", "Links"];
+const MESSAGE_SECTION = 0;
+const EXAMPLE_COMMANDS = [
+  "lose from 0 to 1",
+  "hold all for 0.5",
+  "release",
+  "crash 2 for 1",
+  "partition 0 | 1 | 2",
+  "change 5 term 3",
+];
+/** A section shows this many rows at first, and as many again at each click on "Show more". */
+const ROWS_PER_PAGE = 30;
+/** With at least this many devices, the list can be filtered by device. */
+const MIN_DEVICES_FOR_FILTER = 6;
 
-/** Where the focus is in the list: in which part, in which row, and on which kind of action. */
-export type Spot = [part: number, row: number, kind: string];
-
-/** Who carries out what is chosen. Its `choices` are those of the step at hand. */
-export interface Hands {
-  readonly choices: Choices;
-  act(action: Action): void;
-  askForValues(request: RequestView, place: DOMRect): void;
+/** The position of the focus in the list, which outlasts rendering the list again. */
+export interface ListFocus {
+  section: number;
+  row: number;
+  /** The kind of action of the focused button, or empty. */
+  kind: string;
 }
 
-/** Return the buttons of a choice. Each says whom it is about, for those who do not see its row. */
-export function offersOf({ name, offers }: Choice, hands: Hands): HTMLElement[] {
-  const about = name.map(({ text }) => text).join("");
-  return offers.map((option, index) => {
-    const control = controlOf(option, about, hands);
-    control.classList.toggle("group-start", index > 0 && option.group !== offers[index - 1]!.group);
-    return control;
-  });
-}
-
-/** Return the button of an option. A request with fields has a second one, which asks for other values. */
-function controlOf({ words, action, request, refusal = "", formRefusal = "" }: Option, about: string, hands: Hands): HTMLElement {
-  const offer = button("offer", words, () => { if (!refusal) hands.act(action); });
-  offer.dataset.kind = action.kind;
-  setRefusal(offer, refusal);
-  if (refusal) offer.append(" ", make("small", "reason", `(${refusal})`));
-  offer.setAttribute("aria-label", `${offer.textContent}: ${about}`);
-  if (!request?.fields.length) return offer;
-  const other = button("offer", "…", () => { if (!formRefusal) hands.askForValues(request, offer.getBoundingClientRect()); });
-  other.title = `With a different ${request.fields.join(" or ")}`;
-  other.setAttribute("aria-label", `${other.title}: ${request.name}, ${about}`);
-  setRefusal(other, formRefusal);
-  return make("div", "request", offer, other);
-}
-
-/** The list would have it once for each device. */
-const withoutHeal = (choice: Choice): Choice => ({ ...choice, offers: choice.offers.filter(({ action }) => action.kind !== "heal") });
-
-export function titleOf({ name, remark }: Choice): (HTMLElement | string)[] {
-  return [...coloured(name), ...remark ? [" ", make("span", "soft", `(${remark})`)] : []];
-}
+/** The button that delivers the first message. */
+export const FIRST_DELIVER_BUTTON: ListFocus = { section: MESSAGE_SECTION, row: 0, kind: "pick" };
 
 export class ChoiceList {
-  /** The device to which the list is narrowed. */
-  device = NOBODY;
-  private readonly most = HEADINGS.map(() => ROWS);
-  private readonly card = find("#choices");
-  private readonly parts = make("div", "parts");
-  private readonly filter = make("select");
+  /** The device by which the list is filtered, or `NOBODY`. */
+  filterDevice = NOBODY;
+  private readonly rowLimits = SECTION_HEADINGS.map(() => ROWS_PER_PAGE);
+  private readonly sections = createElement("div", "parts");
+  private readonly filterSelect: HTMLSelectElement;
 
-  constructor(private readonly player: Player & Hands) {
-    const { devices } = player.story.steps.at(-1)!;
-    this.filter.append(new Option("all devices", String(NOBODY)), ...devices.map((view) => new Option(`only ${nameOf(view)}`, String(view.index))));
-    this.filter.setAttribute("aria-label", "Whose messages and links are listed");
-    this.filter.onchange = () => {
-      this.device = Number(this.filter.value);
-      player.show();
+  constructor(private readonly player: Player & ActionHandler) {
+    this.filterSelect = this.createFilterSelect();
+    const card = getElement("#choices");
+    card.append(createElement("p", "soft", "Choose here, or click in the picture."));
+    if (player.run.lastStep.devices.length >= MIN_DEVICES_FOR_FILTER) card.append(this.filterSelect);
+    card.append(this.sections, this.createCommandField());
+  }
+
+  private createFilterSelect(): HTMLSelectElement {
+    const select = createElement("select", "", new Option("all devices", String(NOBODY)));
+    for (const device of this.player.run.lastStep.devices) {
+      select.append(new Option(`only ${formatDeviceName(device)}`, String(device.index)));
+    }
+    select.setAttribute("aria-label", "Whose messages and links are listed");
+    select.onchange = () => {
+      this.filterDevice = Number(select.value);
+      this.player.show();
     };
-    this.card.append(make("p", "soft", "Choose here, or click in the picture."),
-      ...devices.length >= CROWD ? [this.filter] : [], this.parts, this.typing());
+    return select;
   }
 
-  /** Return the field for all actions that have no button. */
-  private typing(): HTMLElement {
-    const [field, label] = [make("input"), make("label", "", "Or type an action and press Enter")];
-    field.placeholder = "partition 0 1 | 2";
-    field.onkeydown = ({ key }) => {
-      if (key === "Enter" && field.value.trim()) this.player.act(typed(field.value));
+  /** Create the text field for the actions that have no button. */
+  private createCommandField(): HTMLElement {
+    const input = createElement("input");
+    input.placeholder = "partition 0 1 | 2";
+    input.onkeydown = ({ key }) => {
+      if (key === "Enter" && input.value.trim()) this.player.performAction(parseCommand(input.value));
     };
-    label.append(field);
-    return make("div", "typing", label, make("p", "soft", `For example: ${EXAMPLES.join(" · ")}`));
+    const label = createElement("label", "", "Or type an action and press Enter", input);
+    const examples = createElement("p", "soft", `For example: ${EXAMPLE_COMMANDS.join(" · ")}`);
+    return createElement("div", "typing", label, examples);
   }
 
-  get spot(): Spot | null {
-    const focused = document.activeElement as HTMLElement | null;
-    if (!focused || !document.hasFocus() || !this.parts.contains(focused)) return null;
-    const placeOf = (element: Element | null) => (element ? [...element.parentElement!.children].indexOf(element) : 0);
-    return [placeOf(focused.closest(".parts > *")), placeOf(focused.closest("li")), focused.dataset.kind ?? ""];
-  }
-
-  /** Put the focus on a button, or on the nearest that there is now. The key that has picked a message never loses one. */
-  focus([part, row, kind]: Spot): void {
-    const box = this.parts.children[part] ?? this.parts;
-    const rows = [...box.querySelectorAll("li")];
-    const nearest = [...rows.slice(row), ...rows.slice(0, row).reverse()];
-    const wanted = part ? "button" : `[data-kind="${kind || "pick"}"]:not(.refused)`;
-    const found = nearest[0]?.querySelector(part ? `[data-kind="${kind}"]` : wanted) ?? nearest.map((item) => item.querySelector(wanted)).find(Boolean);
-    ((found ?? box.querySelector(".onward") ?? find("#more")) as HTMLElement).focus();
-  }
-
+  /** Render the list for the current step. If the focus is in it, it stays at the same position. */
   show(): void {
-    const [{ step, choices }, { spot }] = [this.player, this];
-    this.filter.value = String(this.device);
-    this.parts.replaceChildren(...step.is_end ? [this.ending()] : choices.things(this.device).map((things, part) => {
-      const rows = things.slice(0, this.most[part]).map((thing) => choices.of(thing))
-        .map((choice) => make("li", "", make("span", "", ...titleOf(choice)), ...offersOf(part === DEVICES ? withoutHeal(choice) : choice, this.player)));
-      const more = button("", `Show more (${things.length - rows.length} left)`, () => {
-        this.most[part]! += ROWS;
-        this.player.show();
-        this.focus([part, rows.length, ""]);
-      });
-      return make("div", "", make("h2", "", HEADINGS[part]!), rows.length ? make("ul", "", ...rows) : make("p", "soft", "None at this step."),
-        ...things.length > rows.length ? [more] : [], ...part || choices.hasPick ? [] : this.onward());
-    }));
-    if (spot) this.focus(spot);
+    const { filterDevice } = this;
+    const { step, choices } = this.player;
+    const focus = this.getFocus();
+    this.filterSelect.value = String(filterDevice);
+    if (step.is_end) {
+      this.sections.replaceChildren(this.renderEndNotice());
+    } else {
+      const targetLists = [
+        choices.listMessages(filterDevice),
+        choices.listDevices(filterDevice),
+        choices.listLinks(filterDevice),
+      ];
+      this.sections.replaceChildren(...targetLists.map((targets, section) => this.renderSection(section, targets)));
+    }
+    if (focus) this.restoreFocus(focus);
   }
 
-  /** Go from the end to the last step at which a message can be picked, or else to the one before the end. */
-  leaveEnd(): void {
-    const { run, at } = this.player;
-    const place = placeWithPick(run, at, -1);
-    this.player.go(place < 0 ? at - 1 : place);
+  private renderSection(section: number, targets: ActionTarget[]): HTMLElement {
+    const rows = targets.slice(0, this.rowLimits[section]).map((target) => this.renderRow(target));
+    const heading = createElement("h2", "", SECTION_HEADINGS[section]!);
+    const element = createElement("div", "", heading);
+    if (rows.length > 0) element.append(createElement("ul", "", ...rows));
+    else element.append(createElement("p", "soft", "None at this step."));
+    const hiddenCount = targets.length - rows.length;
+    if (hiddenCount > 0) {
+      element.append(createButton("", `Show more (${hiddenCount} left)`, () => this.showMore(section)));
+    }
+    if (section === MESSAGE_SECTION && !this.player.choices.hasDeliverableMessage) {
+      element.append(this.renderSkipButton());
+    }
+    return element;
   }
 
-  private ending(): HTMLElement {
-    return make("div", "", make("p", "", "The run is over."), button("onward", "Go back to where you can act", () => this.leaveEnd()));
+  private renderRow(target: ActionTarget): HTMLElement {
+    const choice = this.player.choices.getChoice(target);
+    // The menu of each device offers to heal the network. The list would repeat that in every row.
+    if (target.kind === "device") choice.options = choice.options.filter(({ action }) => action.kind !== "heal");
+    const title = createElement("span", "", ...renderChoiceTitle(choice));
+    return createElement("li", "", title, ...renderChoiceButtons(choice, this.player));
   }
 
-  private onward(): HTMLElement[] {
-    const { run, at, last } = this.player;
-    const place = placeWithPick(run, at, 1);
-    return [button("onward", place < 0 ? "Go to the last step" : "Go to the next message", () => this.player.go(place < 0 ? last : place))];
+  /** Show another page of a section's rows, and focus the first of them. */
+  private showMore(section: number): void {
+    const firstNewRow = this.rowLimits[section]!;
+    this.rowLimits[section] = firstNewRow + ROWS_PER_PAGE;
+    this.player.show();
+    this.restoreFocus({ section, row: firstNewRow, kind: "" });
   }
+
+  /** Return a button that skips to the next step at which a message can be delivered, or else to the last step. */
+  private renderSkipButton(): HTMLElement {
+    const { player } = this;
+    const index = findStepWithDeliverableMessage(player.run, player.stepIndex, FORWARD);
+    const label = index === null ? "Go to the last step" : "Go to the next message";
+    return createButton("onward", label, () => player.goToIndex(index ?? player.lastIndex));
+  }
+
+  private renderEndNotice(): HTMLElement {
+    const button = createButton("onward", "Go back to where you can act", () => this.goBackFromEnd());
+    return createElement("div", "", createElement("p", "", "The run is over."), button);
+  }
+
+  /** Go from the end of the run to the last step at which a message can be delivered, or else back by one step. */
+  goBackFromEnd(): void {
+    const { player } = this;
+    const index = findStepWithDeliverableMessage(player.run, player.stepIndex, BACKWARD);
+    player.goToIndex(index ?? player.stepIndex - 1);
+  }
+
+  /** Return the position of the focus, or null if it is not in the list. */
+  getFocus(): ListFocus | null {
+    if (!hasFocusWithin(this.sections)) return null;
+    const button = document.activeElement as HTMLElement;
+    const section = button.closest(".parts > *");
+    const row = button.closest("li");
+    return {
+      section: section ? getSiblingIndex(section) : 0,
+      row: row ? getSiblingIndex(row) : 0,
+      kind: button.dataset.kind ?? "",
+    };
+  }
+
+  /** Focus the button at a position, or the nearest suitable one that exists now. */
+  restoreFocus(focus: ListFocus): void {
+    const section = this.sections.children[focus.section] ?? this.sections;
+    const fallbackButton = section.querySelector<HTMLElement>(".onward") ?? getElement("#more");
+    const button = findNearestButton(section, focus) ?? fallbackButton;
+    button.focus();
+  }
+}
+
+/**
+ * Return the button of a section that best matches a former focus, searching the later rows and then the earlier ones.
+ * Among messages, it must have the same kind of action, so that the key that delivered one message never loses the
+ * next.
+ */
+function findNearestButton(section: Element, { section: sectionIndex, row, kind }: ListFocus): HTMLElement | null {
+  const allRows = [...section.querySelectorAll("li")];
+  const rowsByPreference = [...allRows.slice(row), ...allRows.slice(0, row).reverse()];
+  const isMessageSection = sectionIndex === MESSAGE_SECTION;
+  if (!isMessageSection) {
+    const sameButton = rowsByPreference[0]?.querySelector<HTMLElement>(`[data-kind="${kind}"]`);
+    if (sameButton) return sameButton;
+  }
+  const selector = isMessageSection ? `[data-kind="${kind || "pick"}"]:not(.refused)` : "button";
+  for (const candidateRow of rowsByPreference) {
+    const button = candidateRow.querySelector<HTMLElement>(selector);
+    if (button) return button;
+  }
+  return null;
 }

@@ -1,105 +1,177 @@
-/** What a person can do to the network at a step, as `emulators/simulation/faults/interventions.py` allows it. No DOM here. */
+/**
+ * Works out what the user can do to each message, device and link at a step.
+ * `emulators/simulation/faults/interventions.py` carries the actions out, and has the last word on what is allowed.
+ */
 
-import { type Arrow, type DeviceView, NOBODY, type Part, type RequestView, type Sentence, type Step } from "./description";
-import type { Thing } from "./network";
-import { type Offer, typed } from "./offers";
-import { areApart } from "./partitions";
-import { nameOf, type Run } from "./run";
+import { range } from "./collections";
+import {
+  type Arrow, hasStopped, NOBODY, type RequestView, type Sentence, type SentencePart, type Step,
+} from "./description";
+import type { ActionTarget } from "./network";
+import { type DeviceMenuItem, parseCommand } from "./offers";
+import { areSeparated } from "./partitions";
+import type { Direction, Run } from "./run";
+import { createDevicePart, createMessagePart, createTextPart, formatDeviceName } from "./sentences";
 import type { Action } from "./site_messages";
 
-/** Something that can be done. One with a `refusal` cannot be done now, for that reason, but keeps its place among the others.
- * A request is still possible with other values, unless it has a `formRefusal`. Options of one `group` belong together. */
-export interface Option { words: string; action: Action; request?: RequestView | null; refusal?: string; formRefusal?: string; group?: string }
-
-/** A message, a device or a link: its name, a word on how it is, and what can be done to it. */
-export interface Choice { name: Sentence; remark: string; offers: Option[] }
-
-const plain = (text: string): Part => ({ text, device: NOBODY, is_message: false });
-const named = (view: DeviceView): Part => ({ text: nameOf(view), device: view.index, is_message: false });
-const isRunning = ({ flags }: DeviceView) => !flags.some((flag) => ["ended", "crashed", "failed"].includes(flag));
-
-/** Return the partitions that keep two devices apart at a step. */
-function splitsBetween({ network }: Step, [one, other]: number[]): number[][][] {
-  return network.splits.filter((groups) => areApart(groups, one!, other!));
+/** An action with the text of its button. */
+export interface ActionOption {
+  label: string;
+  action: Action;
+  /** Why the action is not possible now. Its button is then disabled, but keeps its place among the others. */
+  refusal?: string;
+  /** The request that the action sends, if the user may edit its values. */
+  request?: RequestView | null;
+  /** Why the request is not possible with other values either. */
+  formRefusal?: string;
+  /** Options of one group belong together. */
+  group?: string;
 }
 
-export class Choices {
-  /** `menus` are those of the devices, as Python has made them. */
-  constructor(private readonly run: Run, private readonly step: Step, private readonly menus: Offer[][] = []) {}
+/** A message, a device or a link, and what can be done to it. */
+export interface Choice {
+  name: Sentence;
+  /** Its condition in a few words, such as "held back". May be empty. */
+  status: string;
+  options: ActionOption[];
+}
 
-  of(thing: Thing): Choice {
-    if ("device" in thing) return this.ofDevice(thing.device);
-    const choice = "link" in thing ? this.ofLink(thing.link) : this.ofMessage(thing.arrow);
+export class StepChoices {
+  /** `deviceMenus` has the menu of each device at the step, as Python provides it. */
+  constructor(
+    private readonly run: Run,
+    private readonly step: Step,
+    private readonly deviceMenus: DeviceMenuItem[][] = [],
+  ) {}
+
+  /** Whether some message in transit could be delivered next. */
+  get hasDeliverableMessage(): boolean {
+    if (this.step.is_end) return false;
+    return this.run.listMessagesInTransit(this.step).some((arrow) => this.explainUndeliverable(arrow) === "");
+  }
+
+  /** Return the messages in transit from or to a device. With `NOBODY`, return all of them. */
+  listMessages(device: number): ActionTarget[] {
+    const arrows = this.run.listMessagesInTransit(this.step);
+    const matchingArrows = arrows.filter(({ source, destination }) => matchesFilter([source, destination], device));
+    return matchingArrows.map((arrow) => ({ kind: "flying", arrow }));
+  }
+
+  /** Return just the given device. With `NOBODY`, return all devices. */
+  listDevices(device: number): ActionTarget[] {
+    const matchingDevices = this.step.devices.filter(({ index }) => matchesFilter([index], device));
+    return matchingDevices.map(({ index }) => ({ kind: "device", device: index }));
+  }
+
+  /** Return the links of a device. With `NOBODY`, return all links. */
+  listLinks(device: number): ActionTarget[] {
+    const links = this.step.network.edges ?? listPairs(this.step.devices.length, device);
+    const matchingLinks = links.filter(([first, second]) => first !== second && matchesFilter([first, second], device));
+    return matchingLinks.map((link) => ({ kind: "link", link }));
+  }
+
+  getChoice(target: ActionTarget): Choice {
+    // Python has already decided which items of a device's menu are possible at the end.
+    if (target.kind === "device") return this.getDeviceChoice(target.device);
+    const choice = target.kind === "link" ? this.getLinkChoice(target.link) : this.getMessageChoice(target.arrow);
     if (!this.step.is_end) return choice;
-    return { ...choice, offers: choice.offers.map((offer) => ({ ...offer, refusal: "the run is over" })) };
+    const refusedOptions = choice.options.map((option) => ({ ...option, refusal: "the run is over" }));
+    return { ...choice, options: refusedOptions };
   }
 
-  /** Return the messages on their way, the devices and the links: all, or those of one device. */
-  things(device: number): [messages: Thing[], devices: Thing[], links: Thing[]] {
-    const { devices, network } = this.step;
-    const isWanted = (...ends: number[]) => device === NOBODY || ends.includes(device);
-    const indices = devices.map(({ index }) => index);
-    const pairs = (first: number) => indices.filter((other) => (device === NOBODY ? other > first : other !== first))
-      .map((other): [number, number] => [Math.min(first, other), Math.max(first, other)]);
-    const links = network.edges ?? indices.filter((index) => isWanted(index)).flatMap(pairs);
-    return [
-      this.run.inTransit(this.step).filter(({ source, destination }) => isWanted(source, destination)).map((arrow) => ({ arrow })),
-      indices.filter((index) => isWanted(index)).map((index) => ({ device: index })),
-      links.filter((link) => link[0] !== link[1] && isWanted(...link)).map((link) => ({ link })),
-    ];
-  }
-
-  /** Whether some message can be picked. */
-  get hasPick(): boolean {
-    return !this.step.is_end && this.run.inTransit(this.step).some((arrow) => !this.obstacleOf(arrow));
-  }
-
-  /** Return why a message cannot be received now, if it cannot. */
-  private obstacleOf({ source, destination, start }: Arrow): string {
-    const { rows, steps } = this.run.story;
-    const receiver = this.step.devices[destination]!;
-    if (!isRunning(receiver)) return `${nameOf(receiver)} has ${receiver.condition}`;
-    const isHeld = [this.step, steps[this.run.placeOf(rows[start]!.step)]!].every((step) => splitsBetween(step, [source, destination]).length);
-    return isHeld ? "its link is cut" : "";
-  }
-
-  private ofMessage(arrow: Arrow): Choice {
-    const { message, source, destination, start } = arrow;
-    const [from, to] = [source, destination].map((end) => (this.step.devices[end] ? named(this.step.devices[end]) : plain("nobody")));
-    const [remark, subjects] = [this.obstacleOf(arrow), [message]];
-    const name = [{ text: this.run.story.rows[start]!.text, device: source, is_message: true }, plain(" "), from!, plain(" → "), to!];
-    const isHeld = this.run.story.rows.some((row) => row.kind === "delay" && row.message === message && row.step <= this.step.number);
-    const offers: Option[] = [
-      { words: "Deliver next", action: { kind: "pick", subjects }, refusal: remark },
-      { words: "Lose", action: { kind: "drop", subjects } },
-      { words: "Duplicate", action: { kind: "repeat", subjects } },
-      isHeld ? { words: "Release", action: { kind: "release", subjects } } : { words: "Hold back", action: { kind: "hold", subjects } },
-    ];
-    return { name, remark: remark || (isHeld ? "held back" : ""), offers };
-  }
-
-  private ofDevice(device: number): Choice {
+  private getDeviceChoice(device: number): Choice {
     const view = this.step.devices[device]!;
-    const offers = (this.menus[device] ?? []).map(({ title, line, request, refusal, form_refusal, group }) =>
-      ({ words: title, action: typed(line), request, refusal, formRefusal: form_refusal, group }));
-    return { name: [named(view)], remark: view.condition, offers };
+    const menuItems = this.deviceMenus[device] ?? [];
+    const options = menuItems.map(({ title, line, refusal, request, form_refusal: formRefusal, group }) => (
+      { label: title, action: parseCommand(line), refusal, request, formRefusal, group }
+    ));
+    return { name: [createDevicePart(view)], status: view.condition, options };
   }
 
-  /** Only a link that was cut by itself can be mended; those across a partition heal together. */
-  private ofLink(subjects: [number, number]): Choice {
-    const [first, second] = subjects.map((end) => named(this.step.devices[end]!));
-    const name = [first!, plain(" – "), second!];
-    const splits = splitsBetween(this.step, subjects);
-    const toggle = { kind: "cut", subjects };
-    if (!splits.length) return { name, remark: "", offers: [{ words: "Cut", action: toggle }] };
-    if (splits.some((groups) => groups.flat().length === 2)) return { name, remark: "cut", offers: [{ words: "Restore", action: toggle }] };
-    return { name, remark: "cut by a partition", offers: [{ words: "Heal", action: { kind: "heal", subjects: [] } }] };
+  private getMessageChoice(arrow: Arrow): Choice {
+    const createOption = (label: string, kind: string) => ({ label, action: { kind, subjects: [arrow.message] } });
+    const refusal = this.explainUndeliverable(arrow);
+    const isHeldBack = this.run.story.rows.some(
+      ({ kind, message, step }) => kind === "delay" && message === arrow.message && step <= this.step.number,
+    );
+    const options = [
+      { ...createOption("Deliver next", "pick"), refusal },
+      createOption("Lose", "drop"),
+      createOption("Duplicate", "repeat"),
+      isHeldBack ? createOption("Release", "release") : createOption("Hold back", "hold"),
+    ];
+    const holdStatus = isHeldBack ? "held back" : "";
+    return { name: this.nameMessage(arrow), status: refusal || holdStatus, options };
+  }
+
+  /** Return a name such as "Request device 0 → device 1". */
+  private nameMessage({ source, destination, start }: Arrow): Sentence {
+    const content = createMessagePart(this.run.getEvent(start).text, source);
+    const sender = this.nameDevice(source);
+    const receiver = this.nameDevice(destination);
+    return [content, createTextPart(" "), sender, createTextPart(" → "), receiver];
+  }
+
+  private nameDevice(device: number): SentencePart {
+    const view = this.step.devices[device];
+    return view ? createDevicePart(view) : createTextPart("nobody");
+  }
+
+  /** Return why a message cannot be delivered now, or an empty string if it can. */
+  private explainUndeliverable({ source, destination, start }: Arrow): string {
+    const receiver = this.step.devices[destination]!;
+    if (hasStopped(receiver)) return `${formatDeviceName(receiver)} has ${receiver.condition}`;
+    // A message that was sent before its link was cut still gets through.
+    const sendStep = this.run.findStep(this.run.getEvent(start).step);
+    const isCutAt = (step: Step) => findPartitionsBetween(step, source, destination).length > 0;
+    return isCutAt(sendStep) && isCutAt(this.step) ? "its link is cut" : "";
+  }
+
+  /** Only a link that was cut on its own can be restored on its own. Those across a partition heal together. */
+  private getLinkChoice(link: [number, number]): Choice {
+    const [first, second] = link;
+    const name = [this.nameDevice(first), createTextPart(" – "), this.nameDevice(second)];
+    const partitions = findPartitionsBetween(this.step, first, second);
+    const toggleCut = { kind: "cut", subjects: link };
+    if (partitions.length === 0) return { name, status: "", options: [{ label: "Cut", action: toggleCut }] };
+    const isCutOnItsOwn = partitions.some((groups) => groups.flat().length === link.length);
+    if (isCutOnItsOwn) return { name, status: "cut", options: [{ label: "Restore", action: toggleCut }] };
+    return { name, status: "cut by a partition", options: [{ label: "Heal", action: { kind: "heal", subjects: [] } }] };
   }
 }
 
-/** Return the nearest place in a direction at which a message can be picked, or -1. */
-export function placeWithPick(run: Run, from: number, direction: 1 | -1): number {
+/**
+ * Return the index of the nearest step in a direction at which a message can be delivered, or null if there is none.
+ */
+export function findStepWithDeliverableMessage(run: Run, startIndex: number, direction: Direction): number | null {
   const { steps } = run.story;
-  for (let place = from + direction; steps[place]; place += direction) if (new Choices(run, steps[place]!).hasPick) return place;
-  return -1;
+  for (let index = startIndex + direction; index >= 0 && index < steps.length; index += direction) {
+    if (new StepChoices(run, steps[index]!).hasDeliverableMessage) return index;
+  }
+  return null;
+}
+
+/** Return whether some devices include the one that a list is filtered by. `NOBODY` means that there is no filter. */
+function matchesFilter(devices: number[], filterDevice: number): boolean {
+  return filterDevice === NOBODY || devices.includes(filterDevice);
+}
+
+/** Return the pairs of devices that include a given one, or all pairs with `NOBODY`. Each has the lower index first. */
+function listPairs(deviceCount: number, device: number): [number, number][] {
+  const devices = range(0, deviceCount);
+  if (device !== NOBODY) {
+    if (device >= deviceCount) return [];
+    const others = devices.filter((other) => other !== device);
+    return others.map((other) => [Math.min(device, other), Math.max(device, other)]);
+  }
+  const pairs: [number, number][] = [];
+  for (const first of devices) {
+    for (let second = first + 1; second < deviceCount; second++) pairs.push([first, second]);
+  }
+  return pairs;
+}
+
+/** Return the groups of each partition that separates two devices at a step. */
+function findPartitionsBetween({ network }: Step, device: number, otherDevice: number): number[][][] {
+  return network.splits.filter((groups) => areSeparated(groups, device, otherDevice));
 }

@@ -1,44 +1,71 @@
-/** The simulated time of a story, which Play can follow. No DOM here. */
+/** The simulated time of a story, which playback can follow instead of going step by step. */
 
+import { countLeading, minBy } from "./collections";
 import type { Step } from "./description";
-import { lastUpTo, type Run } from "./run";
+import type { Run } from "./run";
 
 const TICKS_PER_SECOND = 1_000_000;
-/** Virtual seconds per second. */
-export const RATES = [0.02, 0.05, 0.1, 0.2, 0.5, 1, 2];
-const LEAST_USUAL = 0.1;
-/** Seconds that it takes at most to the next step if only timers run, or if nothing moves. */
-const [ONLY_TIMERS, NOTHING] = [1.5, 0.5];
+/** The playback rates to choose from, in simulated seconds per real second. */
+export const TIME_RATES = [0.02, 0.05, 0.1, 0.2, 0.5, 1, 2];
+const MIN_DEFAULT_RATE = 0.1;
+/** The longest wait for the next step in real seconds: while a message or timer moves, and while nothing does. */
+const MAX_ACTIVE_WAIT = 1.5;
+const MAX_IDLE_WAIT = 0.5;
+
+/** A simulated time in ticks, and the index of the step that is shown at it. */
+export interface PlaybackPosition {
+  time: number;
+  stepIndex: number;
+}
 
 export class Clock {
-  /** Whether the run has a time that can be followed: one in rounds has none. */
-  readonly exists: boolean;
+  /** Whether playback can follow simulated time. It cannot in a run with rounds or captions, or if no time passes. */
+  readonly isAvailable: boolean;
 
   constructor(private readonly run: Run) {
-    const { rows, steps, captions } = run.story;
-    this.exists = !captions.length && !rows.some(({ kind }) => kind === "round") && this.timeOf(steps.at(-1)!) > this.timeOf(steps[0]!);
+    const { rows, steps } = run.story;
+    const hasRounds = rows.some(({ kind }) => kind === "round");
+    const takesTime = this.getTime(run.lastStep) > this.getTime(steps[0]!);
+    this.isAvailable = takesTime && !hasRounds && !run.hasCaptions;
   }
 
-  /** The rate for a live run and for one with timers, at which a message takes about a second; for any other, 0. */
-  get usualRate(): number {
-    const { rows, steps, arrows } = this.run.story;
-    if (!this.exists || !steps.some((step) => step.is_live || step.timers?.length)) return 0;
-    const first = arrows.find(({ fate }) => fate === "received");
-    const wanted = Math.max(LEAST_USUAL, first ? (rows[first.end!]!.time - rows[first.start]!.time) / TICKS_PER_SECOND : 0);
-    return RATES.reduce((best, rate) => (Math.abs(rate - wanted) < Math.abs(best - wanted) ? rate : best));
+  /**
+   * The rate at which a message takes about one real second, for a run that is live or has timers.
+   * It is 0 for other runs, which are played step by step by default.
+   */
+  get defaultRate(): number {
+    const { run } = this;
+    const dependsOnTime = run.story.steps.some((step) => step.is_live || step.timers?.length);
+    if (!this.isAvailable || !dependsOnTime) return 0;
+    const message = run.story.arrows.find(({ fate }) => fate === "received");
+    const delay = message ? run.getEvent(message.end!).time - run.getEvent(message.start).time : 0;
+    const idealRate = Math.max(MIN_DEFAULT_RATE, delay / TICKS_PER_SECOND);
+    return minBy(TIME_RATES, (rate) => Math.abs(rate - idealRate))!;
   }
 
-  /** Return the time of a step. A story of an earlier release has only that of its events. */
-  timeOf({ time, rows }: Step): number {
-    return time || (this.run.story.rows[rows - 1]?.time ?? 0);
+  /** Return the time of a step in ticks. In a story of an earlier release, only the events have times. */
+  getTime(step: Step): number {
+    if (step.time) return step.time;
+    const lastEvent = this.run.story.rows[step.rows - 1];
+    return lastEvent?.time ?? 0;
   }
 
-  /** Return the time and the place in the story some seconds later. Stretches in which no message flies pass more quickly. */
-  after(time: number, place: number, seconds: number, rate: number): [time: number, place: number] {
-    const { steps } = this.run.story, step = steps[place]!;
-    const gap = this.timeOf(steps[place + 1] ?? step) - this.timeOf(step);
-    const flies = this.run.inTransit(step).some(({ end, fate }) => fate === "received" && end! < (steps[place + 1]?.rows ?? 0));
-    const later = time + seconds * Math.max(rate * TICKS_PER_SECOND, gap / (flies || step.timers?.length ? ONLY_TIMERS : NOTHING));
-    return [later, Math.max(place, lastUpTo(steps, later, (other) => this.timeOf(other)))];
+  /** Return the position after some real seconds of playback at a rate. Long waits for the next step are sped up. */
+  advance({ time, stepIndex }: PlaybackPosition, seconds: number, rate: number): PlaybackPosition {
+    const { steps } = this.run.story;
+    const step = steps[stepIndex]!;
+    const nextStep = steps[stepIndex + 1] ?? step;
+    const ticksToNextStep = this.getTime(nextStep) - this.getTime(step);
+    const maxWait = this.isActiveBetween(step, nextStep) ? MAX_ACTIVE_WAIT : MAX_IDLE_WAIT;
+    const ticksPerSecond = Math.max(rate * TICKS_PER_SECOND, ticksToNextStep / maxWait);
+    const newTime = time + seconds * ticksPerSecond;
+    const stepsSoFar = countLeading(steps, (candidate) => this.getTime(candidate) <= newTime);
+    return { time: newTime, stepIndex: Math.max(stepIndex, stepsSoFar - 1) };
+  }
+
+  /** Return whether there is something to watch between two steps: a running timer, or a message about to arrive. */
+  private isActiveBetween(step: Step, nextStep: Step): boolean {
+    if (step.timers?.length) return true;
+    return this.run.listMessagesInTransit(step).some(({ fate, end }) => fate === "received" && end! < nextStep.rows);
   }
 }

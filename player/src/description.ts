@@ -1,79 +1,311 @@
-/** The description of a run. `emulators/visualization/description.py` and `story.py` explain each field. */
+/**
+ * The description of a run that Python embeds in the page, as far as the player reads it.
+ * `emulators/visualization/description.py` and `story.py` define the format.
+ *
+ * Three kinds of numbers locate something in a run:
+ * - A *row* is the index of an event in `Story.rows`.
+ * - A *step number* is what the user sees. Step 0 is the beginning of the run, and its end is a step too.
+ * - A *step index* is the position of a step in `Story.steps`. It differs from the step number if the story has only a
+ *   part of a long run.
+ */
 
 import type { Board, Pill } from "./board";
 import type { Partition } from "./partitions";
 
+/** Takes the place of a device's index where there is no device. */
 export const NOBODY = -1;
 
-export interface Part { text: string; device: number; is_message: boolean }
-export type Sentence = Part[];
-export interface Cell { text: string; caption: string }
-export interface Mark {
-  kind: string; name: string; text: string; numbers: number[]; cells: Cell[];
-  bold: boolean; changed: boolean; new: number[]; skipped: number; is_set: boolean;
-  newly_final: number; replaced: string;
+/** A part of a sentence, in the color of a device. The name of a message has that color as its background. */
+export interface SentencePart {
+  text: string;
+  device: number;
+  is_message: boolean;
 }
-export interface StateLine { depth: number; name: string; text: string; is_function: boolean }
-export interface Change { line: number; before: string }
-export interface Place { file: string; line: number }
 
+export type Sentence = SentencePart[];
+
+/** Something that a device displays in the picture, such as its role or the value of a variable. */
+export interface Annotation {
+  kind: string;
+  name: string;
+  text: string;
+}
+
+/** A line in the tree of a device's state. Its children follow it, with a greater `depth`. */
+export interface StateLine {
+  depth: number;
+  name: string;
+  text: string;
+  /** Whether the children are the local variables of a running function. */
+  is_function: boolean;
+}
+
+/** A change of a device's state: the index of a state line, and its previous text if it had one. */
+export interface StateChange {
+  line: number;
+  before: string;
+}
+
+export interface SourceLocation {
+  file: string;
+  line: number;
+}
+
+/** A device at a step. */
 export interface DeviceView {
-  index: number; label: string; name: string; flags: string[]; condition: string; marks: Mark[];
-  state: StateLine[]; place: Place | null; changed: Change[]; changes: string[]; related: number[];
-  text: string; color: string; shape: string; legend: string;
+  index: number;
+  /** The short text inside its disc. */
+  label: string;
+  /** Empty unless the program names the device. */
+  name: string;
+  /** Some of `inside`, `waiting`, `crashed`, `failed`, `paused`, `ended` and `liar`. */
+  flags: string[];
+  /** The first flag, in words. */
+  condition: string;
+  marks: Annotation[];
+  state: StateLine[];
+  /** The line of the program that the device has reached. */
+  place: SourceLocation | null;
+  changed: StateChange[];
+  /** Explains the text that the device displays. */
+  legend: string;
 }
 
-export interface Network { places: [number, number][]; edges: [number, number][] | null; splits: number[][][]; ring: number[] }
+export interface Network {
+  /** The channels, or null if every device reaches every other. */
+  edges: [number, number][] | null;
+  /** The groups of each partition that is in force. A cut link is a partition of two devices. */
+  splits: number[][][];
+}
 
+/** An event of the run. */
 export interface EventRow {
-  row: number; kind: string; time: number; device: number | null; step: number; text: string; line: number;
-  message: number; source: number | null; destination: number | null; type: string; marks: Mark[]; operation: string;
-  begins_step?: boolean; by_person?: boolean;
+  row: number;
+  kind: string;
+  /** In ticks of simulated time. */
+  time: number;
+  device: number | null;
+  /** The number of the step that it belongs to. */
+  step: number;
+  text: string;
+  /** The serial number of the message that it is about, or 0. */
+  message: number;
+  source: number | null;
+  destination: number | null;
+  /** The class of the message. */
+  type: string;
+  begins_step?: boolean;
+  /** Whether the user caused the event. */
+  by_person?: boolean;
 }
 
+/** What becomes of a message. `flying` means still in transit, and `nobody` that its destination does not exist. */
+export type Fate = "flying" | "received" | "lost" | "nobody";
+
+/** The journey of a message. */
 export interface Arrow {
-  message: number; source: number; destination: number; start: number; origin: number;
-  fate: "flying" | "received" | "lost" | "nobody"; end: number | null; group: number;
+  /** The serial number of the message. */
+  message: number;
+  source: number;
+  destination: number;
+  /** The row in which the journey starts. */
+  start: number;
+  /** The row in which the message was sent. For a duplicate, this is earlier than `start`. */
+  origin: number;
+  fate: Fate;
+  /** The row in which the message is received or lost. */
+  end: number | null;
+  /** Equal messages of one broadcast share a group, which is the row of the first of them. */
+  group: number;
 }
 
-export interface Span { kind: string; device: number | null; start: number; end: number | null; text: string; partition: Partition; lanes: number[] }
+/** Something that lasts from one row to another, such as an operation, a crash or a partition. */
+export interface Span {
+  kind: string;
+  device: number | null;
+  start: number;
+  end: number | null;
+  text: string;
+  partition: Partition;
+  /** The order that a partition gives to the lanes of the diagram. */
+  lanes: number[];
+}
 
-export interface RunningTimer { device: number; began: number; due: number }
-export interface RequestView { device: number; name: string; words: string; fields: string[]; values: string[]; of_client: boolean }
+/** A timer of a device. The times are in ticks. */
+export interface RunningTimer {
+  device: number;
+  began: number;
+  due: number;
+}
 
-export interface Light { name: string; title: string; holds: boolean | null; text: string; step: number; outcome?: string }
-export interface Label { text: string; tone: string; step: number }
+/** A request that a device accepts from the user, with a suggested value for each field. */
+export interface RequestView {
+  device: number;
+  name: string;
+  fields: string[];
+  values: string[];
+}
 
+/** The verdict on a property so far. */
+export interface PropertyStatus {
+  title: string;
+  /** Null while the property is undecided. */
+  holds: boolean | null;
+  text: string;
+  /** The step at which it is violated. */
+  step: number;
+  /** Set if the property will neither hold nor be violated. */
+  outcome?: string;
+}
+
+/** A text in the indicator of the properties. Its `tone` is a CSS class. */
+export interface IndicatorLabel {
+  text: string;
+  tone: string;
+}
+
+/** The part of a run that the diagram of a failure shows. */
 export interface Focus {
-  rows: number[]; lanes: number[]; guilty: number[]; decisive: number; folded: string; notes: [number, string][];
+  rows: number[];
+  lanes: number[];
+  /** The rows that contribute to the failure. */
+  guilty: number[];
+  /** The row that completes the failure, or -1. */
+  decisive: number;
+  /** Says how much is hidden. */
+  folded: string;
+  notes: [row: number, text: string][];
 }
 
-export interface Printed { step: number; device: number; text: string }
+export interface PrintedLine {
+  step: number;
+  device: number;
+  text: string;
+}
 
+/** The first thing that goes wrong in a run. */
 export interface Failure {
-  title: string; sentence: Sentence; step: number; devices: number[]; focus: Focus | null; waits: [number, number][];
-  heading: string; beyond?: string; printed?: Printed[];
+  /** The name of a property, `deadlock`, or `error` for an exception. */
+  title: string;
+  /** Replaces the title in front of the sentence, unless it is empty. */
+  heading: string;
+  sentence: Sentence;
+  step: number;
+  devices: number[];
+  focus: Focus | null;
+  /** Says what the user has done that the algorithm is not meant to survive. */
+  beyond?: string;
+  /** The last output before the failure. */
+  printed?: PrintedLine[];
 }
 
-export interface Broadcast { sentence: Sentence; rows: number[] }
-export interface KeyMoment { sentence: Sentence; step: number }
-export interface Score { points: number; most: number; reason: string; tone: string }
-export interface Block { name: string; parent: string; height: number; miner: number; holders: number[] }
+/** Messages of one class that a device sends in a row. */
+export interface Broadcast {
+  sentence: Sentence;
+  rows: number[];
+}
+
+/** What a lecture says about an important step. */
+export interface KeyMoment {
+  sentence: Sentence;
+  step: number;
+}
 
 export interface Step {
-  number: number; rows: number; event: number; actor: number; sentence: Sentence; detail: string; above: Sentence;
-  devices: DeviceView[]; network: Network; lights: Light[]; is_rule: boolean; changes_mark: boolean;
-  is_inner: boolean; broadcast: Broadcast | null; blocks: Block[]; failure: Failure | null; is_focused: boolean;
-  tone: "" | "good" | "bad" | "open"; is_end: boolean; left_out: string; verdict: string; score: Score | null; batch?: number[];
-  time?: number; timers?: RunningTimer[]; is_live?: boolean; clients?: number[]; key_moment?: KeyMoment | null;
+  number: number;
+  /** The number of events up to and including this step. */
+  rows: number;
+  /** The row of the event that the step is about, or -1. */
+  event: number;
+  /** The device that acts, or `NOBODY`. */
+  actor: number;
+  /** The headline. */
+  sentence: Sentence;
+  /** The small text beside the headline. */
+  detail: string;
+  /** The aside that goes with the headline. */
+  above: Sentence;
+  tone: "" | "good" | "bad" | "open";
+  devices: DeviceView[];
+  network: Network;
+  lights: PropertyStatus[];
+  /** Whether the step changes an annotation. */
+  changes_mark: boolean;
+  /** Whether the step is in the middle of a broadcast or batch. */
+  is_inner: boolean;
+  broadcast: Broadcast | null;
+  /** The rows so far of the messages that are shown as one. */
+  batch?: number[];
+  /** Present from the step of the failure on. */
+  failure: Failure | null;
+  /** Whether the pictures concentrate on the failure, as they do at its step and at the end. */
+  is_focused: boolean;
+  is_end: boolean;
+  /** Says what is missing, if the states of the devices were not recorded at this step. */
+  left_out: string;
+  /** The score of a game. The board has its drawing. */
+  score: object | null;
+  time?: number;
+  timers?: RunningTimer[];
+  /** Whether the run waits for the user's requests. */
+  is_live?: boolean;
+  clients?: number[];
+  /** The latest key moment up to this step. */
+  key_moment?: KeyMoment | null;
 }
 
-export interface Excerpt { file: string; first: number; lines: string[] }
-export interface Caption { step: number; text: string; answer: string }
+/** Consecutive lines of a source file. `first` is the number of the first one. */
+export interface Excerpt {
+  file: string;
+  first: number;
+  lines: string[];
+}
 
+/** What the teacher says at a step. A caption with an `answer` is a question. */
+export interface Caption {
+  step: number;
+  text: string;
+  answer: string;
+}
+
+/** A whole run, or a part of a long one. */
 export interface Story {
-  title: string; about: string; steps: Step[]; rows: EventRow[]; start: number; arrows: Arrow[];
-  words: string[]; pasts: number[][]; sources: Excerpt[]; captions: Caption[];
-  spans: Span[]; times: string[]; unfolded: number[][]; others: string[]; boards: Board[]; pills: (Pill | null)[]; partitions: Span[];
-  labels: Label[][][]; headed: Step | null; positions: number[];
+  title: string;
+  about: string;
+  steps: Step[];
+  /** The number of the step at which the page opens. */
+  start: number;
+  /** The step of the failure once more, with the failure as its headline. */
+  headed: Step | null;
+  /** The network picture of each step. */
+  boards: Board[];
+  /** For each step, the wordings of the indicator, from the longest to the shortest. */
+  labels: IndicatorLabel[][][];
+
+  rows: EventRow[];
+  /** Each event as a sentence. */
+  words: string[];
+  /** The time of each event as text. */
+  times: string[];
+  /** The horizontal position of each event in the diagram, in columns. */
+  positions: number[];
+  /** For each event and device, the device's last row in the event's causal past. Empty for a large run. */
+  pasts: number[][];
+  /** The label of each event's message. */
+  pills: (Pill | null)[];
+
+  arrows: Arrow[];
+  spans: Span[];
+  partitions: Span[];
+  /** In a run with many devices, those that have a lane of their own, by the number of events so far. */
+  unfolded: number[][];
+  /** The names of the lane that the other devices share, by the number of lanes added since the start. */
+  others: string[];
+  sources: Excerpt[];
+  captions: Caption[];
+}
+
+/** Return whether a device has ended, crashed or raised an exception. */
+export function hasStopped({ flags }: DeviceView): boolean {
+  return flags.some((flag) => ["ended", "crashed", "failed"].includes(flag));
 }

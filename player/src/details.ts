@@ -1,103 +1,197 @@
-/** The texts below the pictures: the state of a device, its line of code, and the table of events. */
+/** Fills the cards below the pictures: the state of a device, its code, and the table of events. */
 
-import { breakable } from "./code_breaks";
-import type { DeviceView, Excerpt, Place, Step } from "./description";
-import { coloured, make } from "./elements";
-import { nameOf, type Run } from "./run";
-import { lastVisibleStep } from "./spoilers";
+import { insertBreakOpportunities } from "./code_breaks";
+import type { DeviceView, EventRow, Excerpt, SourceLocation, StateLine, Step } from "./description";
+import { createElement, getArrowKeyOffset, getElement, renderSentence } from "./elements";
+import type { Run } from "./run";
+import { createDevicePart } from "./sentences";
+import { getLastRevealedStep } from "./spoilers";
 
-const LINES_AROUND = 40;
-const EVENTS_AROUND = 60;
+/** How many lines of code and how many events are rendered on each side of the current one. */
+const CONTEXT_LINES = 40;
+const CONTEXT_EVENTS = 60;
+/** The pixels of a card's height that its lines leave free. */
+const CARD_BOTTOM_MARGIN = 3;
 
-/** Show the state of a device as a tree, with what has changed in view; if there is room, also what that is part of.
- * With `ask`, each line is a button. */
-export function showState(card: HTMLElement, view: DeviceView, ask?: (view: DeviceView, line: number) => void): void {
-  const name = coloured([{ text: nameOf(view), device: view.index, is_message: false }]);
-  card.querySelector("h2")!.replaceChildren("State of ", ...name, ...ask && view.state.length ? [" ", make("small", "", "click to ask why")] : []);
-  const formerly = new Map(view.changed.map(({ line, before }) => [line, before]));
-  const rows = view.state.map(({ depth, name, text, is_function }, line) => {
-    const before = formerly.get(line);
-    const row = make(ask ? "button" : "div", "", make("span", is_function ? "function" : "soft", is_function ? `in ${name}` : name), " ",
-      before === undefined ? text : make("ins", "", text), ...before ? [" ", make("span", "was", `was ${before}`)] : []);
-    row.style.marginLeft = `${2 * depth}ch`;
-    if (ask) Object.assign(row, { title: "Why?", tabIndex: -1, onclick: () => ask(view, line) });
+/** Asks why a line in the state of a device has its value. */
+export type StateLineHandler = (device: DeviceView, lineIndex: number) => void;
+
+// The state
+
+/** Show the state of a device as a tree, with its changes in view. With `onLineClick`, each line is a button. */
+export function showState(device: DeviceView, onLineClick?: StateLineHandler): void {
+  const card = getElement("#state");
+  const heading = card.querySelector("h2")!;
+  heading.replaceChildren("State of ", ...renderSentence([createDevicePart(device)]));
+  if (onLineClick && device.state.length > 0) heading.append(" ", createElement("small", "", "click to ask why"));
+
+  const previousTexts = new Map(device.changed.map(({ line, before }) => [line, before]));
+  const rows = device.state.map((line, index) => {
+    const row = onLineClick ? createWhyButton(() => onLineClick(device, index)) : createElement("div");
+    fillStateRow(row, line, previousTexts.get(index));
     return row;
   });
-  const lines = linesOf(card);
-  const [top, focused] = [lines.scrollTop, [...lines.children].indexOf(document.activeElement!)];
-  lines.replaceChildren(...rows.length ? rows : [make("div", "soft", "Nothing at this step")]);
-  lines.onkeydown = ask ? (press) => moveFocus(press, rows) : null;
-  if (focused >= 0) (rows[focused] ?? lines).focus({ preventScroll: true });
-  lines.scrollTop = top;
-  const [first, last] = [view.changed[0]?.line, view.changed.at(-1)?.line];
-  if (first === undefined || last === undefined) return;
-  const fits = (row: HTMLElement) => rows[first]!.offsetTop + rows[first]!.offsetHeight - row.offsetTop <= lines.clientHeight;
-  let root = first;
-  while (view.state[root]!.depth) root--;
-  bringIntoView(lines, rows[fits(rows[root]!) ? root : first]!, rows[last]!);
+  const list = resizeLineList(card);
+  replaceRowsInPlace(list, rows.length > 0 ? rows : [createElement("div", "soft", "Nothing at this step")]);
+  list.onkeydown = onLineClick ? (event) => moveFocusWithArrowKeys(event, rows) : null;
+  scrollToChanges(list, rows, device);
 }
 
-/** Let the keys up and down go from row to row: Tab passes them all at once. */
-function moveFocus(press: KeyboardEvent, rows: HTMLElement[]): void {
-  const distance = { ArrowDown: 1, ArrowUp: -1 }[press.key];
-  if (!distance) return;
-  press.preventDefault();
-  rows[Math.max(0, rows.indexOf(press.target as HTMLElement) + distance)]?.focus();
+/** Create the button for a line of the state. Tab skips it, because the arrow keys go from line to line. */
+function createWhyButton(onClick: () => void): HTMLElement {
+  const button = createElement("button");
+  button.title = "Why?";
+  button.tabIndex = -1;
+  button.onclick = onClick;
+  return button;
 }
 
-/** Show the lines around the one at which a device stands. Long lines wrap. */
-export function showCode(card: HTMLElement, place: Place | null, sources: Excerpt[]): void {
-  const source = sources.find(({ file }) => file === place?.file);
-  card.querySelector("h2")!.textContent = place && source ? `${place.file}, line ${place.line}` : "Code";
-  const lines = linesOf(card);
-  const lit = place && source ? place.line - source.first : -1;
-  if (source?.lines[lit] === undefined) return lines.replaceChildren(make("div", "soft", "No line at this step"));
-  const first = Math.max(0, lit - LINES_AROUND);
-  const texts = source.lines.slice(first, lit + LINES_AROUND);
-  const seen = Math.ceil(lines.clientHeight / parseFloat(getComputedStyle(lines).lineHeight) / 2);
-  const indents = source.lines.slice(Math.max(0, lit - seen), lit + seen + 1).map((text) => text.search(/\S/));
-  const margin = Math.min(...indents.filter((indent) => indent >= 0)); // which all lines in view have
-  const rows = texts.map((text, at) => {
-    const words = make("code", "", ...breakable(text.trimStart() || " "));
-    words.style.marginLeft = `min(${Math.max(0, text.search(/\S/) - margin) / 2}ch, 35%)`; // a narrow card has no room for more
-    return make("div", "", make("span", "number", String(source.first + first + at)), words);
-  });
-  const here = rows[lit - first]!;
-  here.setAttribute("aria-current", "true");
-  lines.replaceChildren(...rows);
-  bringIntoView(lines, here, here);
+/**
+ * Write a line of the state into a row.
+ * `previousText` is undefined if the line has not changed, and empty if it is new.
+ */
+function fillStateRow(row: HTMLElement, line: StateLine, previousText: string | undefined): void {
+  const name = line.is_function
+    ? createElement("span", "function", `in ${line.name}`)
+    : createElement("span", "soft", line.name);
+  const value = previousText === undefined ? line.text : createElement("ins", "", line.text);
+  row.append(name, " ", value);
+  if (previousText) row.append(" ", createElement("span", "was", `was ${previousText}`));
+  row.style.marginLeft = `${2 * line.depth}ch`;
 }
 
-/** Return the box of lines of a card, as high as the whole lines that have room below its heading. */
-function linesOf(card: HTMLElement): HTMLElement {
-  const lines = card.querySelector<HTMLElement>(".lines")!, row = parseFloat(getComputedStyle(lines).lineHeight);
-  const room = card.clientHeight - card.querySelector("h2")!.offsetHeight - 3;
-  lines.style.maxHeight = `${Math.max(1, Math.floor(room / row)) * row}px`;
-  return lines;
+/** Replace the rows of a list, keeping its scroll position and the position of the focus. */
+function replaceRowsInPlace(list: HTMLElement, rows: HTMLElement[]): void {
+  const { scrollTop } = list;
+  const focusIndex = [...list.children].indexOf(document.activeElement!);
+  list.replaceChildren(...rows);
+  if (focusIndex >= 0) {
+    const row = rows[focusIndex];
+    const focusTarget = row instanceof HTMLButtonElement ? row : list;
+    focusTarget.focus({ preventScroll: true });
+  }
+  list.scrollTop = scrollTop;
 }
 
-/** Scroll some rows to the middle of their box, the first of them for sure. No row is cut at the top. */
-function bringIntoView(box: HTMLElement, first: HTMLElement, last: HTMLElement): void {
-  const bottom = last.offsetTop + last.offsetHeight;
-  const top = bottom <= box.clientHeight ? 0 : (first.offsetTop + bottom - box.clientHeight) / 2;
-  const rows = [...box.children] as HTMLElement[];
-  box.scrollTop = rows.find((row) => row === first || row.offsetTop >= top)!.offsetTop;
+function moveFocusWithArrowKeys(event: KeyboardEvent, rows: HTMLElement[]): void {
+  const offset = getArrowKeyOffset(event);
+  if (offset === 0) return;
+  event.preventDefault();
+  const currentIndex = rows.indexOf(event.target as HTMLElement);
+  rows[Math.max(0, currentIndex + offset)]?.focus();
 }
 
-/** Show the events around those of a step as a table: for reading, and for screen readers. */
-export function showEvents(box: HTMLElement, run: Run, step: Step): void {
-  const { rows, steps, words } = run.story;
-  const first = Math.max(0, step.rows - EVENTS_AROUND);
-  const end = lastVisibleStep(run.story, step.number) === step.number ? step.rows : first + 2 * EVENTS_AROUND;
-  const tableRows = rows.slice(first, end).map((event) => {
-    const own = steps[run.placeOf(event.step)]!;
-    const link = Object.assign(make("a", "", words[event.row] ?? ""), { href: `#step=${own.number}` });
-    const row = make("tr", "", make("td", "", own.is_end ? "end" : String(own.number)),
-      make("td", "", own.is_end ? "" : own.detail), make("td", "", link));
-    row.dataset.step = String(own.number);
-    if (own === step) row.setAttribute("aria-current", "step");
-    return row;
-  });
-  box.querySelector("tbody")!.replaceChildren(...tableRows);
-  box.scrollTop = (box.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0) - box.clientHeight / 2;
+/**
+ * Scroll the changed rows of a state into view. If there is space, include the variable that the first one is part of.
+ */
+function scrollToChanges(list: HTMLElement, rows: HTMLElement[], { state, changed }: DeviceView): void {
+  if (changed.length === 0) return;
+  const firstIndex = changed[0]!.line;
+  const firstRow = rows[firstIndex]!;
+  const lastRow = rows[changed.at(-1)!.line]!;
+  const rootIndex = state.findLastIndex((line, index) => index <= firstIndex && line.depth === 0);
+  const rootRow = rows[rootIndex]!;
+  const rootFits = getBottom(firstRow) - rootRow.offsetTop <= list.clientHeight;
+  scrollRowsToMiddle(list, rootFits ? rootRow : firstRow, lastRow);
+}
+
+// The code
+
+/** Show the code around the line that a device has reached. */
+export function showCode(location: SourceLocation | null, sources: Excerpt[]): void {
+  const card = getElement("#code");
+  const source = sources.find(({ file }) => file === location?.file);
+  card.querySelector("h2")!.textContent = location && source ? `${location.file}, line ${location.line}` : "Code";
+  const list = resizeLineList(card);
+  if (location && source?.lines[location.line - source.first] !== undefined) {
+    showExcerpt(list, source, location.line - source.first);
+  } else {
+    list.replaceChildren(createElement("div", "soft", "No line at this step"));
+  }
+}
+
+/** Fill a list with the lines of an excerpt around one of them, and highlight that one. */
+function showExcerpt(list: HTMLElement, source: Excerpt, currentIndex: number): void {
+  const visibleRadius = Math.ceil(list.clientHeight / getLineHeight(list) / 2);
+  const visibleLines = source.lines.slice(Math.max(0, currentIndex - visibleRadius), currentIndex + visibleRadius + 1);
+  const commonIndent = Math.min(...visibleLines.filter((line) => line.trim()).map(measureIndent));
+
+  const firstIndex = Math.max(0, currentIndex - CONTEXT_LINES);
+  const lines = source.lines.slice(firstIndex, currentIndex + CONTEXT_LINES);
+  const rows = lines.map((line, offset) => renderCodeLine(line, source.first + firstIndex + offset, commonIndent));
+  const currentRow = rows[currentIndex - firstIndex]!;
+  currentRow.setAttribute("aria-current", "true");
+  list.replaceChildren(...rows);
+  scrollRowsToMiddle(list, currentRow, currentRow);
+}
+
+/** Return the number of leading spaces, or -1 for a blank line. */
+function measureIndent(line: string): number {
+  return line.search(/\S/);
+}
+
+/** Return a numbered line of code. To save width, it loses `commonIndent` and half of its remaining indentation. */
+function renderCodeLine(line: string, lineNumber: number, commonIndent: number): HTMLElement {
+  const code = createElement("code", "", ...insertBreakOpportunities(line.trimStart() || " "));
+  const indent = Math.max(0, measureIndent(line) - commonIndent);
+  code.style.marginLeft = `min(${indent / 2}ch, 35%)`;
+  return createElement("div", "", createElement("span", "number", String(lineNumber)), code);
+}
+
+// Lists of lines
+
+function getLineHeight(element: HTMLElement): number {
+  return parseFloat(getComputedStyle(element).lineHeight);
+}
+
+function getBottom(element: HTMLElement): number {
+  return element.offsetTop + element.offsetHeight;
+}
+
+/** Limit a card's list of lines to the whole lines that fit below its heading, and return that list. */
+function resizeLineList(card: HTMLElement): HTMLElement {
+  const list = card.querySelector<HTMLElement>(".lines")!;
+  const lineHeight = getLineHeight(list);
+  const availableHeight = card.clientHeight - card.querySelector("h2")!.offsetHeight - CARD_BOTTOM_MARGIN;
+  const lineCount = Math.max(1, Math.floor(availableHeight / lineHeight));
+  list.style.maxHeight = `${lineCount * lineHeight}px`;
+  return list;
+}
+
+/**
+ * Scroll a range of rows to the middle of a list. The first one is always in view, and no row is cut off at the top.
+ */
+function scrollRowsToMiddle(list: HTMLElement, firstRow: HTMLElement, lastRow: HTMLElement): void {
+  const bottom = getBottom(lastRow);
+  const needsScrolling = bottom > list.clientHeight;
+  const idealTop = needsScrolling ? (firstRow.offsetTop + bottom - list.clientHeight) / 2 : 0;
+  const rows = [...list.children] as HTMLElement[];
+  const topRow = rows.find((row) => row === firstRow || row.offsetTop >= idealTop)!;
+  list.scrollTop = topRow.offsetTop;
+}
+
+// The events
+
+/** Show the events around a step as a table. For a screen reader, it takes the place of the diagram. */
+export function showEventTable(run: Run, step: Step): void {
+  const card = getElement("#events");
+  const firstRow = Math.max(0, step.rows - CONTEXT_EVENTS);
+  const hidesLaterEvents = getLastRevealedStep(run.story, step.number) === step.number;
+  const endRow = hidesLaterEvents ? step.rows : firstRow + 2 * CONTEXT_EVENTS;
+  const tableRows = run.story.rows.slice(firstRow, endRow).map((event) => renderEventRow(run, event, step));
+  card.querySelector("tbody")!.replaceChildren(...tableRows);
+  const currentRowTop = card.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0;
+  card.scrollTop = currentRowTop - card.clientHeight / 2;
+}
+
+/** Return the table row of an event: its step, its time, and a sentence that links to the step. */
+function renderEventRow(run: Run, event: EventRow, currentStep: Step): HTMLElement {
+  const step = run.findStep(event.step);
+  const link = createElement("a", "", run.story.words[event.row] ?? "");
+  link.href = `#step=${step.number}`;
+  const cells = step.is_end ? ["end", "", link] : [String(step.number), step.detail, link];
+  const row = createElement("tr", "", ...cells.map((content) => createElement("td", "", content)));
+  row.dataset.step = String(step.number);
+  if (step === currentStep) row.setAttribute("aria-current", "step");
+  return row;
 }

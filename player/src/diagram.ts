@@ -1,89 +1,115 @@
-/** The space-time diagram as shapes. The twin of `emulators/visualization/diagram/layout.py`, which explains it. */
+/**
+ * Lays out the space-time diagram, with a lane for each device and an arrow for each message.
+ *
+ * The result is a list of shapes, which spacetime.ts renders. `emulators/visualization/diagram/layout.py` does the same
+ * for the window, and tests/diagram.test.ts checks that the two agree shape by shape. Lengths are in em.
+ */
 
+import { minBy } from "./collections";
 import type { Step } from "./description";
-import { Annotations } from "./diagram_annotations";
-import { drawArrows, type Line, linesOf, middleOf } from "./diagram_arrows";
+import { DiagramAnnotator, type DiagramContent } from "./diagram_annotations";
+import { ArrowPainter } from "./diagram_arrow_shapes";
+import { getMidpoint, layOutArrows, type PlacedArrow } from "./diagram_arrows";
 import { ScrollingAxis } from "./diagram_axis";
-import { type Bar, barsOf, cutsOf, drawBar, drawCut, drawPoint, rowsByPoint, spotsOf } from "./diagram_events";
-import { type Grid, TOP } from "./diagram_grid";
-import { densities, headings, highlight, lanes, names, partition, strip } from "./diagram_ground";
-import { distance, isInside, Labels, type Point, towards } from "./diagram_labels";
-import { type Choices, VisibleEvents } from "./diagram_visible";
-import type { Shape } from "./drawing";
+import {
+  drawBanner, drawDensities, drawHeadings, drawHighlight, drawLane, drawLaneNames, listPartitionLines,
+} from "./diagram_background";
+import {
+  clusterEvents, drawBar, drawCluster, drawSnapshotCut, layOutBar, locateEvents, locateSnapshotCuts,
+} from "./diagram_events";
+import { type Grid, HEADING_HEIGHT } from "./diagram_grid";
+import { LabelPlacer } from "./diagram_labels";
+import { type DiagramOptions, VisibleEvents } from "./diagram_visible";
+import { drawPartitionBorder, type Shape } from "./drawing";
+import { containsPoint, measureDistance, measureDistanceToSegment, type Point } from "./geometry";
 
-const REACH = 0.5;
-const COVERING_A_LANE = 1.5;
-const COVERING_A_PARTITION = 0.4;
+/** How far from an event or an arrow a click still hits it. */
+const CLICK_TOLERANCE = 0.5;
+const LABEL_MARGIN = 0.1;
+const COST_OF_COVERING_LANE = 1.5;
+const COST_OF_COVERING_PARTITION = 0.4;
 
 export class Diagram {
+  /** All shapes, from back to front. */
   readonly shapes: Shape[] = [];
-  readonly spots: Map<number, Point>;
-  private readonly lines: Line[];
-  private readonly bars: Bar[];
-  private readonly labels: Labels;
+  readonly content: DiagramContent;
+  private readonly labelPlacer: LabelPlacer;
 
-  constructor(step: Step, readonly grid: Grid, choices: Choices) {
-    const visible = new VisibleEvents(step, grid, choices);
-    this.lines = linesOf(visible);
-    this.spots = spotsOf(visible, this.lines);
-    this.bars = barsOf(visible);
-    const cuts = cutsOf(visible);
+  constructor(step: Step, readonly grid: Grid, options: DiagramOptions) {
+    const visible = new VisibleEvents(step, grid, options);
+    const arrows = layOutArrows(visible);
+    this.content = {
+      arrows,
+      eventPoints: locateEvents(visible, arrows),
+      bars: visible.operations.map((operation) => layOutBar(visible, operation)),
+      snapshotCuts: locateSnapshotCuts(visible),
+    };
+    const left = grid.left + LABEL_MARGIN;
+    const width = grid.width - left - LABEL_MARGIN;
+    this.labelPlacer = new LabelPlacer([left, HEADING_HEIGHT, width, grid.bottom - HEADING_HEIGHT]);
 
-    const left = grid.left + 0.1;
-    const labels = this.labels = new Labels([left, TOP, grid.width - left - 0.1, grid.bottom - TOP]);
-    const { shapes } = this;
+    // Drawing tells the label placer what to avoid, so the labels come last.
     this.drawBackground(visible);
-    for (const points of cuts.values()) shapes.push(...drawCut(visible, points, labels));
-    for (const bar of this.bars) {
-      shapes.push(drawBar(bar));
-      labels.taken.push(bar.box);
-    }
-    shapes.push(...drawArrows(visible, this.lines, labels));
-    for (const [point, rows] of rowsByPoint(this.spots)) shapes.push(...drawPoint(visible, point, rows, labels));
-
-    new Annotations(visible, labels, this.lines, this.spots, this.bars).write(cuts);
-    shapes.push(...labels.leaders, ...labels.shapes, ...names(grid, choices.device), ...strip(grid));
+    this.drawContent(visible);
+    new DiagramAnnotator(visible, this.labelPlacer, this.content).labelAll();
+    this.shapes.push(...this.labelPlacer.shapes, ...drawLaneNames(grid, options.selectedDevice), ...drawBanner(grid));
   }
 
   private drawBackground(visible: VisibleEvents): void {
-    const { grid, shapes, labels } = this;
-    shapes.push(...highlight(visible), ...headings(visible), ...lanes(visible));
-    for (const line of visible.partitions.flatMap((span) => [...partition(grid, span)])) {
-      shapes.push(line);
-      labels.obstacles.push({ tail: line.at.slice(0, 2) as Point, tip: line.at.slice(2) as Point, cost: COVERING_A_PARTITION });
-    }
-    if (grid.axis instanceof ScrollingAxis && grid.axis.isDense) shapes.push(...densities(visible, grid.axis));
+    const { grid, shapes, labelPlacer } = this;
+    shapes.push(...drawHighlight(visible), ...drawHeadings(visible));
     for (const device of grid.lanes) {
-      const y = grid.y(device)!;
-      labels.obstacles.push({ tail: [0, y], tip: [grid.width, y], cost: COVERING_A_LANE });
+      shapes.push(...drawLane(visible, device));
+      const y = grid.getLaneY(device);
+      labelPlacer.addObstacle([0, y], [grid.width, y], COST_OF_COVERING_LANE);
     }
+    for (const [start, end] of visible.partitions.flatMap((span) => listPartitionLines(grid, span))) {
+      shapes.push(drawPartitionBorder(start, end));
+      labelPlacer.addObstacle(start, end, COST_OF_COVERING_PARTITION);
+    }
+    if (grid.axis instanceof ScrollingAxis && grid.axis.isDense) shapes.push(...drawDensities(grid, grid.axis));
   }
 
-  /** Return the events that a click can mean: those of the point, the operation or the end of the arrow there, else of the nearest point. */
-  rowsAt(point: Point): number[] {
-    const [spot, rows] = nearest(rowsByPoint(this.spots), ([spot]) => distance(spot, point)) ?? [null, []];
-    if (spot && distance(spot, point) <= REACH) return rows;
-    const bar = this.bars.find(({ box }) => isInside([...point, 0, 0], box));
+  private drawContent(visible: VisibleEvents): void {
+    const { grid, shapes, labelPlacer } = this;
+    const { arrows, eventPoints, bars, snapshotCuts } = this.content;
+    for (const points of snapshotCuts.values()) shapes.push(...drawSnapshotCut(grid, points, labelPlacer));
+    for (const bar of bars) {
+      shapes.push(drawBar(bar));
+      labelPlacer.occupyBox(bar.box);
+    }
+    shapes.push(...new ArrowPainter(visible, labelPlacer, arrows).drawAll());
+    for (const cluster of clusterEvents(eventPoints)) shapes.push(...drawCluster(visible, cluster, labelPlacer));
+  }
+
+  /**
+   * Return the rows of the events that a click can mean. These are the events, the operation or the nearer end of the
+   * arrow under the pointer. If the click hits none of them, they are the nearest events.
+   */
+  findRowsAt(point: Point): number[] {
+    const { arrows, eventPoints, bars } = this.content;
+    const cluster = minBy(clusterEvents(eventPoints), (candidate) => measureDistance(candidate.point, point));
+    if (cluster && measureDistance(cluster.point, point) <= CLICK_TOLERANCE) return cluster.rows;
+    const bar = bars.find(({ box }) => containsPoint(box, point));
     if (bar) return bar.rows;
-    const line = nearest(this.lines, (line) => distanceToArrow(point, line));
-    if (!line || distanceToArrow(point, line) > REACH) return rows;
-    const isNearTip = distance(point, line.tip) < distance(point, line.tail);
-    return [isNearTip && line.fate !== "flying" ? line.arrow.end ?? line.arrow.start : line.arrow.start];
+    const arrow = minBy(arrows, (candidate) => measureDistanceToArrow(point, candidate));
+    if (arrow && measureDistanceToArrow(point, arrow) <= CLICK_TOLERANCE) return [findRowOfNearerEnd(arrow, point)];
+    return cluster?.rows ?? [];
   }
 }
 
-function nearest<T>(items: T[], distanceOf: (item: T) => number): T | undefined {
-  const distances = items.map(distanceOf);
-  return items[distances.indexOf(Math.min(...distances))];
+/** Return the distance from a point to an arrow. An arc is approximated by two segments. */
+function measureDistanceToArrow(point: Point, arrow: PlacedArrow): number {
+  const midpoint = getMidpoint(arrow);
+  const distanceToFirstHalf = measureDistanceToSegment(point, [arrow.tail, midpoint]);
+  const distanceToSecondHalf = measureDistanceToSegment(point, [midpoint, arrow.tip]);
+  return Math.min(distanceToFirstHalf, distanceToSecondHalf);
 }
 
-function distanceToArrow(point: Point, line: Line): number {
-  const middle = middleOf(line);
-  return Math.min(distanceToSegment(point, line.tail, middle), distanceToSegment(point, middle, line.tip));
-}
-
-function distanceToSegment(point: Point, start: Point, end: Point): number {
-  const length = distance(start, end) || 1;
-  const along = ((point[0] - start[0]) * (end[0] - start[0]) + (point[1] - start[1]) * (end[1] - start[1])) / length;
-  return distance(point, towards(start, end, Math.max(0, Math.min(length, along))));
+/**
+ * Return the row of the event at the end of an arrow that is nearer to a point. An arrow in transit has only a start.
+ */
+function findRowOfNearerEnd({ arrow, fate, tail, tip }: PlacedArrow, point: Point): number {
+  if (fate === "flying" || arrow.end === null) return arrow.start;
+  return measureDistance(point, tip) < measureDistance(point, tail) ? arrow.end : arrow.start;
 }

@@ -1,313 +1,268 @@
-/** Texts in the space-time diagram. The twin of `emulators/visualization/diagram/annotations.py`, which explains them. */
+/**
+ * Decides which texts the space-time diagram has, and in which order they are placed. Earlier ones get the better
+ * positions. The Python counterpart is `emulators/visualization/diagram/annotations.py`.
+ */
 
-import { CURRENT, DECISIVE, type Line, MANY_ARROWS, middleOf, ORDINARY } from "./diagram_arrows";
-import type { Bar } from "./diagram_events";
+import { compareTrueFirst } from "./collections";
+import type { PlacedArrow } from "./diagram_arrows";
+import type { OperationBar } from "./diagram_events";
 import type { Grid } from "./diagram_grid";
-import type { History } from "./diagram_history";
-import {
-  along, around, boxAround, either, type Label, type Labels, type Places, type Point, type Style, WIDEST, within, words,
-} from "./diagram_labels";
-import { inkOf, MIN_LABELLED_COLUMN, type VisibleEvents } from "./diagram_visible";
-import { textWidth } from "./drawing";
+import { combinePositions, proposeAroundBox, proposeAroundPoint, proposeBetween } from "./diagram_label_positions";
+import { HIGH_COST_LIMIT, type LabelPlacer, type LabelStyle, LOW_COST_LIMIT, MAX_LABEL_WIDTH } from "./diagram_labels";
+import { FAILURE_STYLE, MessageLabeler } from "./diagram_message_labels";
+import { MIN_LABELED_COLUMN_WIDTH, type VisibleEvents } from "./diagram_visible";
+import type { Point } from "./geometry";
+import { BOLD, measureText } from "./text_layout";
 
-/** The labels of `emulators/events/wording.py`, as `test_wording.py` checks; a request has its own text. */
-const DEEDS: Record<string, string> = { timeout: "time out", corrupt: "change",
-  ...Object.fromEntries(["crash", "restart", "pause", "resume", "heal", "lose", "delay", "duplicate"].map((kind) => [kind, kind])) };
-const WRONG: Style = { ink: "on_color", fill: "bad", outline: "bad", bold: true };
-const PARTITION: Style = { ink: "bad", bold: true, isOneLine: true };
-const ACTION: Style = { ink: "text", fill: "lit", bold: true };
-const LEGEND = "◄ past · ► future · ○ concurrent";
-const SHARES = [0, 0.25, 0.5, 0.75, 1];
-const MAX_AT_HAND = 3;
-const MAX_OF_A_KIND = 6;
-const MAX_TRIES = 10;
-const MAX_TRIES_IF_CROWDED = 4;
-const CALM = 6;
-const MAX_BROADCASTS = 3;
-const MAX_SINGLES = 2;
-const IF_TOLERABLE = 3;
-const IF_POSSIBLE = 6;
-const A_FAINT_LINE = 0.3;
-const A_FEW_LINES = 3;
+/**
+ * What the user's actions are called, by the kind of event. A request has its own text.
+ * `test_wording.py` checks that these are the labels of `emulators/events/wording.py`.
+ */
+const ACTION_LABELS: Record<string, string> = {
+  timeout: "time out",
+  corrupt: "change",
+  crash: "crash",
+  restart: "restart",
+  pause: "pause",
+  resume: "resume",
+  heal: "heal",
+  lose: "lose",
+  delay: "delay",
+  duplicate: "duplicate",
+};
+const CAUSALITY_LEGEND = "◄ past · ► future · ○ concurrent";
+const UNFINISHED_NOTE = "not finished";
 
-function near(point: Point, reach: number, cost = 0): Places {
-  return around(boxAround(point, 0, 2 * reach), [0.12, 0.75], cost);
+const PARTITION_STYLE: LabelStyle = { color: "bad", bold: true, isOneLine: true };
+const ACTION_STYLE: LabelStyle = { color: "text", fill: "lit", bold: true };
+const LEGEND_STYLE: LabelStyle = { color: "text", fill: "line", isOneLine: true };
+const MUTED_STYLE: LabelStyle = { color: "muted" };
+
+const LEFT_TO_RIGHT_ALIGNMENTS = [0, 0.25, 0.5, 0.75, 1];
+const MAX_PARTITION_LABELS = 6;
+/** This many of the latest actions are always labeled in a scrolling diagram, and older ones only if there is space. */
+const MAX_FORCED_ACTION_LABELS = 3;
+/** The label of an action moves away from its event rather than covering more than a few lines. */
+const MAX_ACTION_COVERING_COST = 3;
+/** A crash or partition that is narrower than this may go without a label. */
+const MIN_LABELED_SPAN_WIDTH = 2;
+
+/** What has been drawn, and may need a label. */
+export interface DiagramContent {
+  arrows: PlacedArrow[];
+  /** The point of each event, by its row. */
+  eventPoints: Map<number, Point>;
+  bars: OperationBar[];
+  /** The points of each snapshot's cut, by its name. */
+  snapshotCuts: Map<string, Point[]>;
 }
 
-export class Annotations {
+export class DiagramAnnotator {
   private readonly grid: Grid;
-  private readonly history: History;
-  private readonly hasRoom: boolean;
-  private readonly optional: Pick<Label, "maxCost" | "maxCovering">;
-  private readonly isCrowded: boolean;
-  private readonly written = new Map<string, number[]>();
-  private readonly sends = new Map<string, Line[]>();
-  private messageCount = 0;
+  private readonly messageLabeler: MessageLabeler;
 
   constructor(
-    private readonly visible: VisibleEvents, private readonly labels: Labels, lines: Line[],
-    private readonly spots: Map<number, Point>, private readonly bars: Bar[],
+    private readonly visible: VisibleEvents,
+    private readonly labelPlacer: LabelPlacer,
+    private readonly content: DiagramContent,
   ) {
     this.grid = visible.grid;
-    this.history = visible.history;
-    this.optional = { maxCost: IF_TOLERABLE, maxCovering: this.grid.isFitted ? Infinity : A_FAINT_LINE };
-    this.isCrowded = lines.length > MANY_ARROWS;
-    this.hasRoom = this.grid.isFitted || this.grid.axis.column >= MIN_LABELLED_COLUMN;
-    for (const line of lines.filter(({ relation }) => relation !== "concurrent")) {
-      const point = `${line.arrow.source} ${this.history.position(line.arrow.start)}`;
-      if (!this.sends.has(point)) this.sends.set(point, []);
-      this.sends.get(point)!.push(line);
+    this.messageLabeler = new MessageLabeler(visible, labelPlacer, content.arrows);
+  }
+
+  /** Place all labels, the most important first. */
+  labelAll(): void {
+    const hasWideColumns = this.grid.isFitted || this.grid.axis.columnWidth >= MIN_LABELED_COLUMN_WIDTH;
+    if (this.visible.options.getRelation) this.placeCausalityLegend();
+    const narrowBars: OperationBar[] = [];
+    for (const bar of this.content.bars) {
+      if (!this.labelInsideBar(bar)) narrowBars.push(bar);
     }
-  }
-
-  write(cuts: Map<string, Point[]>): void {
-    this.legend();
-    const crowdedBars = this.bars.filter((bar) => !this.writeInto(bar));
-    this.failureNotes();
-    const unlabelled = this.messagesAtHand();
-    this.partitions();
-    this.actions();
-    for (const bar of crowdedBars.reverse()) this.writeBeside(bar);
-    this.snapshots(cuts);
-    this.crashes();
-    if (this.hasRoom) this.otherMessages(unlabelled);
-  }
-
-  // -- messages
-
-  private textOf({ arrow, fate }: Line): string {
-    const sent = this.history.event(arrow.start).text;
-    const got = fate === "received" ? this.history.event(arrow.end!).text : sent;
-    return got === sent ? sent : `${got} instead of ${sent}`;
-  }
-
-  private textWithSender(line: Line): string {
-    const sender = this.visible.step.devices[line.arrow.source];
-    return sender ? `${this.textOf(line)}, from ${sender.name || sender.label}` : this.textOf(line);
-  }
-
-  private placesOf(line: Line, wantsPoint: boolean): Places {
-    const isAtPoint = wantsPoint && line.hasTail;
-    const onArrow = line.rise ? around([...middleOf(line), 0, line.rise], [0.25, 0.9]) : along(line.tail, line.tip, isAtPoint ? 0.8 : 0);
-    return isAtPoint ? either(near(line.tail, 0.35), onArrow) : onArrow;
-  }
-
-  private writeMessage(line: Line, label: Label): boolean {
-    if (!this.labels.add(label)) return false;
-    const key = this.repeatKey(label.text, line);
-    this.written.set(key, [...this.written.get(key) ?? [], this.visible.column(line.arrow.start)]);
-    this.messageCount++;
-    return true;
-  }
-
-  private repeatKey(text: string, line: Line): string {
-    return `${this.grid.isFitted ? this.visible.column(line.arrow.start) : 0} ${text}`;
-  }
-
-  private messagesAtHand(): Line[][] {
-    const unlabelled: Line[][] = [];
-    const weighty: [line: Line, isUniform: boolean][] = [];
-    for (const lines of this.sends.values()) {
-      const isUniform = new Set(lines.map((line) => this.textOf(line))).size === 1;
-      const chosen = lines.filter(({ weight }) => weight !== ORDINARY);
-      for (const line of chosen) weighty.push([line, isUniform]);
-      if (!chosen.length) {
-        unlabelled.push(lines);
-      } else if (this.grid.isFitted && !isUniform) {
-        const texts = new Set(chosen.map((line) => this.textOf(line)));
-        for (const line of lines) if (!texts.has(this.textOf(line))) unlabelled.push([line]);
-      }
+    this.labelFailure();
+    this.messageLabeler.labelEmphasizedMessages();
+    this.labelPartitions();
+    this.labelUserActions();
+    if (hasWideColumns) {
+      for (const bar of narrowBars.reverse()) this.labelBesideBar(bar);
     }
-
-    const current = this.visible.current >= 0 ? this.history.event(this.visible.current).message : 0;
-    const isCurrent = (line: Line) => Number(line.arrow.message === current);
-    weighty.sort(([a], [b]) => b.weight - a.weight || isCurrent(b) - isCurrent(a));
-    const done = new Set<string>();
-    for (const [line, isUniform] of weighty) {
-      let text = this.textOf(line);
-      const ink = inkOf(line.arrow.source);
-      const key = `${line.weight === CURRENT ? 0 : line.arrow.group} ${text}`;
-      if (done.has(key) || (done.size >= MAX_AT_HAND && !this.grid.isFitted)) continue;
-      done.add(key);
-      let style: Style = { ink, outline: ink };
-      if (line.weight === DECISIVE) [text, style] = [`✗ ${text}`, WRONG];
-      else if (line.weight === CURRENT) style = { ink: "on_color", fill: ink, outline: ink, bold: true };
-      this.writeMessage(line, { text, style, places: this.placesOf(line, isUniform), anchor: middleOf(line) });
-    }
-    return unlabelled;
+    this.labelSnapshots();
+    this.labelCrashes();
+    if (hasWideColumns) this.messageLabeler.labelOrdinaryMessages();
   }
 
-  private otherMessages(points: Line[][]): void {
-    const { device } = this.visible.choices;
-    const broadcasts = (lines: Line[]) => Number(lines.length > 1 && lines[0]!.hasTail);
-    const involves = (lines: Line[]) => Number(lines.some(({ arrow }) => arrow.source === device || arrow.destination === device));
-    points.sort((a, b) => broadcasts(b) - broadcasts(a) || involves(b) - involves(a) || b[0]!.arrow.start - a[0]!.arrow.start);
-    const maxTries = this.isCrowded ? MAX_TRIES_IF_CROWDED : MAX_TRIES;
-    let tries = 0;
-    for (const [text, lines, isWholePoint] of points.flatMap((lines) => this.textsOf(lines))) {
-      const first = lines[0]!;
-      const isBroadcast = lines.length > 1 && isWholePoint && first.hasTail;
-      const isEnough = this.messageCount >= CALM && !isBroadcast;
-      if (!this.grid.isFitted && (isEnough || tries >= maxTries)) return;
-      const columns = this.written.get(this.repeatKey(text, first)) ?? [];
-      if (isBroadcast && columns.length < MAX_BROADCASTS) {
-        tries++;
-        this.labelBroadcast(text, lines, columns.length > 0);
-      } else if (!isBroadcast && columns.length < MAX_SINGLES && !columns.includes(this.visible.column(first.arrow.start))) {
-        tries++;
-        this.labelSingle(text, lines.at(-1)!, isWholePoint);
-      }
-    }
+  /** Explain the markers of causes and effects, at the bottom edge or else at the top. */
+  private placeCausalityLegend(): void {
+    const [left, top, width, height] = this.labelPlacer.area;
+    const inset = 0.65;
+    const proposeAt = (y: number) => proposeBetween(left, left + width, y, LEFT_TO_RIGHT_ALIGNMENTS);
+    const positions = combinePositions(proposeAt(top + height - inset), proposeAt(top + inset));
+    this.labelPlacer.placeLabel({ text: CAUSALITY_LEGEND, style: LEGEND_STYLE, positions });
   }
 
-  private textsOf(lines: Line[]): [text: string, lines: Line[], isWholePoint: boolean][] {
-    if (!this.grid.isFitted && !lines[0]!.hasTail) {
-      const late = lines.filter(({ tail, tip }) => tip[0] - tail[0] > this.grid.axis.column).at(-1);
-      return late ? [[this.textWithSender(late), [late], false]] : [];
-    }
-    const byText = new Map(lines.map((line) => [this.textOf(line), line]));
-    if (byText.size === 1) return [[this.textOf(lines[0]!), lines, true]];
-    const common = commonWords([...byText.keys()]);
-    if (common && !this.grid.isFitted) return [[`${common} …`, lines, true]];
-    return [...byText].map(([text, line]) => [text, [line], false]);
-  }
+  // Operations
 
-  private labelBroadcast(text: string, lines: Line[], isRepeated: boolean): void {
-    const line = lines[0]!;
-    const style = { ink: inkOf(line.arrow.source), bold: true };
-    const fan = [...lines].sort((a, b) => a.tip[1] - b.tip[1]);
-    const edges = this.isCrowded ? [] : [fan[0]!, fan.at(-1)!];
-    const places = either(near(line.tail, 0.35), ...edges.map(({ tail, tip }) => along(tail, tip, 0.8)));
-    const label = { text, style, places, ...isRepeated ? this.optional : { maxCost: IF_POSSIBLE } };
-    if (this.writeMessage(line, label) || isRepeated || words(text).length < 2) return;
-    this.writeMessage(line, { ...label, text: `${withoutPunctuation(words(text)[0]!)} …` });
-  }
-
-  private labelSingle(text: string, line: Line, isAtPoint: boolean): void {
-    this.writeMessage(line, { text, style: { ink: inkOf(line.arrow.source) }, places: this.placesOf(line, isAtPoint), ...this.optional });
-  }
-
-  // -- operations
-
-  private barText({ span, isWrong }: Bar): string {
-    const text = this.history.operationText(span, this.grid.axis.count);
+  private formatBarText({ span, isWrong }: OperationBar): string {
+    const text = this.visible.eventIndex.formatOperation(span, this.grid.axis.rowCount);
     return isWrong ? `✗ ${text}` : text;
   }
 
-  private writeInto(bar: Bar): boolean {
-    const { box } = bar;
+  /** Write the text of an operation into its bar. Return false if it does not fit. */
+  private labelInsideBar(bar: OperationBar): boolean {
+    const { labelPlacer } = this;
+    const text = this.formatBarText(bar);
+    if (measureText(text, BOLD) > MAX_LABEL_WIDTH) return false;
+    const { box, isFinished } = bar;
     const [left, top, width, height] = box;
-    const text = this.barText(bar);
-    if (textWidth(text, true) > WIDEST) return false;
-    const isUnfinished = bar.answer === null;
-    const style = { ink: bar.isFilled ? "on_color" : bar.ink, fill: "", bold: true, isOneLine: true };
-    const right = left + width - (isUnfinished ? 0.6 : 0.1);
+    // The pointed end of an unfinished bar has no room for text.
+    const right = left + width - (isFinished ? 0.1 : 0.6);
     const y = top + height / 2;
-    const places = within(left + 0.1, right, y, isUnfinished ? [0, 0.1, 0.5] : [0.5, 1, 0]);
-    if (!this.labels.add({ text, style, places, inside: box })) return false;
-    if (isUnfinished && this.grid.isFitted) {
-      const label = { text: "not finished", style: { ...style, bold: false }, places: within(left, right, y, [1]), inside: box };
-      if (!this.labels.add(label)) this.labels.add({ text: "not finished", style: { ink: "muted" }, places: around(box, [0.15]) });
+    const style = { color: bar.isFilled ? "on_color" : bar.color, fill: "", bold: true, isOneLine: true };
+    const alignments = isFinished ? [0.5, 1, 0] : [0, 0.1, 0.5];
+    const positions = proposeBetween(left + 0.1, right, y, alignments);
+    if (!labelPlacer.placeLabel({ text, style, positions, container: box })) return false;
+
+    if (!isFinished && this.grid.isFitted) {
+      const atRightEnd = proposeBetween(left, right, y, [1]);
+      const note = { text: UNFINISHED_NOTE, style: { ...style, bold: false }, positions: atRightEnd, container: box };
+      if (!labelPlacer.placeLabel(note)) {
+        labelPlacer.placeLabel({ text: UNFINISHED_NOTE, style: MUTED_STYLE, positions: proposeAroundBox(box, [0.15]) });
+      }
     }
     return true;
   }
 
-  private writeBeside(bar: Bar): void {
-    if (!this.hasRoom) return;
-    const places = around(bar.box, [0.15, 0.8]);
-    const isNeeded = this.grid.isFitted || bar.rows.includes(this.visible.current);
-    const anchor = isNeeded ? topOf(bar) : undefined;
-    this.labels.add({ text: this.barText(bar), style: { ink: bar.ink, bold: true }, places, maxCost: IF_POSSIBLE, anchor });
-    if (bar.answer === null && this.grid.isFitted) this.labels.add({ text: "not finished", style: { ink: "muted" }, places });
+  /** Write the text of an operation above or below its bar. */
+  private labelBesideBar(bar: OperationBar): void {
+    const positions = proposeAroundBox(bar.box, [0.15, 0.8]);
+    const isEssential = this.grid.isFitted || bar.rows.includes(this.visible.currentRow);
+    this.labelPlacer.placeLabel({
+      text: this.formatBarText(bar),
+      style: { color: bar.color, bold: true },
+      positions,
+      maxCost: HIGH_COST_LIMIT,
+      anchor: isEssential ? getTopCenter(bar) : undefined,
+    });
+    if (!bar.isFinished && this.grid.isFitted) {
+      this.labelPlacer.placeLabel({ text: UNFINISHED_NOTE, style: MUTED_STYLE, positions });
+    }
   }
 
-  // -- events
+  private findBar(row: number): OperationBar | undefined {
+    return this.content.bars.findLast((bar) => bar.rows.includes(row));
+  }
 
-  private failureNotes(): void {
+  // The failure
+
+  /** Say what happens in the events that contribute to the failure, starting with the one that completes it. */
+  private labelFailure(): void {
+    const { decisive } = this.visible.focus;
+    const notes = this.collectFailureNotes();
+    const rows = [...notes.keys()].sort((a, b) => compareTrueFirst(a === decisive, b === decisive) || a - b);
+    for (const row of rows) this.placeFailureNote(row, notes.get(row)!);
+  }
+
+  /** Return the notes of the failure by row. An event that neither an arrow nor a bar describes always gets one. */
+  private collectFailureNotes(): Map<number, string> {
+    const { focus, eventIndex } = this.visible;
+    const notes = new Map(focus.notes);
+    for (const row of [focus.decisive, ...focus.guilty]) {
+      if (notes.has(row) || !this.content.eventPoints.has(row)) continue;
+      const isDescribed = this.findBar(row) !== undefined || eventIndex.getEvent(row).message !== 0;
+      if (!isDescribed) notes.set(row, eventIndex.story.words[row]!);
+    }
+    return notes;
+  }
+
+  /** Place a note at the bar of an event's operation, or else at its point. */
+  private placeFailureNote(row: number, text: string): void {
+    const { labelPlacer } = this;
     const { decisive, guilty } = this.visible.focus;
-    const bars = new Map(this.bars.flatMap((bar) => bar.rows.map((row) => [row, bar])));
-    const notes = new Map(this.visible.focus.notes);
-    for (const row of [decisive, ...guilty]) {
-      const needsNote = this.spots.has(row) && !bars.has(row) && !this.history.event(row).message;
-      if (needsNote && !notes.has(row)) notes.set(row, this.history.story.words[row]!);
+    const bar = this.findBar(row);
+    if (bar) {
+      const style = row === decisive ? { color: "bad", bold: true } : { color: "text" };
+      labelPlacer.placeLabel({ text, style, positions: proposeAroundBox(bar.box, [0.2]), anchor: getTopCenter(bar) });
+      return;
     }
-    for (const [row, text] of [...notes].sort(([a], [b]) => Number(b === decisive) - Number(a === decisive) || a - b)) {
-      const bar = bars.get(row);
-      const spot = this.spots.get(row);
-      if (bar) {
-        const style = row === decisive ? { ink: "bad", bold: true } : { ink: "text" };
-        this.labels.add({ text, style, places: around(bar.box, [0.2]), anchor: topOf(bar) });
-      } else if (spot) {
-        const note = { text, style: { ink: "text", outline: guilty.includes(row) ? "bad" : "muted" } };
-        this.labels.add({ ...row === decisive ? { text: `✗ ${text}`, style: WRONG } : note, places: near(spot, 0.7), anchor: spot });
-      }
+    const anchor = this.content.eventPoints.get(row);
+    if (!anchor) return;
+    const positions = proposeAroundPoint(anchor, 0.7);
+    if (row === decisive) {
+      labelPlacer.placeLabel({ text: `✗ ${text}`, style: FAILURE_STYLE, positions, anchor });
+    } else {
+      const style = { color: "text", outline: guilty.includes(row) ? "bad" : "muted" };
+      labelPlacer.placeLabel({ text, style, positions, anchor });
     }
   }
 
-  private partitions(): void {
+  // Other events
+
+  /** Name the partitions on their borders, the latest first. One that has healed may stay unnamed. */
+  private labelPartitions(): void {
     const { grid } = this;
-    for (const span of this.visible.partitions.slice(-MAX_OF_A_KIND).reverse()) {
-      const [left, right] = grid.extent(span);
-      const isHealed = grid.axis.endOf(span) < grid.axis.count;
-      if (isHealed && left <= grid.left && (!grid.borders(span.partition).length || right - left < 2)) continue;
-      const start: Point = [left, grid.heightOf(span.partition)];
-      const places = either(within(left + 0.5, right - 0.3, start[1], SHARES), near(start, 0.3, 0.5));
-      const urgency = isHealed && !grid.isFitted ? { maxCost: IF_TOLERABLE } : { anchor: start };
-      this.labels.add({ text: span.text, style: PARTITION, places, ...urgency });
+    const latestPartitions = this.visible.partitions.slice(-MAX_PARTITION_LABELS).reverse();
+    for (const span of latestPartitions) {
+      const [left, right] = grid.getExtent(span);
+      const isHealed = grid.hasEnded(span);
+      const startsInView = left > grid.left;
+      const hasBorder = grid.findPartitionBorders(span.partition).length > 0;
+      const hasLongBorder = hasBorder && right - left >= MIN_LABELED_SPAN_WIDTH;
+      if (isHealed && !startsInView && !hasLongBorder) continue;
+
+      const y = grid.getPartitionLabelY(span.partition);
+      const start: Point = [left, y];
+      const onBorder = proposeBetween(left + 0.5, right - 0.3, y, LEFT_TO_RIGHT_ALIGNMENTS);
+      const positions = combinePositions(onBorder, proposeAroundPoint(start, 0.3, 0.5));
+      const isOptional = isHealed && !grid.isFitted;
+      const limits = isOptional ? { maxCost: LOW_COST_LIMIT } : { anchor: start };
+      this.labelPlacer.placeLabel({ text: span.text, style: PARTITION_STYLE, positions, ...limits });
     }
   }
 
-  private actions(): void {
-    const maxCovering = this.isCrowded ? Infinity : A_FEW_LINES;
-    const done = new Set<string>();
-    for (const [row, spot] of [...this.spots].reverse()) {
-      const { kind, step, text, by_person } = this.history.event(row);
-      const action = kind === "request" ? text : DEEDS[kind];
-      if (!by_person || action === undefined || done.has(`${step} ${action}`)) continue;
-      const urgency = done.size >= MAX_AT_HAND && !this.grid.isFitted ? { maxCost: IF_POSSIBLE } : { anchor: spot, maxCovering };
-      done.add(`${step} ${action}`);
-      this.labels.add({ text: `you: ${action}`, style: ACTION, places: near(spot, 0.5), ...urgency });
+  /** Say what the user has done, the latest first. An action with several events in one step is labeled once. */
+  private labelUserActions(): void {
+    const maxCoveringCost = this.messageLabeler.isCrowded ? Infinity : MAX_ACTION_COVERING_COST;
+    const labeledKeys = new Set<string>();
+    for (const [row, point] of [...this.content.eventPoints].reverse()) {
+      const event = this.visible.eventIndex.getEvent(row);
+      const action = event.kind === "request" ? event.text : ACTION_LABELS[event.kind];
+      const key = `${event.step} ${action}`;
+      if (!event.by_person || action === undefined || labeledKeys.has(key)) continue;
+
+      const isOptional = labeledKeys.size >= MAX_FORCED_ACTION_LABELS && !this.grid.isFitted;
+      const limits = isOptional ? { maxCost: HIGH_COST_LIMIT } : { anchor: point, maxCoveringCost };
+      const positions = proposeAroundPoint(point, 0.5);
+      this.labelPlacer.placeLabel({ text: `you: ${action}`, style: ACTION_STYLE, positions, ...limits });
+      labeledKeys.add(key);
     }
   }
 
-  private snapshots(cuts: Map<string, Point[]>): void {
-    for (const [text, points] of cuts) {
-      const seen = points.filter(([x]) => this.grid.left <= x && x <= this.grid.width);
-      this.labels.add({ text, style: { ink: "inside", bold: true }, places: either(...seen.map((point) => near(point, 0.9))) });
+  /** Write the name of each snapshot at one of the points of its cut. */
+  private labelSnapshots(): void {
+    for (const [text, points] of this.content.snapshotCuts) {
+      const visiblePoints = points.filter(([x]) => this.grid.left <= x && x <= this.grid.width);
+      const positions = combinePositions(...visiblePoints.map((point) => proposeAroundPoint(point, 0.9)));
+      this.labelPlacer.placeLabel({ text, style: { color: "inside", bold: true }, positions });
     }
   }
 
-  private crashes(): void {
+  /** Label the crashes that have no label yet, either as part of the failure or as an action of the user. */
+  private labelCrashes(): void {
     const { grid } = this;
-    for (const span of this.visible.spans.filter(({ kind }) => kind === "crashed")) {
-      const isNoted = grid.isFitted && this.visible.focus.guilty.includes(span.start);
-      const isAction = this.history.event(span.start).by_person && this.spots.has(span.start);
-      const [left, right] = grid.extent(span);
-      if (right - left <= 2 || isNoted || isAction) continue;
-      const start: Point = [left + Math.min(2.5, (right - left) / 2), grid.y(span.device)!];
-      this.labels.add({ text: "crashed", style: { ink: "bad" }, places: near(start, 0.1), maxCost: IF_POSSIBLE });
+    const { spans, focus, eventIndex } = this.visible;
+    for (const span of spans) {
+      if (span.kind !== "crashed") continue;
+      const hasFailureNote = grid.isFitted && focus.guilty.includes(span.start);
+      const hasActionLabel = eventIndex.getEvent(span.start).by_person && this.content.eventPoints.has(span.start);
+      const [left, right] = grid.getExtent(span);
+      const width = right - left;
+      if (hasFailureNote || hasActionLabel || width <= MIN_LABELED_SPAN_WIDTH) continue;
+      const nearStart: Point = [left + Math.min(2.5, width / 2), grid.getLaneY(span.device)];
+      const positions = proposeAroundPoint(nearStart, 0.1);
+      this.labelPlacer.placeLabel({ text: "crashed", style: { color: "bad" }, positions, maxCost: HIGH_COST_LIMIT });
     }
-  }
-
-  private legend(): void {
-    if (!this.visible.choices.relation) return;
-    const [left, top, width, height] = this.labels.area;
-    const places = either(...[top + height - 0.65, top + 0.65].map((y) => within(left, left + width, y, SHARES)));
-    this.labels.add({ text: LEGEND, style: { ink: "text", fill: "line", isOneLine: true }, places });
   }
 }
 
-function topOf({ box: [left, top, width] }: Bar): Point {
+function getTopCenter({ box: [left, top, width] }: OperationBar): Point {
   return [left + width / 2, top];
-}
-
-function withoutPunctuation(text: string): string {
-  return text.replace(/[,:;]+$/, "");
-}
-
-function commonWords(texts: string[]): string {
-  const [first, ...others] = texts.map(words);
-  const difference = first!.findIndex((word, index) => others.some((other) => other[index] !== word));
-  const common = (difference < 0 ? first! : first!.slice(0, difference)).join(" ");
-  return withoutPunctuation(common.split(/ ?[([{]/)[0]!);
 }

@@ -1,212 +1,263 @@
-/** Arrows of the space-time diagram. The twin of `emulators/visualization/diagram/arrows.py`, which explains them. */
+/**
+ * Lays out the arrows of the space-time diagram: where each message runs, and how much it stands out.
+ * diagram_arrow_shapes.ts draws them. The Python counterpart of both is `emulators/visualization/diagram/arrows.py`.
+ */
 
-import type { Arrow } from "./description";
-import { type Box, boxAround, distance, type Labels, type Point, towards } from "./diagram_labels";
-import { inkOf, type VisibleEvents } from "./diagram_visible";
-import type { Shape } from "./drawing";
-import { areApart } from "./partitions";
+import { clamp, minBy } from "./collections";
+import type { Arrow, Fate } from "./description";
+import type { VisibleEvents } from "./diagram_visible";
+import { findPointAtX, type Point, type Segment } from "./geometry";
+import { areSeparated } from "./partitions";
+import type { CausalRelation } from "./run";
 
-export const ORDINARY = 0, GUILTY = 1, CURRENT = 2, DECISIVE = 3;
-const WIDTHS = [0.1, 0.17, 0.26, 0.3];
-const OPACITIES = [0.75, 0.58, 0.45, 0.35];
+/** How much an arrow stands out, from least to most. */
+export enum Emphasis {
+  None,
+  /** The message contributes to the failure. */
+  Involved,
+  /** The current step is about the message. */
+  Current,
+  /** The message completes the failure. */
+  Decisive,
+}
+
+/** A diagram with more arrows than this is crowded. It draws ordinary arrows as hairlines, and has fewer labels. */
+export const CROWDED_ARROW_COUNT = 50;
+/** Half the size of the cross at the end of a lost message. */
+export const CROSS_RADIUS = 0.28;
+/** The age of an arrow is the number of columns from its end to the newest column in view. */
+export const OPACITY_BY_AGE = [0.75, 0.58, 0.45, 0.35];
 const IN_TRANSIT_OPACITY = 0.45;
 const CONCURRENT_OPACITY = 0.13;
-const MAX_OVERDUE = 24;
-export const MANY_ARROWS = 50;
-const MAX_WITH_HEADS = 110;
-const HAIRLINE = 0.05;
-const ROOT = 3.5;
-const ARC = 0.5;
-const CROSS = 0.28;
+/** The most messages in transit that are drawn although they were sent before the first column in view. */
+const MAX_OVERDUE_ARROWS = 24;
+const ARC_HEIGHT = 0.5;
+/** How far an arrow stops short of a lane that it does not reach. */
+const MAX_LANE_GAP = 1.1;
+const MAX_STUB_WIDTH = 2;
 
-export interface Line {
-  arrow: Arrow; fate: string; tail: Point; tip: Point; rise: number; relation: string; weight: number; opacity: number;
-  hasTail: boolean; hasTip: boolean;
+/** An arrow as it appears at a step. */
+export interface PlacedArrow {
+  arrow: Arrow;
+  /** The fate of the message so far. */
+  fate: Fate;
+  /** The ends, clipped to the area of the lanes. */
+  tail: Point;
+  tip: Point;
+  /** Whether each end is in view, rather than clipped. */
+  hasTail: boolean;
+  hasTip: boolean;
+  /** An arrow that stays on its lane is an arc of this height. For any other, it is 0. */
+  arcHeight: number;
+  relation: CausalRelation;
+  emphasis: Emphasis;
+  opacity: number;
 }
 
-export function middleOf({ tail, tip, rise }: Line): Point {
-  return [(tail[0] + tip[0]) / 2, (tail[1] + tip[1]) / 2 - rise];
+/** Return the point halfway along an arrow, which is the top of an arc. */
+export function getMidpoint({ tail: [tailX, tailY], tip: [tipX, tipY], arcHeight }: PlacedArrow): Point {
+  return [(tailX + tipX) / 2, (tailY + tipY) / 2 - arcHeight];
 }
 
-export function linesOf(visible: VisibleEvents): Line[] {
-  const { history, grid } = visible;
+/** Return the arrows that begin or end in view or are still in transit, the oldest first. */
+export function layOutArrows(visible: VisibleEvents): PlacedArrow[] {
+  const emphases = assignEmphases(visible);
+  return selectArrows(visible)
+    .map((arrow) => placeArrow(visible, arrow, emphases.get(arrow.message) ?? Emphasis.None))
+    .filter((placedArrow) => placedArrow !== null);
+}
+
+/** Return the arrows of the events in view, and some that are in transit since before the view, the oldest first. */
+function selectArrows({ eventIndex, grid, rows }: VisibleEvents): Arrow[] {
   const { axis } = grid;
-  const arrows = new Set(visible.rows.flatMap((row) => history.arrowOf(row, axis.count) ?? []));
-  if (visible.rows.length && !grid.isFitted && !axis.isDense) {
-    const overdue = history.arrowsInTransit(axis.count).filter(({ start }) => grid.x(start) < axis.left);
-    for (const arrow of overdue.slice(0, MAX_OVERDUE)) arrows.add(arrow);
+  const arrows = rows.map((row) => eventIndex.findArrow(row, axis.rowCount)).filter((arrow) => arrow !== undefined);
+  if (rows.length > 0 && !grid.isFitted && !axis.isDense) {
+    const arrowsInTransit = eventIndex.findArrowsInTransit(axis.rowCount);
+    const overdueArrows = arrowsInTransit.filter((arrow) => grid.getEventX(arrow.start) < grid.left);
+    arrows.push(...overdueArrows.slice(0, MAX_OVERDUE_ARROWS));
   }
-  const weights = weightsOf(visible);
-  const sorted = [...arrows].sort((a, b) => a.start - b.start);
-  return sorted.flatMap((arrow) => lineOf(visible, arrow, weights.get(arrow.message) ?? ORDINARY) ?? []);
+  return [...new Set(arrows)].sort((a, b) => a.start - b.start);
 }
 
-function weightsOf({ focus, choices, step, grid, history }: VisibleEvents): Map<number, number> {
-  let atHand = step.batch?.length ? step.batch : [step.event];
-  if (choices.together && step.broadcast) atHand = step.broadcast.rows;
-  const kinds: [number, number[]][] = [[GUILTY, focus.guilty], [CURRENT, grid.isFitted ? [] : atHand], [DECISIVE, [focus.decisive]]];
-  const weights = new Map<number, number>();
-  for (const [weight, rows] of kinds) {
-    for (const row of rows) if (row >= 0 && row < grid.axis.count) weights.set(history.event(row).message, weight);
-  }
-  return weights;
+/** Return the emphasis of each message that stands out, by its serial number. */
+function assignEmphases(visible: VisibleEvents): Map<number, Emphasis> {
+  const { focus, grid, eventIndex } = visible;
+  const emphases = new Map<number, Emphasis>();
+  const emphasize = (rows: number[], emphasis: Emphasis) => {
+    for (const row of rows) {
+      if (row >= 0 && row < grid.axis.rowCount) emphases.set(eventIndex.getEvent(row).message, emphasis);
+    }
+  };
+  // A stronger emphasis overwrites a weaker one.
+  emphasize(focus.guilty, Emphasis.Involved);
+  if (!grid.isFitted) emphasize(listCurrentRows(visible), Emphasis.Current);
+  emphasize([focus.decisive], Emphasis.Decisive);
+  return emphases;
 }
 
-function lineOf(visible: VisibleEvents, arrow: Arrow, weight: number): Line | null {
+/** Return the rows that the current step is about: its broadcast, its batch, or its single event. */
+function listCurrentRows({ step, options }: VisibleEvents): number[] {
+  if (options.mergesBroadcasts && step.broadcast) return step.broadcast.rows;
+  return step.batch?.length ? step.batch : [step.event];
+}
+
+/** Return how an arrow appears at the current step, or null if it is not drawn. */
+function placeArrow(visible: VisibleEvents, arrow: Arrow, emphasis: Emphasis): PlacedArrow | null {
   const { grid } = visible;
-  const isLevel = grid.y(arrow.source) === grid.y(arrow.destination);
-  if (isLevel && arrow.source !== arrow.destination && weight === ORDINARY) return null;
-  const end = arrow.end !== null && arrow.end < grid.axis.count ? arrow.end : null;
-  let fate: string = end === null && arrow.fate !== "nobody" ? "flying" : arrow.fate;
-  if (isLevel && fate === "flying" && weight === ORDINARY && isInBroadcast(visible, arrow)) return null;
-  const ends = endsOf(visible, arrow, fate, end ?? arrow.start);
+  const hasEnded = arrow.end !== null && arrow.end < grid.axis.rowCount;
+  const latestRow = hasEnded ? arrow.end! : arrow.start;
+  let fate = hasEnded || arrow.fate === "nobody" ? arrow.fate : "flying";
+  const isOnOneLane = staysOnOneLane(visible, arrow);
+  if (isOnOneLane && emphasis === Emphasis.None && isClutter(visible, arrow, fate)) return null;
+
+  const ends = computeEnds(visible, arrow, fate, latestRow);
   if (!ends) return null;
   const [tail, tip] = ends;
-  if (tip[0] <= grid.left || tail[0] >= grid.width) return null;
-  if (fate === "received" && grid.isFitted && grid.y(arrow.destination) === null) fate = "flying";
+  const [tailX] = tail;
+  const [tipX] = tip;
+  if (tipX <= grid.left || tailX >= grid.width) return null;
 
-  const relation = relationOf(visible, arrow, fate);
-  const opacity = opacityOf(visible, end ?? arrow.start, fate, relation, weight);
-  const rise = isLevel && fate === "received" ? Math.min(weight === ORDINARY ? ARC : 2 * ARC, 0.3 * grid.spacing) : 0;
-  const hasTail = tail[0] >= grid.left;
-  const hasTip = tip[0] <= grid.width;
+  const isReceiverHidden = grid.isFitted && grid.findLaneY(arrow.destination) === null;
+  if (fate === "received" && isReceiverHidden) fate = "flying";
+  const relation = getMessageRelation(visible, arrow, fate);
+  const hasTail = tailX >= grid.left;
+  const hasTip = tipX <= grid.width;
   return {
-    arrow, fate, rise, relation, weight, opacity, hasTail, hasTip,
-    tail: hasTail ? tail : pointAt(tail, tip, grid.left),
-    tip: hasTip ? tip : pointAt(tail, tip, grid.width),
+    arrow,
+    fate,
+    tail: hasTail ? tail : findPointAtX(tail, tip, grid.left),
+    tip: hasTip ? tip : findPointAtX(tail, tip, grid.width),
+    hasTail,
+    hasTip,
+    arcHeight: isOnOneLane && fate === "received" ? chooseArcHeight(emphasis, grid.laneSpacing) : 0,
+    relation,
+    emphasis,
+    opacity: chooseOpacity(visible, latestRow, fate, relation, emphasis),
   };
 }
 
-function isInBroadcast({ grid: { axis }, history }: VisibleEvents, arrow: Arrow): boolean {
-  if (arrow.group !== arrow.start) return true;
-  const following = arrow.start + 1 < axis.count ? history.arrowOf(arrow.start + 1, axis.count) : undefined;
-  return following !== arrow && following?.group === arrow.group;
+function staysOnOneLane({ grid }: VisibleEvents, arrow: Arrow): boolean {
+  return grid.findLaneY(arrow.source) === grid.findLaneY(arrow.destination);
 }
 
-function endsOf(visible: VisibleEvents, arrow: Arrow, fate: string, end: number): [tail: Point, tip: Point] | null {
-  const { grid } = visible;
-  const tail = visible.spot(arrow.start, arrow.source, arrow.destination);
-  const goal = visible.spot(end, arrow.destination, arrow.source);
-  const short = Math.min(1.1, 0.3 * grid.spacing);
-  if (fate === "received" && goal) return [tail ?? [goal[0] - 1.5, goal[1] - 1.5 * short], goal];
+/**
+ * Return whether an arrow that stays on one lane is not worth drawing. That holds for messages between the devices of
+ * the shared lane, and for the copy of a broadcast that is in transit to its own sender.
+ */
+function isClutter(visible: VisibleEvents, arrow: Arrow, fate: Fate): boolean {
+  if (arrow.source !== arrow.destination) return true;
+  return fate === "flying" && isPartOfBroadcast(visible, arrow);
+}
+
+function isPartOfBroadcast({ grid, eventIndex }: VisibleEvents, arrow: Arrow): boolean {
+  const isFirstOfGroup = arrow.group === arrow.start;
+  if (!isFirstOfGroup) return true;
+  const nextRow = arrow.start + 1;
+  if (nextRow >= grid.axis.rowCount) return false;
+  const nextArrow = eventIndex.findArrow(nextRow, grid.axis.rowCount);
+  return nextArrow !== arrow && nextArrow?.group === arrow.group;
+}
+
+function chooseArcHeight(emphasis: Emphasis, laneSpacing: number): number {
+  const height = emphasis === Emphasis.None ? ARC_HEIGHT : 2 * ARC_HEIGHT;
+  return Math.min(height, 0.3 * laneSpacing);
+}
+
+/**
+ * Return the tail and the tip of an arrow before clipping, or null if it has no place in the diagram.
+ * `latestRow` is the row in which the message ends, or else the one in which it starts.
+ */
+function computeEnds(visible: VisibleEvents, arrow: Arrow, fate: Fate, latestRow: number): Segment | null {
+  const tail = visible.locateOnLane(arrow.start, arrow.source, arrow.destination);
+  const target = visible.locateOnLane(latestRow, arrow.destination, arrow.source);
+  if (fate === "received" && target) {
+    // A message from a hidden sender comes in from the upper left.
+    const [targetX, targetY] = target;
+    return [tail ?? [targetX - 1.5, targetY - 1.5 * getLaneGap(visible)], target];
+  }
   if (!tail) return null;
+  return [tail, computeUnreceivedTip(visible, arrow, fate, tail, target)];
+}
+
+/** Return how far an arrow stops short of a lane that it does not reach. */
+function getLaneGap({ grid }: VisibleEvents): number {
+  return Math.min(MAX_LANE_GAP, 0.3 * grid.laneSpacing);
+}
+
+/**
+ * Return the tip of an arrow that does not reach its `target`, which is null if the receiver is hidden.
+ *
+ * A message in transit heads for the next column and stops short of its receiver's lane. It looks the same whether it
+ * will arrive there, later or never, so the diagram gives nothing away.
+ */
+function computeUnreceivedTip(
+  visible: VisibleEvents,
+  arrow: Arrow,
+  fate: Fate,
+  tail: Point,
+  target: Point | null,
+): Point {
+  const { grid, eventIndex } = visible;
+  const laneGap = getLaneGap(visible);
   const [tailX, tailY] = tail;
-  const stubX = Math.max(tailX, grid.left) + Math.min(2, 0.5 * grid.axis.column);
-  if (!goal) return [tail, [stubX, tailY + short]];
-  const [goalX, goalY] = goal;
-  if (grid.y(arrow.source) === grid.y(arrow.destination)) return [tail, [fate === "lost" ? goalX : stubX, tailY - 0.6 * short]];
-  const y = goalY - Math.sign(goalY - tailY) * Math.min(short, Math.abs(goalY - tailY) / 2);
-  if (fate === "lost") return [tail, stopAtPartition(visible, arrow, tail, goal) ?? [goalX, y]];
-  const nextX = grid.axis.x(visible.column(arrow.start) + 1);
-  const x = tailX + (nextX - tailX) * (y - tailY) / (goalY - tailY);
-  return [tail, [tailX >= grid.left ? x : Math.max(x, stubX), y]];
+  // A stub reaches into view even if its tail is far beyond the left edge.
+  const stubX = Math.max(tailX, grid.left) + Math.min(MAX_STUB_WIDTH, grid.axis.columnWidth / 2);
+  if (!target) return [stubX, tailY + laneGap];
+  const [targetX, targetY] = target;
+  if (staysOnOneLane(visible, arrow)) return [fate === "lost" ? targetX : stubX, tailY - 0.6 * laneGap];
+
+  const dy = targetY - tailY;
+  const tipY = targetY - Math.sign(dy) * Math.min(laneGap, Math.abs(dy) / 2);
+  if (fate === "lost") return findStopAtPartition(visible, arrow, tail, target) ?? [targetX, tipY];
+  const nextColumnX = grid.axis.positionToX(eventIndex.getColumn(arrow.start) + 1);
+  const tipX = tailX + (nextColumnX - tailX) * (tipY - tailY) / dy;
+  return [tailX >= grid.left ? tipX : Math.max(tipX, stubX), tipY];
 }
 
-function stopAtPartition({ grid, partitions }: VisibleEvents, arrow: Arrow, [tailX, tailY]: Point, [goalX, goalY]: Point): Point | null {
-  const row = arrow.end ?? 0;
-  const span = partitions.find((span) =>
-    span.start <= row && row < grid.axis.endOf(span) && areApart(span.partition.groups, arrow.source, arrow.destination));
+/** Return where a lost message hits the border of the partition that stopped it, or null if no partition did. */
+function findStopAtPartition(visible: VisibleEvents, arrow: Arrow, tail: Point, target: Point): Point | null {
+  const { grid } = visible;
+  const lossRow = arrow.end ?? 0;
+  const span = visible.partitions.find((candidate) => {
+    const isInForce = candidate.start <= lossRow && lossRow < grid.axis.getEndRow(candidate);
+    return isInForce && areSeparated(candidate.partition.groups, arrow.source, arrow.destination);
+  });
   if (!span) return null;
-  const borders = grid.borders(span.partition).filter((y) => Math.min(tailY, goalY) < y && y < Math.max(tailY, goalY));
-  if (!borders.length) return null;
-  const healed = grid.axis.endOf(span);
-  const x = healed < grid.axis.count ? Math.min(goalX, Math.max(tailX + 0.1, grid.x(healed) - CROSS)) : goalX;
-  return [x, borders.sort((a, b) => Math.abs(a - tailY) - Math.abs(b - tailY))[0]!];
+
+  const [tailX, tailY] = tail;
+  const [targetX, targetY] = target;
+  const isOnTheWay = (y: number) => Math.min(tailY, targetY) < y && y < Math.max(tailY, targetY);
+  const borders = grid.findPartitionBorders(span.partition).filter(isOnTheWay);
+  const borderY = minBy(borders, (y) => Math.abs(y - tailY));
+  if (borderY === undefined) return null;
+  if (!grid.hasEnded(span)) return [targetX, borderY];
+  // The cross has to lie on the border, which ends where the partition heals.
+  const healX = grid.getEventX(grid.axis.getEndRow(span));
+  const maxX = Math.max(tailX + 0.1, healX - CROSS_RADIUS);
+  return [Math.min(targetX, maxX), borderY];
 }
 
-function relationOf(visible: VisibleEvents, arrow: Arrow, fate: string): string {
-  if (!visible.choices.relation) return "";
-  if (["selected", "future"].includes(visible.relation(arrow.origin))) return "future";
-  const isCause = fate === "received" && ["selected", "past"].includes(visible.relation(arrow.end ?? 0));
+/** Return how a message is causally related to the current event. Only a received message can be one of its causes. */
+function getMessageRelation(visible: VisibleEvents, arrow: Arrow, fate: Fate): CausalRelation {
+  if (!visible.options.getRelation) return "";
+  if (["selected", "future"].includes(visible.getRelation(arrow.origin))) return "future";
+  const isCause = fate === "received" && ["selected", "past"].includes(visible.getRelation(arrow.end!));
   return isCause ? "past" : "concurrent";
 }
 
-function opacityOf(visible: VisibleEvents, lastRow: number, fate: string, relation: string, weight: number): number {
+/** Return the opacity of an arrow whose latest event is in `latestRow`. Ordinary arrows fade with age. */
+function chooseOpacity(
+  { grid, eventIndex }: VisibleEvents,
+  latestRow: number,
+  fate: Fate,
+  relation: CausalRelation,
+  emphasis: Emphasis,
+): number {
   if (relation === "concurrent") return CONCURRENT_OPACITY;
-  if (relation || weight !== ORDINARY) return 1;
-  if (visible.grid.isFitted) return OPACITIES[0]!;
+  if (relation !== "" || emphasis !== Emphasis.None) return 1;
+  if (grid.isFitted) return OPACITY_BY_AGE[0]!;
   if (fate === "flying") return IN_TRANSIT_OPACITY;
-  const age = Math.max(0, visible.newestColumn - visible.column(lastRow));
-  return OPACITIES[Math.min(age, OPACITIES.length - 1)]!;
-}
-
-const isRelated = ({ relation }: Line) => relation === "past" || relation === "future";
-
-export function drawArrows(visible: VisibleEvents, lines: Line[], labels: Labels): Shape[] {
-  const distinct = new Map(lines.map((line) => [[line.tail, line.tip, line.fate, line.relation, line.weight].join(), line]));
-  const isCrowded = distinct.size > MANY_ARROWS && !visible.grid.isFitted;
-  const received: Line[] = [];
-  const shapes: Shape[] = [];
-  for (const line of [...distinct.values()].sort((a, b) => a.weight - b.weight)) {
-    const isHairline = isCrowded && line.weight === ORDINARY && !isRelated(line);
-    if (isHairline && line.fate === "received") received.push(line);
-    else shapes.push(...drawArrow(visible, line, labels, isHairline));
-  }
-
-  const hasHeads = distinct.size <= MAX_WITH_HEADS;
-  const mesh = received.sort((a, b) => a.arrow.end! - b.arrow.end!).flatMap((line): Shape[] => {
-    if (hasHeads || line.rise) return drawArrow(visible, line, labels, true);
-    const { tail, tip, opacity } = line;
-    labels.obstacles.push({ tail, tip, cost: opacity / 2 });
-    return [{ kind: "line", at: [...tail, ...tip], ink: inkOf(line.arrow.source), width: HAIRLINE, opacity }];
-  });
-  return [...mesh, ...shapes];
-}
-
-function drawArrow(visible: VisibleEvents, line: Line, labels: Labels, isHairline: boolean): Shape[] {
-  const { tail, tip, weight } = line;
-  const isFlying = line.fate === "flying";
-  const isUndelivered = line.fate === "lost" || line.fate === "nobody";
-  const ink = isUndelivered || weight === DECISIVE ? "bad" : inkOf(line.arrow.source);
-  const width = isHairline ? HAIRLINE : WIDTHS[Math.max(weight, isRelated(line) ? GUILTY : ORDINARY)]!;
-  const opacity = isHairline && isFlying ? Math.min(line.opacity, OPACITIES.at(-1)!) : line.opacity;
-  const middle = middleOf(line);
-  const control: Point = line.rise ? [middle[0], middle[1] - line.rise] : tail;
-
-  let end = tip;
-  let heads: Shape[] = [];
-  if (line.hasTip && isUndelivered) {
-    heads = cross(tip, CROSS, ink, opacity);
-    labels.taken.push(boxAround(tip, 2 * CROSS, 2 * CROSS));
-  } else if (line.hasTip) {
-    const gap = isFlying ? 0 : visible.radius;
-    const point = towards(tip, control, weight === DECISIVE ? gap + 0.3 : gap);
-    end = towards(point, control, 1.4 * visible.radius + 1.8 * width);
-    const corners = head(point, end);
-    const look = isFlying ? { ink, fill: "surface", width: Math.min(width, WIDTHS[ORDINARY]!) } : { fill: ink };
-    heads = [{ kind: "polygon", at: corners, opacity, ...look }];
-    labels.taken.push(boxOf(corners));
-  }
-
-  const cost = weight === ORDINARY ? opacity : 3;
-  if (line.rise) {
-    labels.obstacles.push({ tail, tip: middle, cost: cost / 2 }, { tail: middle, tip, cost: cost / 2 });
-    return [{ kind: "curve", at: [...tail, ...control, ...end], ink, width, opacity }, ...heads];
-  }
-  labels.obstacles.push({ tail, tip, cost });
-  if (line.hasTail && !isHairline && line.relation !== "concurrent") {
-    labels.obstacles.push({ tail, tip: towards(tail, tip, Math.min(ROOT, distance(tail, tip))), cost: 1 });
-  }
-  if (end[0] <= tail[0]) return heads;
-  return [{ kind: "line", at: [...tail, ...end], ink, width, opacity, dash: isFlying && !isHairline ? "dashed" : "" }, ...heads];
-}
-
-function head([x, y]: Point, [baseX, baseY]: Point): number[] {
-  const acrossX = 0.4 * (y - baseY);
-  const acrossY = 0.4 * (baseX - x);
-  return [x, y, baseX + acrossX, baseY + acrossY, baseX - acrossX, baseY - acrossY];
-}
-
-function boxOf(corners: number[]): Box {
-  const xs = corners.filter((_, index) => index % 2 === 0);
-  const ys = corners.filter((_, index) => index % 2 === 1);
-  return [Math.min(...xs), Math.min(...ys), Math.max(...xs) - Math.min(...xs), Math.max(...ys) - Math.min(...ys)];
-}
-
-export function cross([x, y]: Point, size: number, ink: string, opacity = 1): Shape[] {
-  return [size, -size].map((rise) => ({ kind: "line", at: [x - size, y - rise, x + size, y + rise], ink, width: 0.17, opacity }));
-}
-
-export function pointAt([leftX, leftY]: Point, [rightX, rightY]: Point, x: number): Point {
-  return [x, leftY + (rightY - leftY) * (x - leftX) / (rightX - leftX)];
+  const newestColumn = grid.axis.visibleColumns.at(-1) ?? 0;
+  const age = newestColumn - eventIndex.getColumn(latestRow);
+  return OPACITY_BY_AGE[clamp(age, 0, OPACITY_BY_AGE.length - 1)]!;
 }

@@ -1,148 +1,221 @@
-/** The horizontal axis of the space-time diagram. The twin of `emulators/visualization/diagram/axis.py`, which explains it. */
+/**
+ * The horizontal axis of the space-time diagram. It converts the positions of events, in columns, to x coordinates.
+ * The Python counterpart is `emulators/visualization/diagram/axis.py`.
+ */
 
+import { countBelow, deduplicate, pairwise, range, sortNumbers, sum } from "./collections";
 import type { Span } from "./description";
-import { columnOf, countBelow, type History, range } from "./diagram_history";
-import { textWidth } from "./drawing";
+import { type EventIndex, positionToColumn } from "./diagram_event_index";
+import { BOLD, measureText } from "./text_layout";
 
-const WIDEST_COLUMN = 8.5;
-const BEFORE = 0.4;
-const AFTER = 0.99;
-const MIN_COLUMNS = 5.4;
-const MAX_ROWS = 1500;
-const MIN_COLUMN = 0.4;
+const MAX_COLUMN_WIDTH = 8.5;
+/** Margins, in columns. The one after the last column holds the messages in transit. */
+const COLUMNS_BEFORE = 0.4;
+const COLUMNS_AFTER = 0.99;
+/** The columns that fit at the usual zoom, however narrow the diagram is: four message delays, and the margins. */
+const MIN_COLUMNS_IN_VIEW = 5.4;
+/** With more events in view or narrower columns, the diagram shows the density of events instead of arrows. */
+const MAX_DETAILED_ROWS = 1500;
+const MIN_DETAILED_COLUMN_WIDTH = 0.4;
+
+/** The distances on a fitted axis before it is stretched: between points of one column, and between columns. */
 const POINT_GAP = 1;
 const COLUMN_GAP = 4;
 const MAX_STRETCH = 3.5;
 const LEFT_MARGIN = 2.5;
 const RIGHT_MARGIN = 4;
+/** How much longer than its text the bar of an operation should be. */
+const OPERATION_PADDING = 2.4;
 
-const ascending = (a: number, b: number) => a - b;
-const sum = (numbers: number[]) => numbers.reduce((total, number) => total + number, 0);
+export interface ScrollingAxisOptions {
+  /** The number of events so far. */
+  rowCount: number;
+  left: number;
+  right: number;
+  zoom: number;
+  /** The first column in view. With null, the axis shows the newest columns. */
+  firstColumn: number | null;
+  /** While the axis shows the newest columns, it never scrolls past this row. */
+  currentRow?: number;
+}
 
+/** An axis with columns of equal width, of which only some are in view. */
 export class ScrollingAxis {
-  readonly column: number;
-  readonly total: number;
-  readonly first: number;
-  readonly columns: number[];
+  readonly rowCount: number;
+  /** The number of columns so far, whether in view or not. */
+  readonly columnCount: number;
+  readonly columnWidth: number;
+  readonly visibleColumns: number[];
+  /** Empty if the axis is dense. */
+  readonly visibleRows: number[] = [];
+  /** Whether there are too many events in view to draw each of them. */
   readonly isDense: boolean;
-  readonly rows: number[];
-  private readonly inView: number;
+  private readonly left: number;
+  private readonly right: number;
+  private readonly firstColumn: number;
+  private readonly widthInColumns: number;
 
-  constructor(
-    private readonly history: History, readonly count: number, readonly left: number, readonly right: number,
-    zoom: number, first: number | null, current = -1,
-  ) {
+  constructor(private readonly eventIndex: EventIndex, options: ScrollingAxisOptions) {
+    const { rowCount, left, right, zoom, firstColumn, currentRow = -1 } = options;
+    this.rowCount = rowCount;
+    this.left = left;
+    this.right = right;
     const width = Math.max(1, right - left);
-    this.column = zoom * Math.min(WIDEST_COLUMN, width / MIN_COLUMNS);
-    this.inView = width / this.column;
-    this.total = countBelow(history.firstRows, count);
-    const maxFirst = Math.max(0, this.total - 1 - Math.floor(this.inView - BEFORE - AFTER));
-    this.first = first ?? (current >= 0 ? Math.min(maxFirst, columnOf(history.position(current))) : maxFirst);
+    this.columnWidth = zoom * Math.min(MAX_COLUMN_WIDTH, width / MIN_COLUMNS_IN_VIEW);
+    this.widthInColumns = width / this.columnWidth;
+    this.columnCount = countBelow(eventIndex.firstRows, rowCount);
+    this.firstColumn = firstColumn ?? this.chooseFirstColumn(currentRow);
 
-    const end = Math.min(this.total, Math.floor(this.position(right)) + 1);
-    this.columns = range(columnOf(this.position(left)), end);
-    this.isDense = this.columns.length > 0 && this.hasTooManyRows();
-    this.rows = this.isDense ? [] : this.columns.flatMap((column) => this.rowsIn(column)).filter((row) => this.has(row)).sort(ascending);
+    const startColumn = positionToColumn(this.xToPosition(left));
+    const endColumn = Math.min(this.columnCount, Math.floor(this.xToPosition(right)) + 1);
+    this.visibleColumns = range(startColumn, endColumn);
+    this.isDense = this.visibleColumns.length > 0 && this.hasTooManyRows();
+    if (!this.isDense) {
+      const rows = this.visibleColumns.flatMap((column) => this.listRowsInColumn(column));
+      this.visibleRows = sortNumbers(rows.filter((row) => this.showsRow(row)));
+    }
+  }
+
+  /**
+   * Return the first column of a view that shows the newest columns without losing the current row, if there is one.
+   */
+  private chooseFirstColumn(currentRow: number): number {
+    const olderColumnsInView = Math.floor(this.widthInColumns - COLUMNS_BEFORE - COLUMNS_AFTER);
+    const firstColumn = Math.max(0, this.columnCount - 1 - olderColumnsInView);
+    if (currentRow < 0) return firstColumn;
+    return Math.min(firstColumn, this.eventIndex.getColumn(currentRow));
   }
 
   private hasTooManyRows(): boolean {
-    if (this.column < MIN_COLUMN) return true;
-    return sum(this.columns.map((column) => countBelow(this.history.columns[column]!, this.count))) > MAX_ROWS;
+    if (this.columnWidth < MIN_DETAILED_COLUMN_WIDTH) return true;
+    const { rowsByColumn } = this.eventIndex;
+    const rowCounts = this.visibleColumns.map((column) => countBelow(rowsByColumn[column]!, this.rowCount));
+    return sum(rowCounts) > MAX_DETAILED_ROWS;
   }
 
-  rowsIn(column: number): number[] {
-    const rows = this.history.columns[column]!;
-    return rows.slice(0, countBelow(rows, this.count));
+  /** Return the rows that a column has so far. */
+  listRowsInColumn(column: number): number[] {
+    const rows = this.eventIndex.rowsByColumn[column]!;
+    return rows.slice(0, countBelow(rows, this.rowCount));
   }
 
-  x(position: number): number {
-    return this.left + (position - this.first + BEFORE) * this.column;
+  positionToX(position: number): number {
+    return this.left + (position - this.firstColumn + COLUMNS_BEFORE) * this.columnWidth;
   }
 
-  position(x: number): number {
-    return (x - this.left) / this.column + this.first - BEFORE;
+  xToPosition(x: number): number {
+    return (x - this.left) / this.columnWidth + this.firstColumn - COLUMNS_BEFORE;
   }
 
-  has(row: number | null): boolean {
-    if (row === null || row < 0 || row >= this.count) return false;
-    const x = this.x(this.history.position(row));
+  showsRow(row: number | null): boolean {
+    if (row === null || row < 0 || row >= this.rowCount) return false;
+    const x = this.positionToX(this.eventIndex.getPosition(row));
     return this.left <= x && x <= this.right;
   }
 
-  endOf(span: Span): number {
-    return Math.min(span.end ?? this.count, this.count);
+  /** Return the row in which a span ends, or `rowCount` if it has not ended yet. */
+  getEndRow(span: Span): number {
+    return Math.min(span.end ?? Infinity, this.rowCount);
   }
 
-  present(): number {
-    if (!this.total) return 0;
-    return this.rowsIn(this.total - 1).reduce((furthest, row) => Math.max(furthest, this.history.position(row)), -Infinity);
+  /** Return the position of the rightmost event so far. */
+  getLatestPosition(): number {
+    if (this.columnCount === 0) return 0;
+    const positions = this.listRowsInColumn(this.columnCount - 1).map((row) => this.eventIndex.getPosition(row));
+    // A column can have more rows than a call of Math.max can have arguments.
+    return positions.reduce((a, b) => Math.max(a, b));
   }
 
-  zoomToFit(): number {
-    return this.inView / (this.total + BEFORE + AFTER);
+  /** Return the factor by which to zoom so that the run so far just fits into view. */
+  computeZoomToFit(): number {
+    return this.widthInColumns / (this.columnCount + COLUMNS_BEFORE + COLUMNS_AFTER);
   }
 }
 
+/** An axis that spreads selected rows, such as those of a failure, over the whole width. Other rows take no space. */
 export class FittedAxis {
   readonly isDense = false;
-  readonly first = 0;
-  readonly count: number;
-  readonly column: number;
-  readonly columns: number[];
+  readonly rowCount: number;
+  readonly columnWidth: number;
+  readonly visibleColumns: number[];
   private readonly rowSet: Set<number | null>;
+  /** The distinct positions of the rows in ascending order, and the x coordinate of each. */
   private readonly positions: number[];
   private readonly xs: number[];
 
-  constructor(private readonly history: History, readonly rows: number[], readonly left: number, right: number) {
-    this.rowSet = new Set(rows);
-    this.count = rows.at(-1)! + 1;
-    this.positions = [...new Set(rows.map((row) => history.position(row)))].sort(ascending);
-    this.columns = [...new Set(this.positions.map(columnOf))];
+  /** `visibleRows` must be in ascending order, and not empty. */
+  constructor(private readonly eventIndex: EventIndex, readonly visibleRows: number[], left: number, right: number) {
+    this.rowSet = new Set(visibleRows);
+    this.rowCount = visibleRows.at(-1)! + 1;
+    this.positions = sortNumbers(new Set(visibleRows.map((row) => eventIndex.getPosition(row))));
+    this.visibleColumns = deduplicate(this.positions.map(positionToColumn));
 
-    const gaps = this.gaps();
+    const gaps = this.computeGaps();
     const width = Math.max(1, right - left - (LEFT_MARGIN + RIGHT_MARGIN));
     const stretch = Math.min(MAX_STRETCH, width / Math.max(1, sum(gaps)));
-    this.column = stretch * COLUMN_GAP;
-    this.xs = gaps.map((_, index) => left + LEFT_MARGIN + stretch * sum(gaps.slice(0, index + 1)));
+    this.columnWidth = stretch * COLUMN_GAP;
+    const offsets = gaps.map((_, index) => sum(gaps.slice(0, index + 1)));
+    this.xs = offsets.map((offset) => left + LEFT_MARGIN + stretch * offset);
   }
 
-  private gaps(): number[] {
-    const { history, positions } = this;
-    const gaps: number[] = positions.map((position, index) => {
-      if (!index) return 0;
-      return columnOf(positions[index - 1]!) === columnOf(position) ? POINT_GAP : COLUMN_GAP;
-    });
-    for (const span of history.story.spans) {
-      if (span.kind !== "operation" || !(this.has(span.start) || this.has(span.end))) continue;
-      const start = countBelow(positions, history.position(span.start));
-      const end = this.endOf(span) < this.count ? countBelow(positions, history.position(this.endOf(span))) : gaps.length - 1;
-      if (start >= end) continue;
-      const wanted = textWidth(history.operationText(span, this.count), true) + 2.4;
-      gaps[end]! += Math.max(0, wanted - sum(gaps.slice(start + 1, end + 1)));
+  /** Return the distance that each position needs from the previous one. */
+  private computeGaps(): number[] {
+    const gaps = [0];
+    for (const [previous, position] of pairwise(this.positions)) {
+      const isSameColumn = positionToColumn(previous) === positionToColumn(position);
+      gaps.push(isSameColumn ? POINT_GAP : COLUMN_GAP);
+    }
+    for (const span of this.eventIndex.story.spans) {
+      const isVisible = this.showsRow(span.start) || this.showsRow(span.end);
+      if (span.kind === "operation" && isVisible) this.widenForOperation(gaps, span);
     }
     return gaps;
   }
 
-  x(position: number): number {
-    const { positions, xs } = this;
-    const after = countBelow(positions, position);
-    if (after === positions.length) return xs.at(-1)! + Math.min(1, position - positions.at(-1)!) * (RIGHT_MARGIN - 0.5);
-    if (after === 0) return xs[0]! - (positions[0]! - position) * this.column;
-    const share = (positions[after]! - position) / (positions[after]! - positions[after - 1]!);
-    return xs[after]! - share * (xs[after]! - xs[after - 1]!);
+  /** Widen the last gap within an operation, so that its bar is long enough for its text. */
+  private widenForOperation(gaps: number[], operation: Span): void {
+    const findPositionIndex = (row: number) => countBelow(this.positions, this.eventIndex.getPosition(row));
+    const endRow = this.getEndRow(operation);
+    const startIndex = findPositionIndex(operation.start);
+    const endIndex = endRow < this.rowCount ? findPositionIndex(endRow) : gaps.length - 1;
+    if (startIndex >= endIndex) return;
+    const text = this.eventIndex.formatOperation(operation, this.rowCount);
+    const neededWidth = measureText(text, BOLD) + OPERATION_PADDING;
+    const currentWidth = sum(gaps.slice(startIndex + 1, endIndex + 1));
+    gaps[endIndex]! += Math.max(0, neededWidth - currentWidth);
   }
 
-  has(row: number | null): boolean {
+  /** Return the x of a position. Positions that no visible row has are interpolated, or else extrapolated. */
+  positionToX(position: number): number {
+    const { positions, xs } = this;
+    const next = countBelow(positions, position);
+    if (next === positions.length) {
+      const columnsBeyond = Math.min(1, position - positions.at(-1)!);
+      return xs.at(-1)! + columnsBeyond * (RIGHT_MARGIN - 0.5);
+    }
+    const columnsBeforeNext = positions[next]! - position;
+    if (next === 0) return xs[0]! - columnsBeforeNext * this.columnWidth;
+    const share = columnsBeforeNext / (positions[next]! - positions[next - 1]!);
+    return xs[next]! - share * (xs[next]! - xs[next - 1]!);
+  }
+
+  showsRow(row: number | null): boolean {
     return this.rowSet.has(row);
   }
 
-  endOf(span: Span): number {
-    const end = Math.min(span.end ?? this.count, this.count);
-    if (span.kind !== "operation" || end === this.count) return end;
-    return this.rows.find((row) => row >= end && this.history.event(row).device === span.device) ?? this.count;
+  /**
+   * Return the row in which a span ends, or `rowCount` if it has not ended yet.
+   * An operation that ends in a hidden row lasts until the next visible row of its device.
+   */
+  getEndRow(span: Span): number {
+    const endRow = Math.min(span.end ?? Infinity, this.rowCount);
+    if (span.kind !== "operation" || endRow === this.rowCount) return endRow;
+    const isOnSameDevice = (row: number) => this.eventIndex.getEvent(row).device === span.device;
+    return this.visibleRows.find((row) => row >= endRow && isOnSameDevice(row)) ?? this.rowCount;
   }
 
-  present(): number {
+  /** Return the position of the rightmost visible event. */
+  getLatestPosition(): number {
     return this.positions.at(-1)!;
   }
 }

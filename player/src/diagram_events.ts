@@ -1,156 +1,284 @@
-/** Events in the space-time diagram. The twin of `emulators/visualization/diagram/events.py`, which explains them. */
+/**
+ * Draws the events of the space-time diagram: their markers, the bars of operations, and the cuts of snapshots.
+ * The Python counterpart is `emulators/visualization/diagram/events.py`.
+ */
 
-import type { Span } from "./description";
-import { cross, type Line, pointAt } from "./diagram_arrows";
-import { TOP } from "./diagram_grid";
-import { type Box, boxAround, type Labels, type Point, towards } from "./diagram_labels";
-import { inkOf, type VisibleEvents } from "./diagram_visible";
-import type { Shape } from "./drawing";
+import { appendTo, pairwise } from "./collections";
+import type { EventRow, Span } from "./description";
+import { CROSS_STROKE_WIDTH } from "./diagram_arrow_shapes";
+import type { PlacedArrow } from "./diagram_arrows";
+import { type Grid, HEADING_HEIGHT } from "./diagram_grid";
+import type { LabelPlacer } from "./diagram_labels";
+import type { VisibleEvents } from "./diagram_visible";
+import { drawCross, getDeviceColor, type Shape } from "./drawing";
+import {
+  type Box, createBoxAround, createSquareAround, findPointAtX, moveTowards, type Point, type Segment,
+} from "./geometry";
 
-const ON_ARROW = ["pick", "delay", "duplicate", "corrupt"];
-const UNMARKED = ["lose", "pick", "partition", "heal", "invoke", "respond", "cut"];
-const OF_DEVICE = ["request", "timeout", "restart", "pause", "resume"];
-const BAD = ["fail", "undeliverable", "corrupt"];
-const STROKES = ["ask", "enter", "leave", "end"];
+/** Events that happen to a message in transit. They lie on its arrow. */
+const IN_TRANSIT_KINDS = ["pick", "delay", "duplicate", "corrupt"];
+/** Events that need no marker, because an arrow, a bar or the background shows them. */
+const UNMARKED_KINDS = ["lose", "pick", "partition", "heal", "invoke", "respond", "cut"];
+/** What the user can do to a device, apart from crashing it. */
+const USER_ACTION_KINDS = ["request", "timeout", "restart", "pause", "resume"];
+const ERROR_KINDS = ["fail", "undeliverable", "corrupt"];
+/** Events whose marker is a short stroke across the lane. */
+const TICK_KINDS = ["ask", "enter", "leave", "end"];
+const OPERATION_KINDS = ["invoke", "respond"];
 
-export interface Bar { span: Span; box: Box; answer: string | null; isWrong: boolean; rows: number[]; ink: string; isFilled: boolean }
+/** The y of events that belong to no lane. */
+const LANELESS_EVENT_Y = HEADING_HEIGHT + 0.3;
+const RED_CROSS_STYLE = { ink: "bad", width: CROSS_STROKE_WIDTH };
+const COST_OF_COVERING_CUT = 1;
 
-export function spotsOf(visible: VisibleEvents, lines: Line[]): Map<number, Point> {
-  const lineOf = new Map(lines.map((line) => [line.arrow.message, line]));
-  const spots = new Map<number, Point>();
+/** The events that are drawn at one point. */
+export interface EventCluster {
+  point: Point;
+  rows: number[];
+}
+
+interface Marker {
+  shapes: Shape[];
+  /** How far the shapes reach from the event's point. */
+  radius: number;
+}
+
+const NO_MARKER: Marker = { shapes: [], radius: 0 };
+
+/** An operation of a client, as it is drawn on its lane. */
+export interface OperationBar {
+  span: Span;
+  box: Box;
+  /** The row of its call, and that of its response once it has finished. */
+  rows: number[];
+  isFinished: boolean;
+  /** Whether the operation completes the failure. */
+  isWrong: boolean;
+  isFilled: boolean;
+  color: string;
+}
+
+// Markers
+
+/** Return the point of each event in view, by its row. Several events may share a point. */
+export function locateEvents(visible: VisibleEvents, arrows: PlacedArrow[]): Map<number, Point> {
+  const arrowsByMessage = new Map(arrows.map((placedArrow) => [placedArrow.arrow.message, placedArrow]));
+  const points = new Map<number, Point>();
   for (const row of visible.rows) {
-    const spot = spotOf(visible, row, lineOf.get(visible.history.event(row).message));
-    if (spot) spots.set(row, spot);
+    const event = visible.eventIndex.getEvent(row);
+    const point = locateEvent(visible, event, arrowsByMessage.get(event.message));
+    if (point) points.set(row, point);
   }
-  return spots;
+  return points;
 }
 
-function spotOf(visible: VisibleEvents, row: number, line: Line | undefined): Point | null {
+/** Return the point of an event, or null if it has none. `arrow` is that of the event's message, if it is drawn. */
+function locateEvent(visible: VisibleEvents, event: EventRow, arrow: PlacedArrow | undefined): Point | null {
   const { grid } = visible;
-  const event = visible.history.event(row);
-  if (event.kind === "lose") return line?.tip ?? null;
-  if (ON_ARROW.includes(event.kind)) return line ? towards(line.tail, line.tip, 1) : visible.spot(row, event.source, event.destination);
-  if (event.kind === "partition" || event.kind === "heal") {
+  const { row, kind, device, source, destination } = event;
+  if (kind === "lose") return arrow?.tip ?? null;
+  if (IN_TRANSIT_KINDS.includes(kind)) {
+    return arrow ? moveTowards(arrow.tail, arrow.tip, 1) : visible.locateOnLane(row, source, destination);
+  }
+  if (kind === "partition" || kind === "heal") {
     const span = visible.partitions.find(({ start, end }) => row === start || row === end);
-    return [grid.x(row), span ? grid.heightOf(span.partition) : TOP + 0.3];
+    return [grid.getEventX(row), span ? grid.getPartitionLabelY(span.partition) : LANELESS_EVENT_Y];
   }
-  if (event.device === null) return event.begins_step ? [grid.x(row), TOP + 0.3] : null;
-  return visible.spot(row, event.device, event.kind === "receive" ? event.source : event.destination);
+  if (device === null) return event.begins_step ? [grid.getEventX(row), LANELESS_EVENT_Y] : null;
+  const peer = kind === "receive" ? source : destination;
+  return visible.locateOnLane(row, device, peer);
 }
 
-export function rowsByPoint(spots: Map<number, Point>): [Point, number[]][] {
-  const points = new Map<string, [Point, number[]]>();
-  for (const [row, spot] of spots) {
-    const key = spot.join();
-    if (!points.has(key)) points.set(key, [spot, []]);
-    points.get(key)![1].push(row);
-  }
-  return [...points.values()];
+/** Group the events that share a point. */
+export function clusterEvents(pointsByRow: Map<number, Point>): EventCluster[] {
+  const rowsByCoordinates = new Map<string, number[]>();
+  for (const [row, point] of pointsByRow) appendTo(rowsByCoordinates, point.join(), row);
+  return Array.from(rowsByCoordinates.values(), (rows) => ({ point: pointsByRow.get(rows[0]!)!, rows }));
 }
 
-export function drawPoint(visible: VisibleEvents, at: Point, rows: number[], labels: Labels): Shape[] {
-  const { focus, history } = visible;
-  const blamable = rows.filter((row) => !["invoke", "respond"].includes(history.event(row).kind));
-  let [shapes, reach] = markOf(visible, at, rows);
-  if (blamable.includes(focus.decisive)) {
-    shapes = [{ kind: "disc", at: [...at, 0.6], ink: "bad", fill: "surface", width: 0.17 }, ...cross(at, 0.25, "bad")];
-    reach = 0.68;
+/**
+ * Draw the marker of the events at a point, and keep labels off it.
+ * It gets a ring if an event is the selected one or contributes to the failure.
+ */
+export function drawCluster(visible: VisibleEvents, cluster: EventCluster, labelPlacer: LabelPlacer): Shape[] {
+  const { focus, eventIndex } = visible;
+  const { point, rows } = cluster;
+  // A wrong operation is marked by its bar instead.
+  const blamableRows = rows.filter((row) => !OPERATION_KINDS.includes(eventIndex.getEvent(row).kind));
+  let marker = blamableRows.includes(focus.decisive) ? drawFailureMarker(point) : drawMarker(visible, cluster);
+
+  const isSelected = rows.some((row) => visible.getRelation(row) === "selected");
+  const isInvolved = !rows.includes(focus.decisive) && blamableRows.some((row) => focus.guilty.includes(row));
+  if (isSelected || isInvolved) {
+    const ringRadius = visible.markerRadius + 0.28;
+    const ring: Shape = { kind: "disc", at: [...point, ringRadius], ink: isSelected ? "text" : "bad", width: 0.13 };
+    marker = { shapes: [...marker.shapes, ring], radius: Math.max(marker.radius, ringRadius + 0.07) };
   }
-  const isSelected = rows.some((row) => visible.relation(row) === "selected");
-  const isGuilty = !rows.includes(focus.decisive) && blamable.some((row) => focus.guilty.includes(row));
-  if (isSelected || isGuilty) {
-    const ring = visible.radius + 0.28;
-    shapes.push({ kind: "disc", at: [...at, ring], ink: isSelected ? "text" : "bad", width: 0.13 });
-    reach = Math.max(reach, ring + 0.07);
-  }
-  if (shapes.length) labels.taken.push(boxAround(at, 2 * reach, 2 * reach));
-  return shapes;
+  if (marker.shapes.length > 0) labelPlacer.occupyBox(createSquareAround(point, marker.radius));
+  return marker.shapes;
 }
 
-function markOf(visible: VisibleEvents, at: Point, rows: number[]): [shapes: Shape[], reach: number] {
-  const events = rows.map((row) => visible.history.event(row)).filter(({ kind }) => !UNMARKED.includes(kind));
-  if (!events.length) return [[], 0];
-  const [x, y] = at;
-  let size = visible.radius;
-  const kinds = events.map(({ kind }) => kind);
-  if (kinds.includes("crash")) return [cross(at, 1.4 * size, "bad"), 1.4 * size];
-  if (kinds.every((kind) => kind === "idle")) {
-    if (!rows.includes(visible.current)) return [[], 0];
-    return [[-0.14, 0.14].map((side) => ({ kind: "line", at: [x + side, y - 0.3, x + side, y + 0.3], ink: "muted", width: 0.14 })), 0.35];
-  }
-  if (events.some(({ by_person, kind }) => by_person && OF_DEVICE.includes(kind))) {
-    return [[{ kind: "disc", at: [x, y, size + 0.1], ink: "text", fill: "lit", width: 0.15 }], size + 0.18];
-  }
-
-  const isOnArrow = kinds.every((kind) => ON_ARROW.includes(kind));
-  const ink = kinds.some((kind) => BAD.includes(kind)) ? "bad" : inkOf(isOnArrow ? events[0]!.source : events[0]!.device);
-  const relations = new Set(events.map(({ row }) => visible.relation(row)));
-  const isSelected = relations.has("selected");
-  if (!isSelected && (relations.has("past") || relations.has("future"))) {
-    const way = relations.has("past") ? -1.4 * size : 1.4 * size;
-    return [[{ kind: "polygon", at: [x + way, y, x - way, y - way, x - way, y + way], fill: ink }], 1.4 * size];
-  }
-  if (!isSelected && relations.has("concurrent")) {
-    return [[{ kind: "disc", at: [x, y, 0.8 * size], ink, fill: "surface", opacity: 0.5 }], 0.8 * size];
-  }
-  if (isOnArrow) return [[{ kind: "polygon", at: [x, y - size, x + size, y, x, y + size, x - size, y], ink, fill: ink }], size];
-  if (kinds.every((kind) => STROKES.includes(kind))) return [[{ kind: "line", at: [x, y - 1.5 * size, x, y + 1.5 * size], ink }], 1.5 * size];
-  const isBroadcast = kinds.filter((kind) => kind === "send").length > 1;
-  if (events.some(({ row }) => row === visible.current)) size *= 1.15;
-  else if (!isBroadcast && !isSelected) size *= 0.6;
-  return [[{ kind: "disc", at: [x, y, size], fill: ink }], size];
+/** Draw the circled cross of the event that completes a failure. */
+function drawFailureMarker(point: Point): Marker {
+  const circle: Shape = { kind: "disc", at: [...point, 0.6], fill: "surface", ...RED_CROSS_STYLE };
+  return { shapes: [circle, ...drawCross(point, 0.25, RED_CROSS_STYLE)], radius: 0.68 };
 }
 
-export function barsOf(visible: VisibleEvents): Bar[] {
-  const { grid, history, focus } = visible;
-  return visible.operations.map((span) => {
-    const [left, right] = grid.extent(span);
-    const half = visible.halfHeight(span);
-    const box: Box = [left, grid.y(span.device)! - half, Math.max(0.2, right - left), 2 * half];
-    const answer = history.answerOf(span, grid.axis.count);
-    const rows = answer === null ? [span.start] : [span.start, span.end!];
-    const isWrong = rows.includes(focus.decisive);
-    const isFilled = (grid.isFitted || [span.start, span.end].includes(visible.current)) && !answer && !isWrong;
-    return { span, box, answer, isWrong, rows, ink: isWrong ? "bad" : inkOf(span.device), isFilled };
-  });
+/** Draw the marker of the most significant event at a point. */
+function drawMarker(visible: VisibleEvents, { point, rows }: EventCluster): Marker {
+  const { markerRadius, eventIndex } = visible;
+  const events = rows.map((row) => eventIndex.getEvent(row)).filter(({ kind }) => !UNMARKED_KINDS.includes(kind));
+  if (events.length === 0) return NO_MARKER;
+  if (events.some(({ kind }) => kind === "crash")) {
+    const radius = 1.4 * markerRadius;
+    return { shapes: drawCross(point, radius, RED_CROSS_STYLE), radius };
+  }
+  if (events.every(({ kind }) => kind === "idle")) {
+    // The pause sign makes sense only together with the headline of its own step.
+    return rows.includes(visible.currentRow) ? drawPauseMarker(point) : NO_MARKER;
+  }
+  if (events.some((event) => event.by_person && USER_ACTION_KINDS.includes(event.kind))) {
+    const disc: Shape = { kind: "disc", at: [...point, markerRadius + 0.1], ink: "text", fill: "lit", width: 0.15 };
+    return { shapes: [disc], radius: markerRadius + 0.18 };
+  }
+  return drawRelationMarker(visible, point, events) ?? drawKindMarker(visible, point, events);
 }
 
-export function drawBar({ box, answer, isWrong, ink, isFilled }: Bar): Shape {
-  const look = { ink, fill: isFilled ? ink : "surface", width: isWrong ? 0.25 : 0.13 };
-  if (answer !== null) return { kind: "box", at: [...box, 0.3], ...look };
+function drawPauseMarker([x, y]: Point): Marker {
+  const drawStroke = (strokeX: number): Shape => (
+    { kind: "line", at: [strokeX, y - 0.3, strokeX, y + 0.3], ink: "muted", width: 0.14 }
+  );
+  return { shapes: [drawStroke(x - 0.14), drawStroke(x + 0.14)], radius: 0.35 };
+}
+
+function areAllInTransit(events: EventRow[]): boolean {
+  return events.every(({ kind }) => IN_TRANSIT_KINDS.includes(kind));
+}
+
+function chooseMarkerColor(events: EventRow[]): string {
+  if (events.some(({ kind }) => ERROR_KINDS.includes(kind))) return "bad";
+  const { source, device } = events[0]!;
+  return getDeviceColor(areAllInTransit(events) ? source : device);
+}
+
+/**
+ * Draw how events are related to the selected one: a triangle that points left for its past, one that points right for
+ * its future, and a faint circle for concurrent events. Return null if there is no such relation to show.
+ */
+function drawRelationMarker(visible: VisibleEvents, [x, y]: Point, events: EventRow[]): Marker | null {
+  const relations = new Set(events.map(({ row }) => visible.getRelation(row)));
+  if (relations.has("selected")) return null;
+  const color = chooseMarkerColor(events);
+  if (relations.has("past") || relations.has("future")) {
+    const radius = 1.4 * visible.markerRadius;
+    const offset = relations.has("past") ? -radius : radius;
+    const corners = [x + offset, y, x - offset, y - offset, x - offset, y + offset];
+    return { shapes: [{ kind: "polygon", at: corners, fill: color }], radius };
+  }
+  if (relations.has("concurrent")) {
+    const radius = 0.8 * visible.markerRadius;
+    return { shapes: [{ kind: "disc", at: [x, y, radius], ink: color, fill: "surface", opacity: 0.5 }], radius };
+  }
+  return null;
+}
+
+/** Draw a diamond for events on an arrow, a tick for a change of phase, and a dot for anything else. */
+function drawKindMarker(visible: VisibleEvents, [x, y]: Point, events: EventRow[]): Marker {
+  const color = chooseMarkerColor(events);
+  if (areAllInTransit(events)) {
+    const radius = visible.markerRadius;
+    const corners = [x, y - radius, x + radius, y, x, y + radius, x - radius, y];
+    return { shapes: [{ kind: "polygon", at: corners, ink: color, fill: color }], radius };
+  }
+  if (events.every(({ kind }) => TICK_KINDS.includes(kind))) {
+    const radius = 1.5 * visible.markerRadius;
+    return { shapes: [{ kind: "line", at: [x, y - radius, x, y + radius], ink: color }], radius };
+  }
+  const radius = chooseDotRadius(visible, events);
+  return { shapes: [{ kind: "disc", at: [x, y, radius], fill: color }], radius };
+}
+
+/**
+ * Return the radius of a dot: large for the current event, medium for a broadcast or the selected event, else small.
+ */
+function chooseDotRadius(visible: VisibleEvents, events: EventRow[]): number {
+  const { markerRadius } = visible;
+  if (events.some(({ row }) => row === visible.currentRow)) return 1.15 * markerRadius;
+  const isBroadcast = events.filter(({ kind }) => kind === "send").length > 1;
+  const isSelected = events.some(({ row }) => visible.getRelation(row) === "selected");
+  return isBroadcast || isSelected ? markerRadius : 0.6 * markerRadius;
+}
+
+// Operations
+
+export function layOutBar(visible: VisibleEvents, span: Span): OperationBar {
+  const { grid, eventIndex, focus, currentRow } = visible;
+  const [left, right] = grid.getExtent(span);
+  const halfHeight = visible.getBarHalfHeight(span);
+  const box: Box = [left, grid.getLaneY(span.device) - halfHeight, Math.max(0.2, right - left), 2 * halfHeight];
+  const result = eventIndex.findResult(span, grid.axis.rowCount);
+  const isFinished = result !== null;
+  const rows = isFinished ? [span.start, span.end!] : [span.start];
+  const isWrong = rows.includes(focus.decisive);
+  const standsOut = grid.isFitted || currentRow === span.start || currentRow === span.end;
+  const isFilled = standsOut && !result && !isWrong;
+  return { span, box, rows, isFinished, isWrong, isFilled, color: isWrong ? "bad" : getDeviceColor(span.device) };
+}
+
+/** Draw the bar of an operation. Its right end is pointed until the operation has finished. */
+export function drawBar({ box, isFinished, isWrong, isFilled, color }: OperationBar): Shape {
+  const style = { ink: color, fill: isFilled ? color : "surface", width: isWrong ? 0.25 : 0.13 };
+  if (isFinished) return { kind: "box", at: [...box, 0.3], ...style };
   const [left, top, width, height] = box;
-  const [right, bottom] = [left + width, top + height];
-  const neck = Math.max(left, right - height / 2);
-  return { kind: "polygon", at: [left, top, neck, top, right, (top + bottom) / 2, neck, bottom, left, bottom], ...look };
+  const right = left + width;
+  const bottom = top + height;
+  const shoulder = Math.max(left, right - height / 2);
+  const corners = [[left, top], [shoulder, top], [right, (top + bottom) / 2], [shoulder, bottom], [left, bottom]];
+  return { kind: "polygon", at: corners.flat(), ...style };
 }
 
-export function cutsOf({ grid, history }: VisibleEvents): Map<string, Point[]> {
+// Snapshots
+
+/** Return the points at which devices record their states, from top to bottom, by the name of the snapshot. */
+export function locateSnapshotCuts({ grid, eventIndex }: VisibleEvents): Map<string, Point[]> {
+  const { axis } = grid;
   const cuts = new Map<string, Point[]>();
-  for (const { start, device, text } of history.cuts) {
-    const isShown = grid.isFitted ? grid.axis.has(start) : start < grid.axis.count;
-    if (!isShown || !grid.lanes.includes(device!) || grid.axis.isDense) continue;
-    cuts.set(text, [...cuts.get(text) ?? [], [grid.x(start), grid.y(device)!]]);
+  if (axis.isDense) return cuts;
+  for (const { start, device, text } of eventIndex.snapshotSpans) {
+    const isShown = grid.isFitted ? axis.showsRow(start) : start < axis.rowCount;
+    if (isShown && grid.hasLane(device!)) appendTo(cuts, text, [grid.getEventX(start), grid.getLaneY(device)]);
   }
-  for (const points of cuts.values()) points.sort((a, b) => a[1] - b[1]);
+  for (const points of cuts.values()) points.sort(([, y1], [, y2]) => y1 - y2);
   return cuts;
 }
 
-export function drawCut({ grid }: VisibleEvents, points: Point[], labels: Labels): Shape[] {
-  const over = Math.min(0.9, 0.3 * grid.spacing);
+/** Draw the cut of a snapshot: a tick through each of its points, and dashed lines that join the ticks. */
+export function drawSnapshotCut(grid: Grid, points: Point[], labelPlacer: LabelPlacer): Shape[] {
+  const tickRadius = Math.min(0.9, 0.3 * grid.laneSpacing);
+  const tickWidth = 0.25;
   const shapes: Shape[] = [];
-  points.slice(1).forEach(([x, y], index) => {
-    const upper: Point = [points[index]![0], points[index]![1] + over];
-    const lower: Point = [x, y - over];
-    const [left, right] = upper[0] <= x ? [upper, lower] : [lower, upper];
-    if (right[0] <= grid.left || left[0] >= grid.width) return;
-    const start = left[0] < grid.left ? pointAt(left, right, grid.left) : left;
-    shapes.push({ kind: "line", at: [...start, ...right], ink: "inside", width: 0.14, dash: "dashed" });
-    labels.obstacles.push({ tail: start, tip: right, cost: 1 });
-  });
+  for (const [[upperX, upperY], [lowerX, lowerY]] of pairwise(points)) {
+    const upperEnd: Point = [upperX, upperY + tickRadius];
+    const lowerEnd: Point = [lowerX, lowerY - tickRadius];
+    const joint = clipAtLeftEdge(grid, upperX <= lowerX ? [upperEnd, lowerEnd] : [lowerEnd, upperEnd]);
+    if (!joint) continue;
+    shapes.push({ kind: "line", at: joint.flat(), ink: "inside", width: 0.14, dash: "dashed" });
+    labelPlacer.addObstacle(...joint, COST_OF_COVERING_CUT);
+  }
   for (const [x, y] of points) {
     if (x < grid.left || x > grid.width) continue;
-    shapes.push({ kind: "line", at: [x, y - over, x, y + over], ink: "inside", width: 0.25 });
-    labels.taken.push(boxAround([x, y], 0.25, 2 * over));
+    shapes.push({ kind: "line", at: [x, y - tickRadius, x, y + tickRadius], ink: "inside", width: tickWidth });
+    labelPlacer.occupyBox(createBoxAround([x, y], tickWidth, 2 * tickRadius));
   }
   return shapes;
+}
+
+/**
+ * Cut off the part of a left-to-right segment that would cover the lane names. Return null if none of it is in view.
+ */
+function clipAtLeftEdge(grid: Grid, [start, end]: Segment): Segment | null {
+  const [startX] = start;
+  const [endX] = end;
+  if (endX <= grid.left || startX >= grid.width) return null;
+  return [startX < grid.left ? findPointAtX(start, end, grid.left) : start, end];
 }

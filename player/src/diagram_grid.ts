@@ -1,154 +1,283 @@
-/** Grid of the space-time diagram. The twin of `emulators/visualization/diagram/grid.py`, which explains it. */
+/**
+ * The grid of the space-time diagram: its lanes with their names, its axis, and the banner that folds or unfolds a
+ * failure. The Python counterpart is `emulators/visualization/diagram/grid.py`.
+ */
 
+import { clamp, pairwise, sortNumbers } from "./collections";
 import { type Focus, NOBODY, type Span, type Step, type Story } from "./description";
 import { FittedAxis, ScrollingAxis } from "./diagram_axis";
-import { History } from "./diagram_history";
-import { type Box, LINE, wrapped } from "./diagram_labels";
-import { textWidth } from "./drawing";
-import { type Partition, sideOf } from "./partitions";
+import { type EventIndex, getEventIndex } from "./diagram_event_index";
+import { LINE_HEIGHT } from "./diagram_labels";
+import type { Box } from "./geometry";
+import { areSeparated, isInAnyGroup, type Partition } from "./partitions";
+import { BOLD, measureText, wrapText } from "./text_layout";
 
-export const OTHERS = NOBODY;
-export const TOP = 1.7;
-const MARGIN = 2;
-const MAX_SPACING = 7;
-const LASTING = ["ended", "crashed", "partition"];
+/** In a run with many devices, the lane of all those that have none of their own. */
+export const SHARED_LANE = NOBODY;
+/** The height of the column headings. The lanes begin below them. */
+export const HEADING_HEIGHT = 1.7;
+/** The space for a label above the first lane and below the last one. */
+const LANE_MARGIN = 2;
+const MAX_LANE_SPACING = 7;
+const BOTTOM_MARGIN = 0.2;
+const MAX_BANNER_LINES = 3;
+/** Names of at most about two characters are enlarged by this factor, if the lanes are far enough apart. */
+const SHORT_NAME_SIZE = 1.3;
+const NAME_PADDING = 1.3;
+/** The share of the diagram's width that the name of a lane may take. */
+const MAX_NAME_SHARE = 0.3;
+/** These spans reach to the right edge until an event ends them. Others stop shortly after the latest event. */
+const OPEN_ENDED_SPANS = ["ended", "crashed", "partition"];
+const UNFINISHED_SPAN_OVERHANG = 2;
 
+/** The size of a diagram in em, and the part of the run that it shows. The fields are named as in Python. */
 export interface Viewport {
-  width: number; height: number; first: number | null; zoom: number; is_unfolded: boolean; lane_ys: Record<number, number> | null;
+  width: number;
+  height: number;
+  /** The first column in view, or null to show the newest ones. */
+  first: number | null;
+  zoom: number;
+  /** Whether a failure is shown among all events, instead of only those that lead to it. */
+  is_unfolded: boolean;
+  /** If the lanes continue the rows of a table, the y of each device's row. */
+  lane_ys: Record<number, number> | null;
+}
+
+interface GridContent {
+  /** The devices that have a lane, from top to bottom. */
+  lanes: number[];
+  bannerText: string;
+  /** If given, only these rows are shown, spread over the whole width. */
+  fittedRows?: number[];
+}
+
+interface Banner {
+  /** Empty if there is no banner. */
+  lines: string[];
+  box: Box;
+  /** The y at which the area of the lanes ends. */
+  lanesBottom: number;
 }
 
 export class Grid {
   readonly width: number;
-  readonly strip: string[];
-  readonly stripBox: Box;
-  readonly bottom: number;
-  readonly lanes: number[];
-  readonly names: string[] = [];
-  readonly spacing: number;
-  readonly nameSize: number;
+  /** The area of the lanes starts at `left`, after their names, and ends at `bottom`. */
   readonly left: number;
+  readonly bottom: number;
+  readonly banner: Banner;
+  /** The devices that have a lane, from top to bottom. */
+  readonly lanes: number[];
+  /** Empty if a table beside the diagram names the lanes. */
+  readonly laneNames: string[] = [];
+  readonly laneSpacing: number;
+  readonly nameSize: number;
   readonly axis: ScrollingAxis | FittedAxis;
   readonly isFitted: boolean;
-  private readonly ys: Map<number, number>;
+  private readonly laneYs: Map<number, number>;
 
-  constructor(readonly history: History, step: Step, viewport: Viewport, lanes: number[], strip = "", fitted: number[] | null = null) {
-    const { width, height } = viewport;
+  constructor(readonly eventIndex: EventIndex, step: Step, viewport: Viewport, content: GridContent) {
+    const { width } = viewport;
     this.width = width;
-    this.strip = wrapped(strip, width - 2, 3);
-    this.bottom = height - (this.strip.length ? LINE * this.strip.length + 1 : 0.2);
-    let stripTop = this.bottom + 0.25;
-
-    const given = viewport.lane_ys ?? {};
-    if (step.devices.length && step.devices.every(({ index }) => index in given)) {
-      this.lanes = [...step.devices.keys()].sort((a, b) => given[a]! - given[b]!);
-      this.ys = new Map(this.lanes.map((device) => [device, given[device]!]));
-      if (this.strip.length && given[this.lanes.at(-1)!]! + 0.4 > this.bottom) {
-        this.strip = wrapped(strip, width - 2, 1);
-        this.bottom = height - 0.2;
-        stripTop = 0.05;
-      }
+    this.banner = layOutBottomBanner(content.bannerText, viewport);
+    const tableYs = findTableYs(step, viewport);
+    if (tableYs) {
+      this.laneYs = tableYs;
+      // The lanes of a table cannot move, so a banner that would cover one takes the place of the headings.
+      const coversLane = Math.max(...tableYs.values()) + 0.4 > this.banner.lanesBottom;
+      if (content.bannerText && coversLane) this.banner = layOutTopBanner(content.bannerText, viewport);
     } else {
-      this.lanes = lanes;
-      this.names = laneNames(history.story, step, lanes, width);
-      this.ys = this.spreadLanes();
+      this.laneYs = spreadLanes(content.lanes, this.banner.lanesBottom);
+      this.laneNames = nameLanes(eventIndex.story, step, content.lanes, width);
     }
-    this.stripBox = [0.4, stripTop, width - 0.8, LINE * this.strip.length + 0.4];
+    this.lanes = [...this.laneYs.keys()];
+    this.bottom = this.banner.lanesBottom;
+    this.laneSpacing = measureLaneSpacing([...this.laneYs.values()]);
 
-    const heights = [...this.ys.values()];
-    const gaps = heights.slice(1).map((lower, index) => lower - heights[index]!);
-    this.spacing = Math.max(0.1, gaps.length ? Math.min(...gaps) : MAX_SPACING);
-    const widest = Math.max(0, ...this.names.map((name) => textWidth(name, true)));
-    this.nameSize = this.spacing > 2 && widest < 2 ? 1.3 : 1;
-    this.left = this.names.length ? 1.3 + this.nameSize * widest : 0;
+    const nameWidth = Math.max(0, ...this.laneNames.map((name) => measureText(name, BOLD)));
+    this.nameSize = this.laneSpacing > 2 && nameWidth < 2 ? SHORT_NAME_SIZE : 1;
+    this.left = this.laneNames.length > 0 ? NAME_PADDING + this.nameSize * nameWidth : 0;
 
-    this.isFitted = fitted !== null;
-    this.axis = fitted ? new FittedAxis(history, fitted, this.left, width) :
-      new ScrollingAxis(history, step.rows, this.left, width, viewport.zoom, viewport.first, step.event);
+    this.isFitted = content.fittedRows !== undefined;
+    this.axis = content.fittedRows
+      ? new FittedAxis(eventIndex, content.fittedRows, this.left, width)
+      : createScrollingAxis(eventIndex, step, viewport, this.left);
   }
 
-  private spreadLanes(): Map<number, number> {
-    const height = Math.max(0.1, this.bottom - TOP);
-    const gaps = this.lanes.length - 1;
-    const margin = Math.min(MARGIN, height / (gaps + 2));
-    const spacing = Math.min(MAX_SPACING, (height - 2 * margin) / Math.max(1, gaps));
-    const top = TOP + (height - spacing * gaps) / 2;
-    return new Map(this.lanes.map((device, index) => [device, top + index * spacing]));
+  getEventX(row: number): number {
+    return this.axis.positionToX(this.eventIndex.getPosition(row));
   }
 
-  x(row: number): number {
-    return this.axis.x(this.history.position(row));
+  /** Return the y of a device's lane, which may be the shared one, or null if the device is not shown. */
+  findLaneY(device: number | null): number | null {
+    if (device === null) return null;
+    return this.laneYs.get(device) ?? this.laneYs.get(SHARED_LANE) ?? null;
   }
 
-  y(device: number | null): number | null {
-    return device === null ? null : this.ys.get(device) ?? this.ys.get(OTHERS) ?? null;
+  /** Return the y of the lane of a device that is known to be shown. */
+  getLaneY(device: number | null): number {
+    return this.findLaneY(device)!;
   }
 
-  borders({ groups }: Partition): number[] {
-    const lanes = this.lanes.filter((lane) => sideOf(groups, lane) >= 0);
-    const uppers = lanes.slice(0, -1).filter((upper, index) => sideOf(groups, upper) !== sideOf(groups, lanes[index + 1]!));
-    return uppers.map((upper) => (this.y(upper)! + this.y(this.lanes[this.lanes.indexOf(upper) + 1]!)!) / 2);
+  /** Return whether a device has a lane of its own. */
+  hasLane(device: number): boolean {
+    return this.laneYs.has(device);
   }
 
-  heightOf(partition: Partition): number {
-    const [border] = this.borders(partition);
-    if (border !== undefined) return border;
-    const link = partition.cuts.find((ends) => ends.every((end) => this.ys.has(end)));
-    return link ? Math.min(...link.map((end) => this.y(end)!)) + this.spacing / 2 : this.bottom - 0.7;
+  /** Return the y of each line that separates the lanes of a partition's groups, from top to bottom. */
+  findPartitionBorders({ groups }: Partition): number[] {
+    const groupedLanes = this.lanes.filter((lane) => isInAnyGroup(groups, lane));
+    const borders: number[] = [];
+    for (const [upperLane, lowerLane] of pairwise(groupedLanes)) {
+      if (!areSeparated(groups, upperLane, lowerLane)) continue;
+      // Lanes that are in no group may lie between the two.
+      const nextLane = this.lanes[this.lanes.indexOf(upperLane) + 1]!;
+      borders.push((this.getLaneY(upperLane) + this.getLaneY(nextLane)) / 2);
+    }
+    return borders;
   }
 
-  extent(span: Span): [left: number, right: number] {
-    const end = this.axis.endOf(span);
-    let right = this.width;
-    if (end < this.axis.count) right = this.x(end);
-    else if (!LASTING.includes(span.kind)) right = this.axis.x(this.axis.present()) + 2;
-    const left = Math.min(this.width, Math.max(this.left, this.x(span.start)));
-    return [left, Math.max(left, Math.min(this.width, right))];
+  /** Return the y at which a partition is labeled: on its first border, else on a cut link, else at the bottom. */
+  getPartitionLabelY(partition: Partition): number {
+    const [firstBorder] = this.findPartitionBorders(partition);
+    if (firstBorder !== undefined) return firstBorder;
+    const cutLink = partition.cuts.find((ends) => ends.every((device) => this.hasLane(device)));
+    if (!cutLink) return this.bottom - 0.7;
+    const upperY = Math.min(...cutLink.map((device) => this.getLaneY(device)));
+    return upperY + this.laneSpacing / 2;
+  }
+
+  /** Return whether a span ends within the events that the diagram covers. */
+  hasEnded(span: Span): boolean {
+    return this.axis.getEndRow(span) < this.axis.rowCount;
+  }
+
+  /** Return the horizontal extent of a span, clipped to the area of the lanes. */
+  getExtent(span: Span): [left: number, right: number] {
+    const left = Math.min(this.width, Math.max(this.left, this.getEventX(span.start)));
+    return [left, clamp(this.getEndX(span), left, this.width)];
+  }
+
+  private getEndX(span: Span): number {
+    const { axis } = this;
+    if (this.hasEnded(span)) return this.getEventX(axis.getEndRow(span));
+    if (OPEN_ENDED_SPANS.includes(span.kind)) return this.width;
+    return axis.positionToX(axis.getLatestPosition()) + UNFINISHED_SPAN_OVERHANG;
   }
 }
 
-export function focusOf(step: Step): Focus | null {
-  const focus = step.is_focused ? step.failure?.focus : null;
-  return focus?.rows.some((row) => row < step.rows) ? focus : null;
-}
-
-export function gridOf(story: Story, step: Step, viewport: Viewport, selected: number): Grid {
-  const history = History.of(story);
-  const focus = focusOf(step);
+/** Return the grid for a step. The selected device gets a lane of its own, even among many devices. */
+export function createGrid(story: Story, step: Step, viewport: Viewport, selectedDevice: number): Grid {
+  const eventIndex = getEventIndex(story);
+  const focus = findFocus(step);
   if (focus && !viewport.is_unfolded) {
-    const rows = focus.rows.filter((row) => row < step.rows).sort((a, b) => a - b);
-    return new Grid(history, step, viewport, inGroups(story, focus.lanes, rows.at(-1)!), `▸ ${focus.folded || "Unfold"}`, rows);
+    const fittedRows = sortNumbers(focus.rows.filter((row) => row < step.rows));
+    const lanes = orderByPartition(story, focus.lanes, fittedRows.at(-1)!);
+    const bannerText = `▸ ${focus.folded || "Unfold"}`;
+    return new Grid(eventIndex, step, viewport, { lanes, bannerText, fittedRows });
   }
-
-  const last = lastRowInView(history, step, viewport);
-  let lanes: number[];
-  if (story.others.length) {
-    const own = [...story.unfolded[(step.event >= 0 ? Math.min(last, step.event) : last) + 1]!];
-    if (step.devices[selected] && !own.includes(selected)) own.push(selected);
-    lanes = [...inGroups(story, own, last), OTHERS];
-  } else {
-    lanes = inGroups(story, [...step.devices.keys()], last);
-  }
-  return new Grid(history, step, viewport, lanes, focus ? "◂ Back to the failure" : "");
+  const lastRow = estimateLastVisibleRow(eventIndex, step, viewport);
+  const lanes = chooseLanes(story, step, lastRow, selectedDevice);
+  return new Grid(eventIndex, step, viewport, { lanes, bannerText: focus ? "◂ Back to the failure" : "" });
 }
 
-function lastRowInView(history: History, step: Step, { width, zoom, first }: Viewport): number {
-  if (first === null) return step.rows - 1;
-  const axis = new ScrollingAxis(history, step.rows, 0, width, zoom, first);
-  return axis.columns.length ? axis.rowsIn(axis.columns.at(-1)!).at(-1)! : step.rows - 1;
+/** Return the part of the run that explains the failure, if this step concentrates on a failure. */
+export function findFocus(step: Step): Focus | null {
+  const focus = step.failure?.focus;
+  if (!step.is_focused || !focus) return null;
+  return focus.rows.some((row) => row < step.rows) ? focus : null;
 }
 
-function inGroups({ partitions }: Story, lanes: number[], row: number): number[] {
-  const order = partitions.filter(({ start }) => start <= row).at(-1)?.lanes;
-  return order ? [...lanes].sort((a, b) => order.indexOf(a) - order.indexOf(b)) : lanes;
-}
-
-function laneNames(story: Story, step: Step, lanes: number[], width: number): string[] {
-  const views = lanes.filter((lane) => lane !== OTHERS).map((lane) => step.devices[lane]!);
-  const hasRoom = views.every(({ name }) => textWidth(name, true) <= 0.3 * width);
-  const names = views.map(({ name, label, flags }) => {
-    const shown = hasRoom && name ? name : label;
-    return flags.includes("liar") ? `${shown} (liar)` : shown;
+function createScrollingAxis(eventIndex: EventIndex, step: Step, viewport: Viewport, left: number): ScrollingAxis {
+  return new ScrollingAxis(eventIndex, {
+    rowCount: step.rows,
+    left,
+    right: viewport.width,
+    zoom: viewport.zoom,
+    firstColumn: viewport.first,
+    currentRow: step.event,
   });
-  if (lanes.includes(OTHERS)) names.push(story.others[views.length - story.unfolded[0]!.length]!);
+}
+
+/** Estimate the last row in view. The exact row depends on the width of the lane names, which depends on this row. */
+function estimateLastVisibleRow(eventIndex: EventIndex, step: Step, viewport: Viewport): number {
+  const newestRow = step.rows - 1;
+  if (viewport.first === null) return newestRow;
+  const axis = createScrollingAxis(eventIndex, step, viewport, 0);
+  const lastColumn = axis.visibleColumns.at(-1);
+  return lastColumn === undefined ? newestRow : axis.listRowsInColumn(lastColumn).at(-1)!;
+}
+
+/** Return the lanes from top to bottom, for a view that ends at `lastRow`. Among many devices, most share one lane. */
+function chooseLanes(story: Story, step: Step, lastRow: number, selectedDevice: number): number[] {
+  const hasSharedLane = story.others.length > 0;
+  if (!hasSharedLane) return orderByPartition(story, [...step.devices.keys()], lastRow);
+  const currentRow = step.event >= 0 ? Math.min(lastRow, step.event) : lastRow;
+  const devices = [...story.unfolded[currentRow + 1]!];
+  if (step.devices[selectedDevice] && !devices.includes(selectedDevice)) devices.push(selectedDevice);
+  return [...orderByPartition(story, devices, lastRow), SHARED_LANE];
+}
+
+/** Return lanes in the order that the latest partition up to a row has given them, so that groups stay together. */
+function orderByPartition(story: Story, lanes: number[], row: number): number[] {
+  const order = story.partitions.findLast((partition) => partition.start <= row)?.lanes;
+  if (!order) return lanes;
+  return [...lanes].sort((a, b) => order.indexOf(a) - order.indexOf(b));
+}
+
+/** Return the y of each device's table row, from top to bottom, or null unless all devices have one. */
+function findTableYs({ devices }: Step, { lane_ys: ys }: Viewport): Map<number, number> | null {
+  if (!ys || devices.length === 0 || !devices.every(({ index }) => index in ys)) return null;
+  const lanes = [...devices.keys()].sort((a, b) => ys[a]! - ys[b]!);
+  return new Map(lanes.map((device) => [device, ys[device]!]));
+}
+
+/** Return the y of each lane, evenly spaced and centered between the headings and `bottom`. */
+function spreadLanes(lanes: number[], bottom: number): Map<number, number> {
+  const height = Math.max(0.1, bottom - HEADING_HEIGHT);
+  const gapCount = lanes.length - 1;
+  const margin = Math.min(LANE_MARGIN, height / (gapCount + 2));
+  const spacing = Math.min(MAX_LANE_SPACING, (height - 2 * margin) / Math.max(1, gapCount));
+  const top = HEADING_HEIGHT + (height - spacing * gapCount) / 2;
+  return new Map(lanes.map((device, index) => [device, top + index * spacing]));
+}
+
+/** Return the smallest distance between neighboring lanes. It is always positive. */
+function measureLaneSpacing(laneYs: number[]): number {
+  if (laneYs.length < 2) return MAX_LANE_SPACING;
+  const gaps = pairwise(laneYs).map(([upperY, lowerY]) => lowerY - upperY);
+  return Math.max(0.1, Math.min(...gaps));
+}
+
+/** Return the text in front of each lane: the names of the devices, or their short labels if a name is too wide. */
+function nameLanes(story: Story, step: Step, lanes: number[], diagramWidth: number): string[] {
+  const devices = lanes.filter((lane) => lane !== SHARED_LANE).map((lane) => step.devices[lane]!);
+  const namesFit = devices.every(({ name }) => measureText(name, BOLD) <= MAX_NAME_SHARE * diagramWidth);
+  const names = devices.map(({ name, label, flags }) => {
+    const text = namesFit && name ? name : label;
+    return flags.includes("liar") ? `${text} (liar)` : text;
+  });
+  if (lanes.includes(SHARED_LANE)) {
+    const addedLaneCount = devices.length - story.unfolded[0]!.length;
+    names.push(story.others[addedLaneCount]!);
+  }
   return names;
+}
+
+/** Lay out a banner below the lanes. With an empty text, it takes no space. */
+function layOutBottomBanner(text: string, { width, height }: Viewport): Banner {
+  const lines = wrapText(text, width - 2, MAX_BANNER_LINES);
+  const reservedHeight = lines.length > 0 ? LINE_HEIGHT * lines.length + 1 : BOTTOM_MARGIN;
+  const lanesBottom = height - reservedHeight;
+  return { lines, box: createBannerBox(lines, lanesBottom + 0.25, width), lanesBottom };
+}
+
+/** Lay out a banner of one line in place of the column headings. */
+function layOutTopBanner(text: string, { width, height }: Viewport): Banner {
+  const lines = wrapText(text, width - 2, 1);
+  return { lines, box: createBannerBox(lines, 0.05, width), lanesBottom: height - BOTTOM_MARGIN };
+}
+
+function createBannerBox(lines: string[], top: number, diagramWidth: number): Box {
+  const margin = 0.4;
+  return [margin, top, diagramWidth - 2 * margin, LINE_HEIGHT * lines.length + margin];
 }

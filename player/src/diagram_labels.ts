@@ -1,228 +1,275 @@
-/** Labels of the space-time diagram. The twin of `emulators/visualization/diagram/labels.py`, which explains them. */
+/**
+ * Places the labels of the space-time diagram. Each label takes its cheapest free position, or is left out.
+ *
+ * A label never covers another label, an arrowhead or the marker of an event. It may cover lines at a cost, which is
+ * about 1 for a recent arrow. The Python counterpart is `emulators/visualization/diagram/labels.py`.
+ */
 
-import { type Shape, textWidth } from "./drawing";
+import { minBy, sum } from "./collections";
+import { type LabelPosition, type PositionSource, proposeGridAround } from "./diagram_label_positions";
+import type { Shape } from "./drawing";
+import {
+  type Box, createBoxAround, findNearestPoint, isInside, measureDistance, moveInto, moveTowards, type Point,
+} from "./geometry";
+import { type FontStyle, measureText, splitWords, wrapText } from "./text_layout";
 
-export const LINE = 1.2;
-export const WIDEST = 20;
-const NARROWEST = 8;
-const COMFORTABLE = 11;
-const PER_EXTRA_EM = 0.12;
-const PER_EXTRA_LINE = 0.7;
-const PER_EM_MOVED = 0.3;
-const MESH_COST = 3.2;
-const CUT = 2;
-const NEEDLESSLY_CUT = 12;
-const PHRASE_GAP = /(?<=[,;]) | (?=[([{])/g;
-const MAX_PHRASE_SHARE = 0.8;
+export const LINE_HEIGHT = 1.2;
+export const MAX_LABEL_WIDTH = 20;
+const NARROW_LABEL_WIDTH = 8;
+/** Each em by which a label is wider than this adds to its cost. */
+const COMFORTABLE_WIDTH = 11;
 const PADDING = 0.2;
+/** The minimum distance between a label and an occupied box. */
 const CLEARANCE = 0.06;
-const EQUAL = 0.001;
-const FAR = 1.3;
+/** A label that is farther than this from its anchor gets a leader line. */
+const MAX_DISTANCE_WITHOUT_LEADER = 1.3;
+/** A space after a comma or before a bracket, where a line break reads best. */
+const PHRASE_BREAK = /(?<=[,;]) | (?=[([{])/g;
+/** A break between phrases is worthwhile if neither line has more than this share of the text. */
+const MAX_PHRASE_SHARE = 0.8;
 
-export type Point = [x: number, y: number];
-export type Box = [x: number, y: number, width: number, height: number];
-type Place = [x: number, y: number, cost: number];
-export type Places = (width: number, height: number) => Place[];
-export interface Style { ink: string; fill?: string; outline?: string; bold?: boolean; isOneLine?: boolean }
-export interface Label { text: string; style: Style; places: Places; maxCost?: number; anchor?: Point; inside?: Box; maxCovering?: number }
-interface Obstacle { tail: Point; tip: Point; cost: number }
-interface Form { lines: string[]; width: number; height: number; cost: number }
-interface Choice { box: Box; lines: string[]; cost: number; coversLines: boolean }
+/** Values for `Label.maxCost`: for a label that is merely nice to have, and for one that matters. */
+export const LOW_COST_LIMIT = 3;
+export const HIGH_COST_LIMIT = 6;
+const COST_PER_EXTRA_EM = 0.12;
+const COST_PER_EXTRA_LINE = 0.7;
+const COST_PER_EM_MOVED = 0.3;
+const MAX_COST_OF_FAINT_LINES = 3.2;
+/** The cost of leaving out a whole text. Leaving out a part of it costs a share of this. */
+const TRUNCATION_COST = 2;
+/** The extra cost of truncating a text that could be written in full. */
+const NEEDLESS_TRUNCATION_COST = 12;
+/** Costs that differ by less than this count as equal, so that rounding never decides between two positions. */
+const COST_TOLERANCE = 0.001;
 
-export function boxAround([x, y]: Point, width: number, height: number): Box {
-  return [x - width / 2, y - height / 2, width, height];
+export interface LabelStyle extends FontStyle {
+  color: string;
+  /** The background color, by default that of the diagram. An empty string means no background. */
+  fill?: string;
+  outline?: string;
+  isOneLine?: boolean;
 }
 
-export function isInside([x, y, width, height]: Box, [left, top, outerWidth, outerHeight]: Box): boolean {
-  return left <= x && top <= y && x + width <= left + outerWidth && y + height <= top + outerHeight;
+export interface Label {
+  text: string;
+  style: LabelStyle;
+  positions: PositionSource;
+  /** Positions that cost this much or more are rejected. */
+  maxCost?: number;
+  /** Positions at which covering lines costs more than this are rejected. */
+  maxCoveringCost?: number;
+  /** If given, the label goes anywhere rather than being left out, with a leader line to this point. */
+  anchor?: Point;
+  /** An occupied box that the label has to lie inside. */
+  container?: Box;
 }
 
-export function distance([x, y]: Point, [otherX, otherY]: Point): number {
-  return Math.hypot(otherX - x, otherY - y);
+/** A line that costs something to cover. It runs from left to right. */
+interface Obstacle {
+  start: Point;
+  end: Point;
+  cost: number;
 }
 
-/** Return the point at some length from one point in the direction of another. */
-export function towards(from: Point, to: Point, length: number): Point {
-  const share = length / (distance(from, to) || 1);
-  return [from[0] + (to[0] - from[0]) * share, from[1] + (to[1] - from[1]) * share];
+/** One way to break a text into lines, with the size of its box. */
+interface TextLayout {
+  lines: string[];
+  width: number;
+  height: number;
+  cost: number;
 }
 
-export class Labels {
-  readonly shapes: Shape[] = [];
-  readonly leaders: Shape[] = [];
-  readonly taken: Box[] = [];
-  readonly obstacles: Obstacle[] = [];
+interface Placement {
+  box: Box;
+  lines: string[];
+  cost: number;
+  coversLines: boolean;
+}
+
+export class LabelPlacer {
+  private readonly labelShapes: Shape[] = [];
+  private readonly leaderLines: Shape[] = [];
+  private readonly occupiedBoxes: Box[] = [];
+  private readonly obstacles: Obstacle[] = [];
 
   constructor(readonly area: Box) {}
 
-  add(label: Label): Box | null {
-    const { ink, fill = "surface", outline, bold } = label.style;
-    let choice = this.cheapest(label, label.places, label.maxCost ?? Infinity);
-    if (label.anchor && (!choice || choice.cost >= NEEDLESSLY_CUT)) {
-      const distant = this.cheapest({ ...label, maxCovering: Infinity }, this.anywhere(label.anchor), choice?.cost ?? Infinity);
-      if (distant) {
-        choice = distant;
-        this.lead(distant.box, label.anchor, outline || ink);
+  /** The shapes of all labels so far. Leader lines come first, so that they lie behind the labels. */
+  get shapes(): Shape[] {
+    return [...this.leaderLines, ...this.labelShapes];
+  }
+
+  /** Keep all further labels out of a box. */
+  occupyBox(box: Box): void {
+    this.occupiedBoxes.push(box);
+  }
+
+  /** Make further labels pay for covering a line, which must run from left to right. */
+  addObstacle(start: Point, end: Point, cost: number): void {
+    this.obstacles.push({ start, end, cost });
+  }
+
+  /** Draw a label at its cheapest position. Return false if it has no acceptable one. */
+  placeLabel(label: Label): boolean {
+    const { anchor, style } = label;
+    let placement = this.findCheapestPlacement(label);
+    const nearbyCost = placement?.cost ?? Infinity;
+    if (anchor && nearbyCost >= NEEDLESS_TRUNCATION_COST) {
+      const positions = proposeGridAround(anchor, this.area);
+      const distantLabel = { ...label, positions, maxCost: nearbyCost, maxCoveringCost: Infinity };
+      const distantPlacement = this.findCheapestPlacement(distantLabel);
+      if (distantPlacement) {
+        placement = distantPlacement;
+        this.drawLeader(placement.box, anchor, style.outline ?? style.color);
       }
     }
-    if (!choice) return null;
-    const { box } = choice;
-    this.taken.push(box);
+    if (!placement) return false;
+    this.occupyBox(placement.box);
+    this.drawLabel(placement, style);
+    return true;
+  }
+
+  private drawLabel({ box, lines, coversLines }: Placement, style: LabelStyle): void {
+    const { color, fill = "surface", outline, bold } = style;
+    // A plain label needs its background only to hide the lines behind it.
     const isPlain = fill === "surface" && !outline;
-    if (fill && (choice.coversLines || !isPlain)) this.shapes.push({ kind: "box", at: [...box, 0.3], ink: outline, fill, opacity: isPlain ? 0.9 : 1 });
-    for (const [number, text] of choice.lines.entries()) {
-      this.shapes.push({ kind: "text", at: [box[0] + box[2] / 2, box[1] + LINE * (number + 0.5) + 0.05], ink, text, bold, anchor: "middle" });
+    if (fill && (coversLines || !isPlain)) {
+      this.labelShapes.push({ kind: "box", at: [...box, 0.3], ink: outline, fill, opacity: isPlain ? 0.9 : 1 });
     }
-    return box;
-  }
-
-  private lead([left, top, width, height]: Box, anchor: Point, ink: string): void {
-    const start: Point = [Math.max(left, Math.min(anchor[0], left + width)), Math.max(top, Math.min(anchor[1], top + height))];
-    if (distance(anchor, start) <= FAR) return;
-    this.leaders.push({ kind: "line", at: [...start, ...towards(anchor, start, 0.4)], ink, width: 0.08, dash: "dotted" });
-  }
-
-  private cheapest(label: Label, places: Places, maxCost: number): Choice | null {
-    const [left, top, areaWidth, areaHeight] = this.area;
-    const forms = formsOf(label.text, areaWidth - 2 * PADDING, !!label.style.bold);
-    let best: Choice | null = null;
-    for (const form of label.style.isOneLine ? forms.slice(0, 1) : forms) {
-      const { width, height } = form;
-      if (height > areaHeight) continue;
-      for (const [centerX, centerY, placeCost] of places(width, height)) {
-        const [wantedX, wantedY] = [centerX - width / 2, centerY - height / 2];
-        const x = Math.max(left, Math.min(wantedX, left + areaWidth - width));
-        const y = Math.max(top, Math.min(wantedY, top + areaHeight - height));
-        const box: Box = [x, y, width, height];
-        let cost = form.cost + placeCost + PER_EM_MOVED * (Math.abs(x - wantedX) + Math.abs(y - wantedY));
-        if (cost >= maxCost - EQUAL || this.taken.some((other) => other !== label.inside && touches(other, box))) continue;
-        if (label.inside && !isInside(box, label.inside)) continue;
-        const covered = this.obstacles.filter((line) => crosses(line, box));
-        const covering = costOfCovering(covered);
-        cost += covering;
-        if (cost >= maxCost - EQUAL || covering > (label.maxCovering ?? Infinity) + EQUAL) continue;
-        best = { box, lines: form.lines, cost, coversLines: covered.length > 0 };
-        maxCost = cost;
-      }
+    const [left, top, width] = box;
+    for (const [index, text] of lines.entries()) {
+      const y = top + LINE_HEIGHT * (index + 0.5) + 0.05;
+      this.labelShapes.push({ kind: "text", at: [left + width / 2, y], ink: color, text, bold, anchor: "middle" });
     }
-    return best;
   }
 
-  private anywhere([x, y]: Point): Places {
-    const [, top, , height] = this.area;
-    return (width) => {
-      const places: Place[] = [];
-      for (let across = -4; across <= 4; across++) {
-        for (let down = -12; down <= 12; down++) {
-          const [dx, dy] = [across * (width / 4 + 0.4), 0.7 * down];
-          if (top <= y + dy && y + dy <= top + height) places.push([x + dx, y + dy, 0.5 * Math.hypot(dx, dy)]);
+  /** Draw a dotted line from a label's box to just short of its anchor, unless the two are close together. */
+  private drawLeader(box: Box, anchor: Point, color: string): void {
+    const start = findNearestPoint(box, anchor);
+    if (measureDistance(anchor, start) <= MAX_DISTANCE_WITHOUT_LEADER) return;
+    const end = moveTowards(anchor, start, 0.4);
+    this.leaderLines.push({ kind: "line", at: [...start, ...end], ink: color, width: 0.08, dash: "dotted" });
+  }
+
+  /** Try each way to wrap a label at each of its positions. Return null if none is acceptable. */
+  private findCheapestPlacement(label: Label): Placement | null {
+    const { text, style, positions, maxCost = Infinity } = label;
+    const [, , areaWidth, areaHeight] = this.area;
+    const allLayouts = listTextLayouts(text, areaWidth - 2 * PADDING, style);
+    const layouts = style.isOneLine ? allLayouts.slice(0, 1) : allLayouts;
+    let cheapest: Placement | null = null;
+    let costLimit = maxCost;
+    for (const layout of layouts) {
+      if (layout.height > areaHeight) continue;
+      for (const position of positions(layout.width, layout.height)) {
+        const placement = this.tryPosition(label, layout, position, costLimit - COST_TOLERANCE);
+        if (placement) {
+          cheapest = placement;
+          costLimit = placement.cost;
         }
       }
-      return places;
-    };
-  }
-}
-
-function costOfCovering(lines: Obstacle[]): number {
-  const total = (some: Obstacle[]) => some.reduce((sum, { cost }) => sum + cost, 0);
-  return Math.min(total(lines.filter(({ cost }) => cost < 1)), MESH_COST) + total(lines.filter(({ cost }) => cost >= 1));
-}
-
-function touches([x, y, width, height]: Box, [left, top, otherWidth, otherHeight]: Box): boolean {
-  const isBeside = x >= left + otherWidth + CLEARANCE || x + width <= left - CLEARANCE;
-  return !isBeside && y < top + otherHeight + CLEARANCE && y + height > top - CLEARANCE;
-}
-
-function crosses({ tail: [x, y], tip: [endX, endY] }: Obstacle, [left, top, width, height]: Box): boolean {
-  const [right, bottom] = [left + width, top + height];
-  if (x > right || endX < left) return false;
-  if (endX > x) {
-    const slope = (endY - y) / (endX - x);
-    if (endX > right) endY = y + slope * (right - x);
-    if (x < left) y += slope * (left - x);
-  }
-  return Math.min(y, endY) <= bottom && Math.max(y, endY) >= top;
-}
-
-function formsOf(given: string, maxWidth: number, bold: boolean): Form[] {
-  const text = words(given).join(" ");
-  const total = textWidth(text, bold);
-  const sizes = [[WIDEST, 1], [total / 2 + 2, 2], [total / 3 + 2.5, 3], [NARROWEST, 1]] as const;
-  const phrases = twoPhrases(text, Math.min(WIDEST, maxWidth, MAX_PHRASE_SHARE * total), bold);
-  const ways = sizes
-    .map(([width, count]) => wrapped(text, Math.min(width, WIDEST, maxWidth), count, bold))
-    .map((lines) => phrases && lines.length === 2 ? phrases : lines);
-  const canBeWhole = ways.some((lines) => lines.join(" ") === text);
-  return ways.filter((lines) => lines.length).flatMap((lines) => {
-    const width = Math.max(...lines.map((line) => textWidth(line, bold)));
-    let cost = PER_EXTRA_LINE * (lines.length - 1) + PER_EXTRA_EM * Math.max(0, width - COMFORTABLE);
-    const written = lines.join(" ");
-    if (written !== text) {
-      cost += CUT * Math.max(0, 1 - [...written].length / [...text].length);
-      cost += canBeWhole ? NEEDLESSLY_CUT : 0;
     }
-    return width <= maxWidth ? { lines, width: width + 2 * PADDING, height: LINE * lines.length + 0.1, cost } : [];
+    return cheapest;
+  }
+
+  /** Return the placement of a label at a position, or null if that is blocked or does not cost less than the limit. */
+  private tryPosition(label: Label, layout: TextLayout, position: LabelPosition, costLimit: number): Placement | null {
+    const { container, maxCoveringCost = Infinity } = label;
+    const proposedBox = createBoxAround(position.center, layout.width, layout.height);
+    const box = moveInto(proposedBox, this.area);
+    const baseCost = layout.cost + position.cost + COST_PER_EM_MOVED * measureShift(proposedBox, box);
+    // This is the hot path of a frame, so the cheap checks come first.
+    if (baseCost >= costLimit) return null;
+    if (container && !isInside(box, container)) return null;
+    if (this.occupiedBoxes.some((other) => other !== container && isTooClose(other, box))) return null;
+
+    const coveredLines = this.obstacles.filter((obstacle) => touchesBox(obstacle, box));
+    const coveringCost = computeCoveringCost(coveredLines);
+    const cost = baseCost + coveringCost;
+    if (cost >= costLimit || coveringCost > maxCoveringCost + COST_TOLERANCE) return null;
+    return { box, lines: layout.lines, cost, coversLines: coveredLines.length > 0 };
+  }
+}
+
+/** Return how far a box was moved, as the sum of the horizontal and the vertical distance. */
+function measureShift([oldLeft, oldTop]: Box, [newLeft, newTop]: Box): number {
+  return Math.abs(newLeft - oldLeft) + Math.abs(newTop - oldTop);
+}
+
+/** Return the cost of covering some lines. Faint lines have a cap, because a few more of a mesh do not matter. */
+function computeCoveringCost(lines: Obstacle[]): number {
+  const costs = lines.map((line) => line.cost);
+  const faintCost = sum(costs.filter((cost) => cost < 1));
+  const strongCost = sum(costs.filter((cost) => cost >= 1));
+  return Math.min(faintCost, MAX_COST_OF_FAINT_LINES) + strongCost;
+}
+
+function isTooClose([left, top, width, height]: Box, [otherLeft, otherTop, otherWidth, otherHeight]: Box): boolean {
+  const isCloseHorizontally = left < otherLeft + otherWidth + CLEARANCE && left + width > otherLeft - CLEARANCE;
+  return isCloseHorizontally && top < otherTop + otherHeight + CLEARANCE && top + height > otherTop - CLEARANCE;
+}
+
+/** Return whether a line that runs from left to right touches a box. */
+function touchesBox({ start, end }: Obstacle, [left, top, width, height]: Box): boolean {
+  const [startX, startY] = start;
+  const [endX, endY] = end;
+  const right = left + width;
+  if (startX > right || endX < left) return false;
+  // Clip the line to the horizontal extent of the box, and then compare the vertical extents.
+  let entryY = startY;
+  let exitY = endY;
+  if (endX > startX) {
+    const slope = (endY - startY) / (endX - startX);
+    if (startX < left) entryY = startY + slope * (left - startX);
+    if (endX > right) exitY = startY + slope * (right - startX);
+  }
+  return Math.min(entryY, exitY) <= top + height && Math.max(entryY, exitY) >= top;
+}
+
+/** Return the ways to lay out a text within a width, each with its cost. */
+function listTextLayouts(rawText: string, maxWidth: number, font: FontStyle): TextLayout[] {
+  const text = splitWords(rawText).join(" ");
+  const wrappings = listWrappings(text, Math.min(MAX_LABEL_WIDTH, maxWidth), font);
+  const canBeComplete = wrappings.some((lines) => lines.join(" ") === text);
+  const layouts: TextLayout[] = [];
+  for (const lines of wrappings) {
+    const width = measureWidestLine(lines, font);
+    if (lines.length === 0 || width > maxWidth) continue;
+    let cost = COST_PER_EXTRA_LINE * (lines.length - 1) + COST_PER_EXTRA_EM * Math.max(0, width - COMFORTABLE_WIDTH);
+    const visibleText = lines.join(" ");
+    if (visibleText !== text) {
+      const visibleShare = [...visibleText].length / [...text].length;
+      cost += TRUNCATION_COST * Math.max(0, 1 - visibleShare);
+      if (canBeComplete) cost += NEEDLESS_TRUNCATION_COST;
+    }
+    layouts.push({ lines, width: width + 2 * PADDING, height: LINE_HEIGHT * lines.length + 0.1, cost });
+  }
+  return layouts;
+}
+
+/** Return a text wrapped in four ways: in one wide line, in two lines, in three lines, and in one narrow line. */
+function listWrappings(text: string, maxWidth: number, font: FontStyle): string[][] {
+  const fullWidth = measureText(text, font);
+  const formats = [
+    { width: MAX_LABEL_WIDTH, maxLines: 1 },
+    { width: fullWidth / 2 + 2, maxLines: 2 },
+    { width: fullWidth / 3 + 2.5, maxLines: 3 },
+    { width: NARROW_LABEL_WIDTH, maxLines: 1 },
+  ];
+  const phrases = splitIntoTwoPhrases(text, Math.min(maxWidth, MAX_PHRASE_SHARE * fullWidth), font);
+  return formats.map(({ width, maxLines }) => {
+    const lines = wrapText(text, Math.min(width, maxWidth), maxLines, font);
+    return phrases && lines.length === 2 ? phrases : lines;
   });
 }
 
-function twoPhrases(text: string, maxWidth: number, bold: boolean): string[] | undefined {
-  const ways = [...text.matchAll(PHRASE_GAP)].map(({ index }) => [text.slice(0, index), text.slice(index! + 1)]);
-  const width = (lines: string[]) => Math.max(...lines.map((line) => textWidth(line, bold)));
-  return ways.filter((lines) => width(lines) <= maxWidth).sort((a, b) => width(a) - width(b))[0];
+/** Split a text into two lines at the phrase break that balances them best. Return undefined if they do not fit. */
+function splitIntoTwoPhrases(text: string, maxWidth: number, font: FontStyle): string[] | undefined {
+  const splits = Array.from(text.matchAll(PHRASE_BREAK), ({ index }) => [text.slice(0, index), text.slice(index + 1)]);
+  const fittingSplits = splits.filter((lines) => measureWidestLine(lines, font) <= maxWidth);
+  return minBy(fittingSplits, (lines) => measureWidestLine(lines, font));
 }
 
-export function along([x, y]: Point, [endX, endY]: Point, cost = 0): Places {
-  const [dx, dy] = [endX - x, endY - y];
-  const fall = Math.abs(dy);
-  const length = Math.hypot(dx, dy) || 1;
-  return (width, height) => {
-    const isSteep = fall > dx / 2;
-    const right = isSteep ? width / 2 + 0.3 + height / 2 * dx / fall : 0;
-    const down = isSteep ? 0 : -(height / 2 + 0.2 + Math.min(width, dx) / 2 * fall / length);
-    const sides = fall > height + 3 || dx > width + 4 ? [1, -1, 0] : [1, -1];
-    return [0.5, 0.35, 0.65, 0.2, 0.8].flatMap((share) =>
-      sides.map((side): Place => [x + share * dx + side * right, y + share * dy + side * down, cost + Math.abs(share - 0.5)]));
-  };
-}
-
-export function around([left, top, boxWidth, boxHeight]: Box, gaps: number[], cost = 0): Places {
-  return (width, height) => {
-    const middle = left + boxWidth / 2;
-    const shift = Math.max(0, width / 2 - 0.3);
-    return gaps.flatMap((gap, number) => {
-      const ys = [top - gap - height / 2, top + boxHeight + gap + height / 2];
-      return [0, 1, -1].flatMap((side) => ys.map((y): Place => [middle + side * shift, y, cost + 0.6 * number + Math.abs(side) / 4]));
-    });
-  };
-}
-
-export function either(...choices: Places[]): Places {
-  return (width, height) => choices.flatMap((places) => places(width, height));
-}
-
-export function within(left: number, right: number, y: number, shares: number[]): Places {
-  return (width) => {
-    const slack = right - left - width;
-    return slack >= 0 ? shares.map((share) => [left + width / 2 + share * slack, y, 0]) : [];
-  };
-}
-
-export function words(text: string): string[] {
-  return text.match(/\S+/g) ?? [];
-}
-
-export function wrapped(text: string, width: number, most: number, bold = false): string[] {
-  const lines: string[] = [];
-  for (const word of words(text)) {
-    const last = lines.at(-1);
-    if (last && textWidth(`${last} ${word}`, bold) <= width) lines[lines.length - 1] += ` ${word}`;
-    else if (lines.length < most && !last?.endsWith("…")) lines.push(textWidth(word, bold) <= width ? word : cut(word, width, bold));
-    else return [...lines.slice(0, -1), cut(`${last!.replace(/…$/, "")} `, width, bold)];
-  }
-  return lines;
-}
-
-function cut(text: string, width: number, bold: boolean): string {
-  while (text && textWidth(`${text}…`, bold) > width) text = text.slice(0, text.trimEnd().lastIndexOf(" ") + 1) || text.replace(/.$/su, "");
-  return `${text}…`;
+function measureWidestLine(lines: string[], font: FontStyle): number {
+  return Math.max(...lines.map((line) => measureText(line, font)));
 }

@@ -1,84 +1,119 @@
-/** What the space-time diagram has in view. The twin of `emulators/visualization/diagram/visible.py`, which explains it. */
+/**
+ * Selects what the space-time diagram has in view at a step, and locates events on their lanes.
+ * The Python counterpart is `emulators/visualization/diagram/visible.py`.
+ */
 
+import { clamp, range, sortNumbers } from "./collections";
 import type { Focus, Span, Step } from "./description";
+import type { EventIndex } from "./diagram_event_index";
 import type { Grid } from "./diagram_grid";
-import { columnOf, type History, range } from "./diagram_history";
-import type { Point } from "./diagram_labels";
+import type { Point } from "./geometry";
+import type { CausalRelation } from "./run";
 
-export const MIN_LABELLED_COLUMN = 3;
-const DETAILED_ROWS = 40;
+/** With narrower columns, only emphasized messages get a label. */
+export const MIN_LABELED_COLUMN_WIDTH = 3;
+/** The number of latest events that even a dense diagram draws individually. */
+const DETAILED_ROW_COUNT = 40;
+const MIN_MARKER_RADIUS = 0.11;
+const MAX_MARKER_RADIUS = 0.3;
+const MAX_BAR_HALF_HEIGHT = 1.1;
+const INSTANT_BAR_HALF_HEIGHT = 0.45;
 const NO_FOCUS: Focus = { rows: [], lanes: [], guilty: [], decisive: -1, folded: "", notes: [] };
 
-export interface Choices { device: number; together: boolean; relation: ((row: number) => string) | null }
-
-export function inkOf(device: number | null): string {
-  return device === null || device < 0 ? "muted" : `device ${device}`;
+/** What the user has chosen to see. */
+export interface DiagramOptions {
+  selectedDevice: number;
+  /** Whether a broadcast counts as a single step. */
+  mergesBroadcasts: boolean;
+  /** If given, the diagram shows how each event is causally related to the current one. */
+  getRelation?: (row: number) => CausalRelation;
 }
 
 export class VisibleEvents {
-  readonly history: History;
+  readonly eventIndex: EventIndex;
   readonly focus: Focus;
-  readonly current: number;
-  readonly newestColumn: number;
-  readonly radius: number;
+  /** The row that is highlighted, or -1. */
+  readonly currentRow: number;
+  /** The radius of an event's marker. */
+  readonly markerRadius: number;
+  /** The rows that are drawn individually. */
   readonly rows: number[];
   readonly spans: Span[];
   readonly partitions: Span[];
   readonly operations: Span[];
 
-  constructor(readonly step: Step, readonly grid: Grid, readonly choices: Choices) {
-    const { axis, history } = grid;
-    this.history = history;
+  constructor(readonly step: Step, readonly grid: Grid, readonly options: DiagramOptions) {
+    const { axis, eventIndex } = grid;
+    this.eventIndex = eventIndex;
     this.focus = step.failure?.focus ?? NO_FOCUS;
-    this.current = grid.isFitted ? this.focus.decisive : step.event;
-    this.newestColumn = axis.columns.at(-1) ?? 0;
-    this.radius = Math.max(0.11, Math.min(0.3, 0.1 * axis.column, 0.2 * grid.spacing));
-    this.rows = axis.isDense ? this.rowsInDetail() : axis.rows;
+    this.currentRow = grid.isFitted ? this.focus.decisive : step.event;
+    const fittingRadius = Math.min(0.1 * axis.columnWidth, 0.2 * grid.laneSpacing);
+    this.markerRadius = clamp(fittingRadius, MIN_MARKER_RADIUS, MAX_MARKER_RADIUS);
+    this.rows = axis.isDense ? this.selectRowsOfDenseDiagram() : axis.visibleRows;
 
-    const first = axis.isDense ? history.firstRows[axis.columns[0]!]! : axis.rows[0] ?? 0;
-    const last = axis.isDense ? axis.count - 1 : axis.rows.at(-1) ?? -1;
-    this.spans = history.spansBetween(first, last).filter((span) => this.shows(span));
-    this.partitions = history.story.partitions.filter((span) => span.start <= last && this.shows(span));
-    this.operations = axis.isDense ? [] : this.spans.filter(({ kind }) => kind === "operation");
+    const [firstRow, lastRow] = this.getRowRange();
+    this.spans = eventIndex.findSpansBetween(firstRow, lastRow).filter((span) => this.showsSpan(span));
+    this.partitions = eventIndex.story.partitions.filter((span) => span.start <= lastRow && this.showsSpan(span));
+    this.operations = axis.isDense ? [] : this.spans.filter((span) => span.kind === "operation");
   }
 
-  private rowsInDetail(): number[] {
+  /** Return the few rows that a dense diagram still draws: the one that completes a failure, and the latest ones. */
+  private selectRowsOfDenseDiagram(): number[] {
     const { axis } = this.grid;
-    const latest = axis.column >= MIN_LABELLED_COLUMN ? range(axis.count - DETAILED_ROWS, axis.count) : [];
-    return [...new Set([this.focus.decisive, ...latest])].filter((row) => axis.has(row)).sort((a, b) => a - b);
+    const hasWideColumns = axis.columnWidth >= MIN_LABELED_COLUMN_WIDTH;
+    const latestRows = hasWideColumns ? range(axis.rowCount - DETAILED_ROW_COUNT, axis.rowCount) : [];
+    const rows = new Set(latestRows).add(this.focus.decisive);
+    return sortNumbers(rows).filter((row) => axis.showsRow(row));
   }
 
-  private shows(span: Span): boolean {
+  /** Return the first and the last row in view. If there are none, the last is less than the first. */
+  private getRowRange(): [firstRow: number, lastRow: number] {
+    const { axis } = this.grid;
+    if (axis.isDense) {
+      const firstColumn = axis.visibleColumns[0]!;
+      return [this.eventIndex.firstRows[firstColumn]!, axis.rowCount - 1];
+    }
+    return [axis.visibleRows[0] ?? 0, axis.visibleRows.at(-1) ?? -1];
+  }
+
+  private showsSpan(span: Span): boolean {
     const { grid } = this;
-    if (span.device !== null && !grid.lanes.includes(span.device)) return false;
-    if (grid.isFitted && span.kind === "operation") return grid.axis.has(span.start) || grid.axis.has(span.end);
-    const [left, right] = grid.extent(span);
+    if (span.device !== null && !grid.hasLane(span.device)) return false;
+    if (grid.isFitted && span.kind === "operation") {
+      return grid.axis.showsRow(span.start) || grid.axis.showsRow(span.end);
+    }
+    const [left, right] = grid.getExtent(span);
     return left < grid.width && right > grid.left;
   }
 
-  column(row: number): number {
-    return columnOf(this.history.position(row));
+  /** Return how an event is causally related to the current one, or an empty string if causes are not shown. */
+  getRelation(row: number): CausalRelation {
+    return this.options.getRelation?.(row) ?? "";
   }
 
-  relation(row: number): string {
-    return this.choices.relation?.(row) ?? "";
-  }
-
-  halfHeight(operation: Span): number {
-    const { axis, spacing, isFitted } = this.grid;
-    const usual = Math.min(1.1, 0.3 * spacing);
-    const end = axis.endOf(operation);
-    const isInstant = end === operation.start + 1 && end < axis.count;
-    return isInstant && !isFitted ? Math.min(usual, 0.45) : usual;
-  }
-
-  spot(row: number, device: number | null, other: number | null): Point | null {
+  /** Return half the height of an operation's bar. An operation that finishes at once gets a low bar. */
+  getBarHalfHeight(operation: Span): number {
     const { grid } = this;
-    const y = grid.y(device);
+    const halfHeight = Math.min(MAX_BAR_HALF_HEIGHT, 0.3 * grid.laneSpacing);
+    const isInstant = grid.hasEnded(operation) && grid.axis.getEndRow(operation) === operation.start + 1;
+    return isInstant && !grid.isFitted ? Math.min(halfHeight, INSTANT_BAR_HALF_HEIGHT) : halfHeight;
+  }
+
+  /**
+   * Return the point of an event on a device's lane, or null if the device is not shown.
+   * During an operation, the point lies on the edge of the operation's bar that faces the lane of `peer`.
+   */
+  locateOnLane(row: number, device: number | null, peer: number | null): Point | null {
+    const { grid } = this;
+    const y = grid.findLaneY(device);
     if (y === null || device === null || !this.step.devices[device]) return null;
-    const operation = this.operations.find((span) => span.device === device && span.start < row && row < grid.axis.endOf(span));
-    if (!operation) return [grid.x(row), y];
-    const half = this.halfHeight(operation);
-    return [grid.x(row), (grid.y(other) ?? 0) > y ? y + half : y - half];
+    const x = grid.getEventX(row);
+    const operation = this.operations.find(
+      (span) => span.device === device && span.start < row && row < grid.axis.getEndRow(span),
+    );
+    if (!operation) return [x, y];
+    const halfHeight = this.getBarHalfHeight(operation);
+    const isPeerBelow = (grid.findLaneY(peer) ?? 0) > y;
+    return [x, isPeerBelow ? y + halfHeight : y - halfHeight];
   }
 }

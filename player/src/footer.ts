@@ -1,65 +1,84 @@
-/** The footer's view of the position: the slider with its marks, the number of the step, and Back, Next and Play. */
+/**
+ * Shows the position in the footer: the slider with its markers, the step counter, and the Back, Next and Play buttons.
+ */
 
-import { find, make } from "./elements";
+import { createElement, getElement, setAriaState } from "./elements";
 import type { Run } from "./run";
-import { type SliderMark, sliderMarks } from "./slider";
-import { lastVisibleStep } from "./spoilers";
+import { createSliderMarkers, type SliderMarker } from "./slider";
+import { getLastRevealedStep } from "./spoilers";
 
-/** `at` is the place of the current step in the story. The story may be only a part of its run, so that alone does not tell the ends. */
-export interface Position { at: number; isAtStart: boolean; isAtEnd: boolean; isAsking: boolean; isPlaying: boolean }
+export interface FooterState {
+  stepIndex: number;
+  /** The story may be only a part of its run, so the index alone does not tell whether this is either end. */
+  isAtStart: boolean;
+  isAtEnd: boolean;
+  /** Whether a caption asks a question whose answer is not shown yet. */
+  hasOpenQuestion: boolean;
+  isPlaying: boolean;
+}
 
 export class Footer {
-  private readonly marks: SliderMark[];
-  /** The step after which the marks are hidden now. */
-  private lastVisible = Infinity;
+  private readonly slider = getElement<HTMLInputElement>("#position");
+  private readonly markers: SliderMarker[];
+  /** The markers after this step are currently hidden. */
+  private lastRevealedStep = Infinity;
 
   constructor(private readonly run: Run) {
-    this.marks = sliderMarks(run);
-    find("#marks").append(...this.marks.map(({ element }) => element));
-    find<HTMLInputElement>("#position").max = String(run.story.steps.length - 1);
-    document.body.classList.toggle("captioned", run.story.captions.length > 0);
+    this.markers = createSliderMarkers(run);
+    getElement("#marks").append(...this.markers.map(({ element }) => element));
+    this.slider.max = String(run.story.steps.length - 1);
+    document.body.classList.toggle("captioned", run.hasCaptions);
   }
 
-  show(position: Position): void {
-    this.showCount(position.at);
-    this.showMarks(position.at);
-    this.showButtons(position);
+  show(state: FooterState): void {
+    const stepNumber = this.run.story.steps[state.stepIndex]!.number;
+    this.slider.value = String(state.stepIndex);
+    this.showCounter(stepNumber);
+    this.hideSpoilers(stepNumber);
+    this.showButtons(state);
   }
 
-  private showCount(at: number): void {
-    const { steps, captions } = this.run.story;
-    const last = steps.at(-1)!;
-    const total = last.is_end ? last.number - 1 : last.number;
-    const isEndless = last.is_live && !last.is_end && !captions.length;
-    const number = Math.min(steps[at]!.number, total);
-    const count = isEndless ? String(number) : `${number} of ${total}`;
-    find("#count").replaceChildren(make("span", isEndless ? "" : "wide", "step "), count);
-    find("#count").style.setProperty("--digits", String(String(total).length));
-    const slider = find<HTMLInputElement>("#position");
-    slider.value = String(at);
-    slider.setAttribute("aria-valuetext", `step ${count}: ${find("#sentence").textContent}`);
+  /** Show "step 3 of 20", or "step 3" while a live run goes on. The end does not count as a step of its own. */
+  private showCounter(stepNumber: number): void {
+    const { lastStep, hasCaptions } = this.run;
+    const total = lastStep.is_end ? lastStep.number - 1 : lastStep.number;
+    const isOpenEnded = lastStep.is_live && !lastStep.is_end && !hasCaptions;
+    const shownNumber = Math.min(stepNumber, total);
+    const text = isOpenEnded ? String(shownNumber) : `${shownNumber} of ${total}`;
+    const counter = getElement("#count");
+    counter.replaceChildren(createElement("span", isOpenEnded ? "" : "wide", "step "), text);
+    const digitCount = String(total).length;
+    counter.style.setProperty("--digits", String(digitCount));
+    this.slider.setAttribute("aria-valuetext", `step ${text}: ${getElement("#sentence").textContent}`);
   }
 
-  private showMarks(at: number): void {
-    const { story } = this.run;
-    const lastVisible = lastVisibleStep(story, story.steps[at]!.number);
-    if (lastVisible === this.lastVisible) return;
-    this.lastVisible = lastVisible;
-    for (const { element, step, isQuestion } of this.marks) element.hidden = step > lastVisible && !isQuestion;
+  /** Hide the markers that would give away the answer to a question that is still ahead. */
+  private hideSpoilers(currentStepNumber: number): void {
+    const lastRevealedStep = getLastRevealedStep(this.run.story, currentStepNumber);
+    if (lastRevealedStep === this.lastRevealedStep) return;
+    this.lastRevealedStep = lastRevealedStep;
+    for (const { element, stepNumber, isQuestion } of this.markers) {
+      element.hidden = stepNumber > lastRevealedStep && !isQuestion;
+    }
   }
 
-  private showButtons({ isAtStart, isAtEnd, isAsking, isPlaying }: Position): void {
-    const isOver = isAtEnd && !isAsking;
-    const next = find("#next");
-    const name = isAsking ? "Answer" : "Next";
-    // Replacing the words under a pressed mouse button would lose its click.
-    if (next.ariaLabel !== name) next.replaceChildren(...isAsking ? [name] : [make("span", "wide", "Next "), "▶"]);
-    next.ariaLabel = name;
-    next.setAttribute("aria-disabled", String(isOver));
-    find("#back").setAttribute("aria-disabled", String(isAtStart));
-    if (isPlaying) find("#play").textContent = "Pause";
-    else find("#play").textContent = isOver ? "Replay" : "Play";
-    // A run that moves by itself says nothing to a screen reader.
-    find("#step").setAttribute("aria-live", isPlaying ? "off" : "polite");
+  private showButtons({ isAtStart, isAtEnd, hasOpenQuestion, isPlaying }: FooterState): void {
+    const isFinished = isAtEnd && !hasOpenQuestion;
+    labelNextButton(hasOpenQuestion ? "Answer" : "Next");
+    setAriaState(getElement("#next"), "aria-disabled", isFinished);
+    setAriaState(getElement("#back"), "aria-disabled", isAtStart);
+    const startLabel = isFinished ? "Replay" : "Play";
+    getElement("#play").textContent = isPlaying ? "Pause" : startLabel;
+    // During playback, a screen reader could not keep up with the steps.
+    getElement("#step").setAttribute("aria-live", isPlaying ? "off" : "polite");
   }
+}
+
+function labelNextButton(label: "Answer" | "Next"): void {
+  const button = getElement("#next");
+  // Replacing the content of a button while the mouse presses it would lose the click.
+  if (button.ariaLabel === label) return;
+  button.ariaLabel = label;
+  if (label === "Answer") button.replaceChildren(label);
+  else button.replaceChildren(createElement("span", "wide", "Next "), "▶");
 }

@@ -1,38 +1,66 @@
-/** The small forms in the menu: other values for a request, and the devices on one side of a partition. */
+/** The small forms in the popup menu: the values of a request, and the devices on one side of a partition. */
 
 import type { DeviceView, RequestView } from "./description";
-import { button, coloured, make } from "./elements";
-import { partitionOf, typed, withValues } from "./offers";
-import { nameOf } from "./run";
-import type { Action } from "./site_messages";
+import { createButton, createElement, renderSentence } from "./elements";
+import { formatPartitionCommand, formatRequestCommand } from "./offers";
+import { createDevicePart } from "./sentences";
 
-type Act = (action: Action) => void;
+type CommandRunner = (command: string) => void;
 
-/** Return some fields with their button, which Enter presses too. The frame of the site allows no real form. */
-function formOf(fields: HTMLElement[], submit: HTMLElement): HTMLElement {
-  const form = make("div", "form", ...fields, submit);
-  form.onkeydown = (press) => {
-    if (press.key !== "Enter" || !(press.target instanceof HTMLInputElement)) return;
-    press.preventDefault();
-    submit.click();
+/**
+ * Create a form in which Enter clicks the submit button. It is a `div`, because the site's sandbox blocks real forms.
+ */
+function createForm(fields: HTMLElement[], submitButton: HTMLElement): HTMLElement {
+  const form = createElement("div", "form", ...fields, submitButton);
+  form.onkeydown = (event) => {
+    if (event.key !== "Enter" || !(event.target instanceof HTMLInputElement)) return;
+    event.preventDefault();
+    submitButton.click();
   };
   return form;
 }
 
-export function requestForm(request: RequestView, act: Act): HTMLElement {
-  const inputs = request.values.map((value) => Object.assign(make("input"), { value, autocapitalize: "off", spellcheck: false }));
-  return formOf(inputs.map((input, at) => make("label", "", request.fields[at]!, input)),
-    button("offer", "Send the request", () => act(withValues(request, inputs.map(({ value }) => value)))));
+/** Create a form with a text field for each field of a request, filled with the suggested values. */
+export function createRequestForm(request: RequestView, runCommand: CommandRunner): HTMLElement {
+  const inputs = request.values.map(createValueInput);
+  const labels = inputs.map((input, index) => createElement("label", "", request.fields[index]!, input));
+  const submitButton = createButton("offer", "Send the request", () => {
+    const values = inputs.map((input) => input.value);
+    runCommand(formatRequestCommand(request, values));
+  });
+  return createForm(labels, submitButton);
 }
 
-export function partitionForm(devices: DeviceView[], act: Act): HTMLElement {
-  const boxes = devices.map(() => Object.assign(make("input"), { type: "checkbox" }));
-  const sides = () => [true, false].map((isChosen) => devices.map(({ index }) => index).filter((_, at) => boxes[at]!.checked === isChosen));
-  const submit = button("", "Cut them off", () => act(typed(partitionOf(sides()))));
-  const form = formOf([make("div", "sides", ...devices.map((view, at) =>
-    make("label", "", boxes[at]!, ...coloured([{ text: nameOf(view), device: view.index, is_message: false }]))))], submit);
-  form.append(make("p", "soft", "Or draw in the picture: a line between the devices, or a loop around some."));
-  submit.disabled = true;
-  form.onchange = () => { submit.disabled = sides().some((side) => !side.length); };
+function createValueInput(value: string): HTMLInputElement {
+  const input = createElement("input");
+  input.value = value;
+  input.autocapitalize = "off";
+  input.spellcheck = false;
+  return input;
+}
+
+/** Create a form with a checkbox for each device. It cuts the checked devices off from the others. */
+export function createPartitionForm(devices: DeviceView[], runCommand: CommandRunner): HTMLElement {
+  const checkedDevices = new Set<number>();
+  const indices = devices.map((device) => device.index);
+  const submitButton = createButton("", "Cut them off", () => {
+    const checkedSide = indices.filter((index) => checkedDevices.has(index));
+    const otherSide = indices.filter((index) => !checkedDevices.has(index));
+    runCommand(formatPartitionCommand([checkedSide, otherSide]));
+  });
+  submitButton.disabled = true;
+
+  const labels = devices.map((device) => {
+    const checkbox = createElement("input");
+    checkbox.type = "checkbox";
+    checkbox.onchange = () => {
+      if (checkbox.checked) checkedDevices.add(device.index);
+      else checkedDevices.delete(device.index);
+      submitButton.disabled = checkedDevices.size === 0 || checkedDevices.size === devices.length;
+    };
+    return createElement("label", "", checkbox, ...renderSentence([createDevicePart(device)]));
+  });
+  const form = createForm([createElement("div", "sides", ...labels)], submitButton);
+  form.append(createElement("p", "soft", "Or draw in the picture: a line between the devices, or a loop around some."));
   return form;
 }

@@ -1,77 +1,103 @@
-/** The gesture for a partition: a mouse, a pen or a finger draws a stroke in the picture of the network. */
+/** The gesture that partitions the network: the user draws a stroke in its picture with a mouse, pen or finger. */
 
-import { painted, textWidth } from "./drawing";
-import { partitionOf } from "./offers";
-import { regionsOf } from "./regions";
-import { distance, type Point } from "./sheet";
-import { type Discs, Stroke } from "./stroke";
+import { createSvgElement, renderShape, type Shape } from "./drawing";
+import { type Box, measureDistance, type Point } from "./geometry";
+import { formatPartitionCommand } from "./offers";
+import { drawRegions } from "./regions";
+import { Stroke, type StrokeTargets } from "./stroke";
+import { BOLD, measureText } from "./text_layout";
 
-/** A pointer that moves fewer pixels has clicked. */
-const CLICK = 10;
-const EM = 15;
+/** A pointer that moves fewer pixels than this has clicked rather than drawn. */
+const MIN_DRAG_DISTANCE = 10;
+/** The font size of the preview in pixels, which is the unit of its shapes. */
+const PREVIEW_EM = 15;
+const MAIN_BUTTON = 0;
 
-export interface Cutting {
-  /** Return the discs of the devices. The picture stands still from now on. */
-  begin(): Discs;
-  end(groups: number[][]): void;
+export interface GestureListener {
+  /** Called when a stroke begins. It must stop the picture from changing, and return where the devices are. */
+  beginStroke(): StrokeTargets;
+  /** Called when a stroke ends that divides the devices. */
+  finishStroke(groups: number[][]): void;
 }
 
-export class Gesture {
-  private stroke: Point[] = [];
-  private discs: Discs | null = null;
-  private readonly preview = document.createElementNS("http://www.w3.org/2000/svg", "g");
+export class PartitionGesture {
+  /** The path of the pointer since it was pressed, in pixels. It is empty while the pointer is up. */
+  private points: Point[] = [];
+  /** Null until the pointer has moved far enough to be drawing. */
+  private targets: StrokeTargets | null = null;
+  private readonly preview = createSvgElement("g");
 
-  constructor(private readonly svg: SVGSVGElement, private readonly cutting: Cutting) {
+  constructor(private readonly svg: SVGSVGElement, private readonly listener: GestureListener) {}
+
+  /** Start listening to the pointer. Escape cancels a stroke. */
+  enable(): void {
+    const { svg } = this;
     svg.classList.add("drawable");
     svg.onpointerdown = (event) => {
-      this.cancel();
-      if (event.isPrimary && !event.button) this.stroke = [this.pointOf(event)];
+      this.reset();
+      if (event.isPrimary && event.button === MAIN_BUTTON) this.points = [this.locatePointer(event)];
     };
-    svg.onpointermove = (event) => (event.buttons ? this.extend(event) : this.cancel());
-    svg.onpointercancel = () => this.cancel();
-    svg.onpointerup = () => {
-      const { groups } = this;
-      this.cancel();
-      if (groups.length) cutting.end(groups);
+    svg.onpointermove = (event) => {
+      if (event.buttons === 0) this.reset();
+      else this.extendStroke(event);
     };
-    addEventListener("keydown", ({ key }) => { if (key === "Escape") this.cancel(); });
+    svg.onpointerup = () => this.finishStroke();
+    svg.onpointercancel = () => this.reset();
+    addEventListener("keydown", ({ key }) => {
+      if (key === "Escape") this.reset();
+    });
   }
 
-  private get groups(): number[][] {
-    return this.discs ? new Stroke(this.stroke).groups(this.discs) : [];
-  }
-
-  private pointOf({ clientX, clientY }: PointerEvent): Point {
+  private locatePointer({ clientX, clientY }: PointerEvent): Point {
     const { left, top } = this.svg.getBoundingClientRect();
     return [clientX - left, clientY - top];
   }
 
-  private extend(event: PointerEvent): void {
-    const [start, point] = [this.stroke[0], this.pointOf(event)];
-    if (!start || (!this.discs && distance(start, point) < CLICK)) return;
-    if (!this.discs) this.svg.setPointerCapture(event.pointerId);
-    this.discs ??= this.cutting.begin();
-    this.stroke.push(point);
-    this.show(this.discs);
+  private extendStroke(event: PointerEvent): void {
+    const [start] = this.points;
+    if (!start) return;
+    const point = this.locatePointer(event);
+    if (!this.targets) {
+      if (measureDistance(start, point) < MIN_DRAG_DISTANCE) return;
+      this.svg.setPointerCapture(event.pointerId);
+      this.targets = this.listener.beginStroke();
+    }
+    this.points.push(point);
+    this.showPreview(this.targets);
   }
 
-  /** Show the stroke, the regions of its groups, and the action that letting go would be. */
-  private show({ centers }: Discs): void {
-    const { stroke, groups } = this;
-    const inEm = (points: Point[]) => points.map(([x, y]): Point => [x / EM, y / EM]);
-    const text = groups.length ? partitionOf(groups) : "Draw between the devices";
-    const regions = regionsOf(groups, inEm(centers), [0, 0, this.svg.clientWidth / EM, this.svg.clientHeight / EM]);
-    this.preview.replaceChildren(
-      ...regions.filter(({ kind }) => kind === "polygon").map((ground) => painted({ ...ground, opacity: 0.16 }, EM)),
-      painted({ kind: "line", at: inEm(new Stroke(stroke).completed).flat(), ink: "bad", dash: "dashed", opacity: 0.6 }, EM),
-      painted({ kind: "line", at: inEm(stroke).flat(), ink: "bad", width: 0.22 }, EM),
-      painted({ kind: "box", at: [0.3, 0.3, textWidth(text, true) + 0.8, 1.6, 0.3], fill: "surface", ink: "bad" }, EM),
-      painted({ kind: "text", at: [0.7, 1.1], ink: "bad", text, bold: true }, EM));
-    this.svg.append(this.preview);
+  private finishStroke(): void {
+    const groups = this.targets ? new Stroke(this.points).divideDevices(this.targets) : [];
+    this.reset();
+    if (groups.length > 0) this.listener.finishStroke(groups);
   }
 
-  private cancel(): void {
-    [this.stroke, this.discs] = [[], null];
+  /** Show the stroke, the regions of its groups, and the command that releasing the pointer would run. */
+  private showPreview(targets: StrokeTargets): void {
+    const { svg, preview } = this;
+    const stroke = new Stroke(this.points);
+    const groups = stroke.divideDevices(targets);
+    const frame: Box = [0, 0, svg.clientWidth / PREVIEW_EM, svg.clientHeight / PREVIEW_EM];
+    const { areas } = drawRegions(groups, convertToEm(targets.centers), frame);
+    const text = groups.length > 0 ? formatPartitionCommand(groups) : "Draw between the devices";
+    const shapes: Shape[] = [
+      ...areas.map((area) => ({ ...area, opacity: 0.16 })),
+      { kind: "line", at: convertToEm(stroke.completedPath).flat(), ink: "bad", dash: "dashed", opacity: 0.6 },
+      { kind: "line", at: convertToEm(this.points).flat(), ink: "bad", width: 0.22 },
+      { kind: "box", at: [0.3, 0.3, measureText(text, BOLD) + 0.8, 1.6, 0.3], fill: "surface", ink: "bad" },
+      { kind: "text", at: [0.7, 1.1], ink: "bad", text, bold: true },
+    ];
+    preview.replaceChildren(...shapes.map((shape) => renderShape(shape, PREVIEW_EM)));
+    svg.append(preview);
+  }
+
+  private reset(): void {
+    this.points = [];
+    this.targets = null;
     this.preview.remove();
   }
+}
+
+function convertToEm(pixelPoints: Point[]): Point[] {
+  return pixelPoints.map(([x, y]) => [x / PREVIEW_EM, y / PREVIEW_EM]);
 }

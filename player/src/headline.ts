@@ -1,90 +1,115 @@
-/** The words above the pictures: the headline of a step, and below it an aside, its failure, its caption and the key moment. */
+/**
+ * Shows the text above the pictures: the headline of a step, its aside, the failure, the caption and the key moment.
+ * The wording of failures follows `emulators/visualization/failure/wording.py`.
+ */
 
-import type { Caption, Failure, Sentence, Step } from "./description";
-import { coloured, find, make } from "./elements";
-import { nameOf } from "./run";
+import type { Caption, Failure, PrintedLine, PropertyStatus, Step } from "./description";
+import { type Content, createElement, getElement, renderSentence } from "./elements";
+import { createTextPart, formatDeviceName, formatSentence } from "./sentences";
 
-/** The sizes that a long line tries, before it takes more room. The style sheet has the least. */
-const SCALES = [1, 0.85, 0.78, 0.7, 0.6, 0.5];
+/** The factors by which a long text is scaled down before it gets more space. The style sheet sets a minimum size. */
+const TEXT_SCALES = [1, 0.85, 0.78, 0.7, 0.6, 0.5];
 
-const textOf = (sentence: Sentence) => sentence.map(({ text }) => text).join("");
-
-/** Show the sentences of a step; `together`, those of its whole broadcast. A failure has its strip after its own step. */
-export function showHeadline(step: Step, together: boolean): void {
-  const sentence = together && step.broadcast ? step.broadcast.sentence : step.sentence;
-  find("#sentence").replaceChildren(...coloured(sentence));
-  find("#sentence").className = step.tone;
-  find("#headline").className = step.is_end || step.tone === "bad" ? "end" : "";
-  find("#detail").textContent = step.detail;
-  // The aside has no colours, so that only the headline stands out.
-  find("#above").textContent = textOf(step.above).replace(/:\s*$/, "");
-  showFailure(step);
-  showPrinted(step);
-  fit(find("#headline"));
-  fit(find("#aside"));
+/** Show the headline of a step and what goes with it. With `mergesBroadcasts`, it describes the whole broadcast. */
+export function showHeadline(step: Step, mergesBroadcasts: boolean): void {
+  const sentence = mergesBroadcasts && step.broadcast ? step.broadcast.sentence : step.sentence;
+  getElement("#sentence").replaceChildren(...renderSentence(sentence));
+  getElement("#sentence").className = step.tone;
+  getElement("#headline").classList.toggle("end", step.is_end || step.tone === "bad");
+  getElement("#detail").textContent = step.detail;
+  // The aside has no colors, so that only the headline stands out.
+  getElement("#above").textContent = formatSentence(step.above).replace(/:\s*$/, "");
+  showEarlierFailure(step);
+  showOutputBeforeFailure(step);
+  shrinkToFit(getElement("#headline"));
+  shrinkToFit(getElement("#aside"));
 }
 
-function showFailure(step: Step): void {
-  const strip = find("#failure");
-  const failure = step.failure?.step === step.number ? null : step.failure;
-  strip.hidden = !failure;
-  strip.replaceChildren();
-  if (!failure) return;
-  strip.append(make("b", "bad", headingOf(step, failure)), ...coloured(failure.sentence));
-  if (failure.beyond && !step.detail.includes(failure.beyond)) strip.append(" ", make("small", "soft", failure.beyond));
-}
-
-/** Keep the latest key moment in sight, except beside a failure. At its own step it is the headline, which the strip does not repeat. */
-export function showKeyMoment({ key_moment: moment, number, failure }: Step): void {
-  const strip = find("#key-moment");
-  let text = "";
-  if (moment && failure?.step !== number) text = moment.step === number ? "This is a key moment." : `Step ${moment.step}: ${textOf(moment.sentence)}`;
-  if (strip.textContent !== text) strip.textContent = text; // else a screen reader would repeat it at every step
-}
-
-/** Show what was last printed before a failure. The twin of `label_printed_lines` in `emulators/visualization/failure/wording.py`. */
-function showPrinted({ failure, is_focused, devices, number }: Step): void {
-  const printed = is_focused ? failure?.printed ?? [] : [];
-  find("#printed").hidden = !printed.length;
-  find("#printed").replaceChildren(...printed.map(({ step, device, text }) => {
-    const view = devices[device];
-    const name = view ? nameOf(view) : `device ${device}`;
-    const verb = step === number ? "prints" : `printed in step ${step}`;
-    const label = `${name.charAt(0).toUpperCase()}${name.slice(1)} ${verb}: `;
-    return make("p", "", ...coloured([{ text: label, device, is_message: false }]), make("samp", "", text));
-  }));
-}
-
-/** The twin of `format_failure_heading` in `emulators/visualization/failure/wording.py`. */
-function headingOf({ lights }: Step, { title, heading }: Failure): string {
-  const violated = lights.filter(({ holds }) => holds === false);
-  return title === "error" || (violated.length === 1 && violated[0]!.title === title) ? "✗ " : `✗ ${heading || title}: `;
-}
-
-/** Keep a line at its usual height, so that the pictures below it stand still. */
-function fit(line: HTMLElement): void {
-  const usual = parseFloat(getComputedStyle(line).minHeight);
-  for (const scale of usual ? SCALES : []) {
-    line.style.setProperty("--scale", String(scale));
-    if (line.offsetHeight <= usual + 1) return;
+/** Show a reminder of the failure at the steps after it. At its own step, the failure is the headline. */
+function showEarlierFailure({ failure, number, lights, detail }: Step): void {
+  const banner = getElement("#failure");
+  banner.replaceChildren();
+  if (!failure || failure.step === number) {
+    banner.hidden = true;
+    return;
+  }
+  banner.hidden = false;
+  banner.append(createElement("b", "bad", formatFailureHeading(failure, lights)), ...renderSentence(failure.sentence));
+  if (failure.beyond && !detail.includes(failure.beyond)) {
+    banner.append(" ", createElement("small", "soft", failure.beyond));
   }
 }
 
-/** Show the caption of a step in the place of its aside. A question has its answer once it `isAnswered`. */
-export function showCaption(caption: Caption | undefined, isAnswered: boolean): void {
-  const strip = find("#caption");
+/**
+ * Return what precedes the sentence of a failure. It omits the title of an exception, and one that the indicator shows.
+ */
+function formatFailureHeading({ title, heading }: Failure, properties: PropertyStatus[]): string {
+  const violations = properties.filter(({ holds }) => holds === false);
+  const isInIndicator = violations.length === 1 && violations[0]!.title === title;
+  return title === "error" || isInIndicator ? "✗ " : `✗ ${heading || title}: `;
+}
+
+/** Show what the program printed last before a failure, at the steps that concentrate on that failure. */
+function showOutputBeforeFailure(step: Step): void {
+  const printedLines = step.is_focused ? step.failure?.printed ?? [] : [];
+  const output = getElement("#printed");
+  output.hidden = printedLines.length === 0;
+  output.replaceChildren(...printedLines.map((line) => renderPrintedLine(line, step)));
+}
+
+function renderPrintedLine({ step: printStep, device, text }: PrintedLine, currentStep: Step): HTMLElement {
+  const view = currentStep.devices[device];
+  const name = view ? formatDeviceName(view) : `device ${device}`;
+  const capitalizedName = name.charAt(0).toUpperCase() + name.slice(1);
+  const verb = printStep === currentStep.number ? "prints" : `printed in step ${printStep}`;
+  const label = renderSentence([createTextPart(`${capitalizedName} ${verb}: `, device)]);
+  return createElement("p", "", ...label, createElement("samp", "", text));
+}
+
+/** Keep the latest key moment in sight. */
+export function showKeyMoment(step: Step): void {
+  const banner = getElement("#key-moment");
+  const text = formatKeyMoment(step);
+  // Setting the same text again would make a screen reader repeat it at every step.
+  if (banner.textContent !== text) banner.textContent = text;
+}
+
+/**
+ * Return the reminder of the latest key moment. It is empty at the step of a failure, so as not to distract from it.
+ */
+function formatKeyMoment({ key_moment: keyMoment, number, failure }: Step): string {
+  if (!keyMoment || failure?.step === number) return "";
+  // At its own step, the key moment is already the headline.
+  if (keyMoment.step === number) return "This is a key moment.";
+  return `Step ${keyMoment.step}: ${formatSentence(keyMoment.sentence)}`;
+}
+
+/** Show the caption of a step, or else its aside. A question is shown with its answer only if `showsAnswer` is set. */
+export function showCaption(caption: Caption | undefined, showsAnswer: boolean): void {
+  const banner = getElement("#caption");
+  const fill = (className: string, ...content: Content[]) => {
+    banner.className = className;
+    banner.replaceChildren(createElement("p", caption ? "" : "soft", ...content));
+  };
   if (!caption) {
-    strip.className = "";
-    strip.replaceChildren(make("p", "soft", find("#above").textContent!));
+    fill("", getElement("#above").textContent!);
   } else if (!caption.answer) {
-    strip.className = "told";
-    strip.replaceChildren(make("p", "", caption.text));
-  } else if (isAnswered) {
-    strip.className = "told";
-    strip.replaceChildren(make("p", "", make("small", "", caption.text), make("b", "", "Answer: "), caption.answer));
+    fill("told", caption.text);
+  } else if (showsAnswer) {
+    fill("told", createElement("small", "", caption.text), createElement("b", "", "Answer: "), caption.answer);
   } else {
-    strip.className = "question";
-    strip.replaceChildren(make("p", "", make("b", "", "Guess first: "), caption.text));
+    fill("question", createElement("b", "", "Guess first: "), caption.text);
   }
-  fit(strip);
+  shrinkToFit(banner);
+}
+
+/** Scale the text of an element down until it fits into its `min-height`, so that the pictures below do not move. */
+function shrinkToFit(element: HTMLElement): void {
+  const usualHeight = parseFloat(getComputedStyle(element).minHeight);
+  if (!usualHeight) return;
+  for (const scale of TEXT_SCALES) {
+    element.style.setProperty("--scale", String(scale));
+    // The offset height is rounded to whole pixels.
+    if (element.offsetHeight <= usualHeight + 1) return;
+  }
 }

@@ -1,58 +1,112 @@
-/** Asking why on the course's web site: the menus of questions, and the question that waits for Python's answer. */
+/** Asking why on the course's website: the menus of questions, and the question that is waiting for Python's answer. */
 
-import { type DeviceView, type EventRow, NOBODY } from "./description";
-import { button, coloured, find } from "./elements";
-import type { Menu } from "./menu";
+import { type DeviceView, type EventRow, NOBODY, type Sentence } from "./description";
+import { type Content, createButton, getElement, getSiblingIndex, renderSentence } from "./elements";
+import type { PopupMenu } from "./menu";
+import type { ActionTarget } from "./network";
 import type { Player } from "./player";
-import { type Offer, offersAboutDevice, offersAboutMessage, type Question } from "./questions";
-import { nameOf } from "./run";
+import {
+  createMessageQuestion, listDeviceQuestions, listMessageQuestions, type Question, type QuestionOption,
+} from "./questions";
+import { createMessagePart, formatDeviceName } from "./sentences";
+
+export interface InquiryHost {
+  /** Send a question about the current step to Python. Return false if Python is busy. */
+  sendQuestion(question: Question): boolean;
+  /** Open the state of a device, where the user can ask about its values. */
+  openStateOfDevice(device: number): void;
+}
 
 export class Inquiry {
-  /** The step at which the question was asked that has no answer yet. */
-  private from: number | null = null;
+  /** The number of the step at which the pending question was asked, or null if none is pending. */
+  private pendingStep: number | null = null;
 
-  /** `send` returns whether Python has taken a question; `showState` opens the state of a device, to ask there. */
-  constructor(private readonly player: Player, private readonly menu: Menu, private readonly send: (step: number, question: Question) => boolean,
-    private readonly showState: (device: number) => void) {}
+  constructor(private readonly player: Player & InquiryHost, private readonly menu: PopupMenu) {}
 
+  /** Ask a question about the current step, unless another one is pending or Python is busy. */
   ask(question: Question): void {
     const { player } = this;
-    if (this.from !== null || !this.send(player.step.number, question)) return;
-    player.play(false);
-    this.wait(player.step.number);
+    if (this.pendingStep !== null) return;
+    const isSent = player.sendQuestion(question);
+    if (!isSent) return;
+    player.pause();
+    this.setPendingStep(player.step.number);
   }
 
-  /** Return the step of the question that is answered now, or null if there is none. */
-  settle(): number | null {
-    const { from } = this;
-    this.wait(null);
-    return from;
+  /** Stop waiting for an answer. Return the number of the step at which it was asked for, or null if none was. */
+  finishQuestion(): number | null {
+    const askedAt = this.pendingStep;
+    this.setPendingStep(null);
+    return askedAt;
   }
 
-  private wait(from: number | null): void {
-    this.from = from;
-    document.body.classList.toggle("asking", from !== null);
-    find("#show-why").textContent = from === null ? "Why" : "Why …";
+  private setPendingStep(stepNumber: number | null): void {
+    this.pendingStep = stepNumber;
+    const isPending = stepNumber !== null;
+    document.body.classList.toggle("asking", isPending);
+    getElement("#show-why").textContent = isPending ? "Why …" : "Why";
   }
 
-  buttonsOf(offers: Offer[]): HTMLElement[] {
-    return offers.map(([words, question]) => button("offer ask", words, () => this.ask(question)));
+  createQuestionButton({ label, question }: QuestionOption): HTMLElement {
+    return createButton("offer ask", label, () => this.ask(question));
   }
 
-  /** Open the menu of all that one can ask about at this step: its message, and the devices. */
-  openMenu(place: DOMRect): void {
+  /** Return the menu items for the questions about something in the network. There are none about a link. */
+  createItems(target: ActionTarget): HTMLElement[] {
+    if (target.kind === "device") return this.createDeviceItems(this.player.step.devices[target.device]!);
+    if (target.kind === "flying") return this.createMessageItems(target.arrow.message);
+    return [];
+  }
+
+  /** Return the menu items for the questions about a message, given its serial number. */
+  private createMessageItems(message: number): HTMLElement[] {
+    return listMessageQuestions(message).map((option) => this.createQuestionButton(option));
+  }
+
+  /** Return the menu items for the questions about a device, and one that opens its state if that was recorded. */
+  private createDeviceItems(device: DeviceView): HTMLElement[] {
+    const { player } = this;
+    const items = listDeviceQuestions(device).map((option) => this.createQuestionButton(option));
+    if (player.hasStates && !player.step.left_out) {
+      items.push(createButton("", "Show its state", () => player.openStateOfDevice(device.index)));
+    }
+    return items;
+  }
+
+  /** Open the menu of all subjects at the current step: its message and the devices. Each leads to its questions. */
+  openSubjectMenu(anchor: DOMRect): void {
+    const { run, step } = this.player;
+    const createSubmenuItem = (label: string, title: Content[], createItems: () => HTMLElement[]) =>
+      createButton("", `${label} …`, () => this.menu.open(anchor, title, createItems()));
+    const items = step.devices.map((device) => {
+      const name = formatDeviceName(device);
+      return createSubmenuItem(name, [name], () => this.createDeviceItems(device));
+    });
+    const event = run.story.rows[step.event];
+    if (event?.message) {
+      const title = renderMessageName(event);
+      items.unshift(createSubmenuItem("the message of this step", title, () => this.createMessageItems(event.message)));
+    }
+    this.menu.open(anchor, ["Ask why about"], items);
+  }
+
+  /**
+   * Let a click on the step's message in the rendered `headline` ask about it. Other messages there stay plain text.
+   */
+  makeHeadlineMessageClickable(headline: Sentence): void {
     const { run, step } = this.player;
     const event = run.story.rows[step.event];
-    const item = (words: string, title: (Node | string)[], items: () => HTMLElement[]) => button("", `${words} …`, () => this.menu.open(place, title, items()));
-    const ofMessage = ({ text, source, message }: EventRow) =>
-      item("the message of this step", coloured([{ text, device: source ?? NOBODY, is_message: true }]), () => this.buttonsOf(offersAboutMessage(message)));
-    this.menu.open(place, ["Ask why about"],
-      [...event?.message ? [ofMessage(event)] : [], ...step.devices.map((view) => item(nameOf(view), [nameOf(view)], () => this.itemsOf(view)))]);
+    if (!event?.message) return;
+    for (const element of document.querySelectorAll<HTMLElement>("#sentence .message")) {
+      const part = headline[getSiblingIndex(element)];
+      if (part?.text !== event.text || part.device !== event.source) continue;
+      element.classList.add("arrived");
+      element.title = "Why?";
+      element.onclick = () => this.ask(createMessageQuestion(run, step, event.message));
+    }
   }
+}
 
-  /** Return the questions about a device, for its menu. */
-  itemsOf(view: DeviceView): HTMLElement[] {
-    const values = this.player.hasState && !this.player.step.left_out ? [button("", "Show its state", () => this.showState(view.index))] : [];
-    return [...this.buttonsOf(offersAboutDevice(view)), ...values];
-  }
+function renderMessageName({ text, source }: EventRow): HTMLElement[] {
+  return renderSentence([createMessagePart(text, source ?? NOBODY)]);
 }

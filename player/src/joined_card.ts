@@ -1,34 +1,42 @@
-/** Joins the cards of the devices and of the diagram, where a run has a table and the frame is wide enough for it. */
+/** Joins the cards of the network and the diagram into one, if the run has a table and the page is wide enough. */
 
 import type { LaneBoard } from "./board";
-import { find } from "./elements";
-import { type Fit, fitTable, tableWidth } from "./lane_table";
+import { getElement } from "./elements";
+import { fitTable, type FittedTable, measureTableWidth } from "./lane_table";
 
-/** The least widths in pixels: of the frame, and of the card, which may have an answer beside it. */
-const [LEAST_FRAME, LEAST_CARD] = [860, 700];
-const TYPE = 16;
+/** In pixels. The joined card can be much narrower than the page, because the Why card may be beside it. */
+const MIN_PAGE_WIDTH = 860;
+const MIN_CARD_WIDTH = 700;
 
-/** Join the cards and return the table for them, or part them and return null. */
-export function joinCards(board: LaneBoard | null | undefined): Fit | null {
-  const fit = board && innerWidth >= LEAST_FRAME ? fitIntoJoinedCard(board) : null;
+/** Join the cards and return the table to show. If there is none that fits, separate the cards and return null. */
+export function joinCardsIfPossible(board: LaneBoard | null | undefined): FittedTable | null {
+  const fit = board && innerWidth >= MIN_PAGE_WIDTH ? fitIntoJoinedCard(board) : null;
   setJoined(fit !== null);
-  if (board && fit) find("main").style.setProperty("--table", `${Math.ceil(fit.em * tableWidth(board, fit.table)) + 1}px`);
+  if (fit) {
+    const tableWidth = Math.ceil(fit.em * measureTableWidth(fit.board, fit.table));
+    const borderWidth = 1;
+    getElement("main").style.setProperty("--table", `${tableWidth + borderWidth}px`);
+  }
   return fit;
 }
 
-function fitIntoJoinedCard(board: LaneBoard): Fit | null {
+/** Join the cards in order to measure them, and return the table that fits, if any. */
+function fitIntoJoinedCard(board: LaneBoard): FittedTable | null {
   setJoined(true);
-  const diagram = find("#spacetime svg").getBoundingClientRect();
-  // A hidden diagram has no size. Then the network has to show the messages.
-  const width = diagram.height ? diagram.right - find("#network svg").getBoundingClientRect().left : 0;
-  return width >= LEAST_CARD ? fitTable(board, width, diagram.height, TYPE, TYPE) : null;
+  const diagramBounds = getElement("#spacetime svg").getBoundingClientRect();
+  // If the diagram is hidden, the network picture has to show the messages.
+  if (diagramBounds.height === 0) return null;
+  const cardWidth = diagramBounds.right - getElement("#network svg").getBoundingClientRect().left;
+  return cardWidth >= MIN_CARD_WIDTH ? fitTable(board, cardWidth, diagramBounds.height) : null;
 }
 
 function setJoined(isJoined: boolean): void {
-  const main = find("main");
+  const main = getElement("main");
   if (main.classList.contains("joined") === isJoined) return;
   main.classList.toggle("joined", isJoined);
-  (isJoined ? main : find("#network")).append(find("#legend")); // under a table, it would make the rows lower than the lanes
+  // Inside the card of a table, the legend would take height from the rows but not from the lanes.
+  const legendParent = isJoined ? main : getElement("#network");
+  legendParent.append(getElement("#legend"));
   const label = isJoined ? "A row for each device, which continues as its lane" : "Devices and messages in transit";
-  find("#network svg").setAttribute("aria-label", label);
+  getElement("#network svg").setAttribute("aria-label", label);
 }

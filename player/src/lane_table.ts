@@ -1,131 +1,199 @@
-/** The table whose rows continue as the lanes of the diagram. `emulators/visualization/network/lane_table.py` explains it. */
+/**
+ * Lays out the table whose rows continue as the lanes of the space-time diagram. It shows no messages, because the
+ * diagram beside it does. The Python counterpart is `emulators/visualization/network/lane_table.py`.
+ */
 
 import type { LaneBoard, Table } from "./board";
-import type { RunningTimer } from "./description";
-import { scaled } from "./network_layout";
-import { around, type Box, max, min, type Piece, type Point, Sheet } from "./sheet";
-import { ringOf } from "./timer_rings";
+import { clamp, pairwise } from "./collections";
+import { drawPartitionBorder } from "./drawing";
+import { type Box, createSquareAround, type Point } from "./geometry";
+import { areSeparated, isInAnyGroup } from "./partitions";
+import { type DeviceDiscs, drawFailureBand, scaleDisc, Sheet } from "./sheet";
 
-const DISC_MARGIN = 0.75;
-const [HEADINGS_TOP, ROWS_TOP, EDGE] = [0.15, 1.8, 0.2];
-const [ROW_AIR, COMFORTABLE_AIR] = [0.15, 0.35];
-const [MOST_MARGIN, MOST_PITCH] = [3.2, 12];
-const [LEGEND_HEIGHT, STRIP_HEIGHT, SCORE_HEIGHT] = [1.7, 2.6, 3.2];
-const [MOST_SHARE, ENLARGED_SHARE] = [0.52, 0.44];
-const [LARGEST_TYPE, CARD_WIDTH, CARD_HEIGHT] = [26, 61, 23];
+/** The space on both sides of a disc, for its timer ring and its badges. */
+const DISC_PADDING = 0.75;
+const HEADINGS_TOP = 0.15;
+const ROWS_TOP = 1.8;
+const MARGIN = 0.2;
+const MIN_ROW_GAP = 0.15;
+/** The extra gap between rows that makes them comfortable to read. */
+const COMFORTABLE_ROW_GAP = 0.35;
+/** The most space above the middle of the first row, and below that of the last one. */
+const MAX_OUTER_SPACE = 3.2;
+const MAX_PITCH = 12;
+const LEGEND_HEIGHT = 1.7;
+const SCORE_HEIGHT = 3.2;
+/** The height of the banner that the diagram of a failure has below its lanes. */
+const BANNER_HEIGHT = 2.6;
 
-/** A table, and the size of its type in pixels. */
-export interface Fit { em: number; table: Table }
+/** Font sizes in pixels. The font grows only as far as the card stays `MIN_CARD_WIDTH` by `MIN_CARD_HEIGHT` em. */
+const USUAL_FONT_SIZE = 16;
+const MAX_FONT_SIZE = 26;
+const MIN_CARD_WIDTH = 61;
+const MIN_CARD_HEIGHT = 23;
+/** The share of the card's width that a table may take: at the usual font size, and at a larger one. */
+const MAX_WIDTH_SHARE = 0.52;
+const MAX_ENLARGED_WIDTH_SHARE = 0.44;
+/** This is less than the penalty for leaving anything out, but still a reason to choose a smaller font. */
+const CRAMPED_PENALTY = 0.5;
 
-export function tableWidth(board: LaneBoard, table: Table): number {
-  return max(2 * (board.radius + DISC_MARGIN) + table.size[0], board.least_width + 4 * EDGE);
+/** One of the tables of a board, with its font size in pixels. */
+export interface FittedTable {
+  board: LaneBoard;
+  table: Table;
+  em: number;
 }
 
-function tableHeight(board: LaneBoard, table: Table): number {
-  const score = board.least_width ? SCORE_HEIGHT : 0;
-  return ROWS_TOP + board.order.length * (table.pitch + ROW_AIR) + score + EDGE;
+function measureDiscColumn(board: LaneBoard): number {
+  return 2 * (board.radius + DISC_PADDING);
 }
 
-/** Choose the size of the type and the table for a card of so many pixels, if any fits. */
-export function fitTable(board: LaneBoard, width: number, height: number, wanted: number, least: number): Fit | null {
-  const roomy = min(LARGEST_TYPE, Math.floor(min(width / CARD_WIDTH, height / CARD_HEIGHT)));
-  const wantedHeight = board.order.length * COMFORTABLE_AIR + (board.legend ? LEGEND_HEIGHT : 0);
-  let best: Fit | null = null;
-  let leastFolded = Infinity;
-  for (let em = max(wanted, roomy); em >= least; em--) {
-    const room = width / em * (em > wanted ? ENLARGED_SHARE : MOST_SHARE);
+/** Return the width of a table in em, including the discs. */
+export function measureTableWidth(board: LaneBoard, table: Table): number {
+  const [stripWidth] = table.size;
+  return Math.max(measureDiscColumn(board) + stripWidth, board.least_width + 4 * MARGIN);
+}
+
+/** Return the minimum height of a table in em, without its legend. */
+function measureTableHeight(board: LaneBoard, table: Table): number {
+  const scoreHeight = board.least_width > 0 ? SCORE_HEIGHT : 0;
+  return ROWS_TOP + board.order.length * (table.pitch + MIN_ROW_GAP) + scoreHeight + MARGIN;
+}
+
+/**
+ * Choose the table that leaves out the least, and the largest font size at which it fits into a card.
+ * The size of the card is in pixels. Return null if no table fits.
+ */
+export function fitTable(board: LaneBoard, cardWidth: number, cardHeight: number): FittedTable | null {
+  const generousFontSize = Math.floor(Math.min(cardWidth / MIN_CARD_WIDTH, cardHeight / MIN_CARD_HEIGHT));
+  const legendHeight = board.legend ? LEGEND_HEIGHT : 0;
+  const comfortableSpareHeight = board.order.length * COMFORTABLE_ROW_GAP + legendHeight;
+  let bestFit: FittedTable | null = null;
+  let bestPenalty = Infinity;
+  for (let em = clamp(generousFontSize, USUAL_FONT_SIZE, MAX_FONT_SIZE); em >= USUAL_FONT_SIZE; em--) {
+    const widthShare = em > USUAL_FONT_SIZE ? MAX_ENLARGED_WIDTH_SHARE : MAX_WIDTH_SHARE;
+    const maxWidth = cardWidth / em * widthShare;
     for (const table of board.tables) {
-      const spareHeight = height / em - tableHeight(board, table);
-      if (tableWidth(board, table) > room || spareHeight < 0) continue;
-      const folded = table.folded + (spareHeight < wantedHeight ? 0.5 : 0);
-      if (folded < leastFolded) [best, leastFolded] = [{ em, table }, folded];
+      const spareHeight = cardHeight / em - measureTableHeight(board, table);
+      if (measureTableWidth(board, table) > maxWidth || spareHeight < 0) continue;
+      const isCramped = spareHeight < comfortableSpareHeight;
+      const penalty = isCramped ? table.folded + CRAMPED_PENALTY : table.folded;
+      if (penalty < bestPenalty) {
+        bestFit = { board, table, em };
+        bestPenalty = penalty;
+      }
     }
   }
-  return best;
+  return bestFit;
 }
 
-export class LaneTable {
+export class LaneTable implements DeviceDiscs {
   readonly sheet: Sheet;
   readonly centers: Point[];
   readonly radius: number;
   private readonly width: number;
-  private readonly left: number;
+  /** The x at which the annotations start, after the discs. */
+  private readonly stripLeft: number;
+  /** The distance from one row to the next. */
   private readonly pitch: number;
 
-  constructor(private readonly board: LaneBoard, private readonly table: Table, height: number, selected: number) {
+  /** `height` is in em. The row of the selected device gets a frame. */
+  constructor(
+    private readonly board: LaneBoard,
+    private readonly table: Table,
+    height: number,
+    selectedDevice: number,
+  ) {
     const { order } = board;
-    this.width = tableWidth(board, table);
-    this.left = 2 * (board.radius + DISC_MARGIN);
+    this.width = measureTableWidth(board, table);
+    this.stripLeft = measureDiscColumn(board);
     this.sheet = new Sheet([0, 0, this.width, height]);
-    const room = this.putFooter(height) - ROWS_TOP;
-    const margin = min(room / order.length / 2, MOST_MARGIN);
-    this.pitch = order.length > 1 ? min(MOST_PITCH, (room - 2 * margin) / (order.length - 1)) : MOST_PITCH;
-    this.centers = board.discs.map((_, device) => [this.left / 2, ROWS_TOP + margin + order.indexOf(device) * this.pitch]);
-    this.radius = min(board.radius, max(table.radius, this.pitch / 2 - 0.5));
-    this.putHeadings();
-    this.putPartition();
-    for (const device of order) this.putRow(device, device === selected);
+
+    const rowsHeight = this.putFooter(height) - ROWS_TOP;
+    const outerSpace = Math.min(rowsHeight / order.length / 2, MAX_OUTER_SPACE);
+    const gapCount = order.length - 1;
+    this.pitch = gapCount > 0 ? Math.min(MAX_PITCH, (rowsHeight - 2 * outerSpace) / gapCount) : MAX_PITCH;
+    const firstRowY = ROWS_TOP + outerSpace;
+    this.centers = board.discs.map((_, device) => [this.stripLeft / 2, firstRowY + order.indexOf(device) * this.pitch]);
+    this.radius = Math.min(board.radius, Math.max(table.radius, this.pitch / 2 - 0.5));
+
+    this.sheet.putTile(table.legend, this.stripLeft, HEADINGS_TOP);
+    this.drawBand();
+    this.drawPartitionBorders();
+    for (const device of order) {
+      this.drawLaneStart(device);
+      if (device === selectedDevice) this.drawSelectionFrame(device);
+      this.putRow(device);
+    }
   }
 
-  /** Return the rings of timers at a time. */
-  rings(timers: RunningTimer[], time: number): Piece[] {
-    const rings = timers.map((timer) => ({ shapes: ringOf(timer, time, this.radius), at: this.centers[timer.device] }));
-    return rings.filter(({ shapes }) => shapes.length);
+  private getRowY(device: number): number {
+    const [, y] = this.centers[device]!;
+    return y;
   }
 
-  /** Put the score and the legend at the bottom, and return where the rows have to end. */
+  /** Put the score and the legend at the bottom, and return the y at which the rows have to end. */
   private putFooter(height: number): number {
     const { board, sheet, width } = this;
-    const spare = height - tableHeight(board, this.table);
-    let bottom = height - EDGE;
-    if (board.least_width) {
+    const spareHeight = height - measureTableHeight(board, this.table);
+    let bottom = height - MARGIN;
+    if (board.least_width > 0) {
       bottom -= SCORE_HEIGHT;
-      if (board.score) sheet.put(board.score, (width - board.score.width) / 2, bottom);
+      if (board.score) sheet.putTile(board.score, (width - board.score.width) / 2, bottom);
     }
-    if (board.legend && spare >= LEGEND_HEIGHT && board.legend.width + 1 <= width) {
+    if (board.legend && spareHeight >= LEGEND_HEIGHT && board.legend.width + 1 <= width) {
       bottom -= LEGEND_HEIGHT;
-      sheet.put(board.legend, DISC_MARGIN, bottom + EDGE);
+      sheet.putTile(board.legend, DISC_PADDING, bottom + MARGIN);
     }
-    const hasStrip = board.is_focused && spare >= STRIP_HEIGHT + board.order.length * COMFORTABLE_AIR;
-    return hasStrip ? min(bottom, height - EDGE - STRIP_HEIGHT) : bottom;
+    const hasSpaceForBanner = spareHeight >= BANNER_HEIGHT + board.order.length * COMFORTABLE_ROW_GAP;
+    if (board.is_focused && hasSpaceForBanner) bottom = Math.min(bottom, height - MARGIN - BANNER_HEIGHT);
+    return bottom;
   }
 
-  private putHeadings(): void {
-    const { table, sheet } = this;
-    sheet.put(table.legend, this.left, HEADINGS_TOP);
-    const [left, width] = table.band;
-    if (left === undefined || width === undefined) return;
-    const bottom = max(...this.centers.map(([, y]) => y)) + table.pitch / 2;
-    const at = [this.left + left, HEADINGS_TOP, width, bottom - HEADINGS_TOP, 0.3];
-    sheet.back.push({ shapes: [{ kind: "box", at, fill: "bad", opacity: 0.13 }] });
+  /** Highlight the column that is involved in a failure, if there is one. */
+  private drawBand(): void {
+    const { band, pitch } = this.table;
+    if (band.length === 0) return;
+    const [left, width] = band;
+    const bottom = Math.max(...this.centers.map(([, y]) => y)) + pitch / 2;
+    this.sheet.addToBackground(drawFailureBand([this.stripLeft + left, HEADINGS_TOP, width, bottom - HEADINGS_TOP]));
   }
 
-  private putPartition(): void {
+  private drawPartitionBorders(): void {
     const { groups, order } = this.board;
-    const sideOf = (device: number) => groups.findIndex((group) => group.includes(device));
-    const grouped = order.filter((device) => sideOf(device) >= 0);
-    for (const [place, upper] of grouped.slice(0, -1).entries()) {
-      if (sideOf(upper) === sideOf(grouped[place + 1]!)) continue;
-      const y = this.centers[upper]![1] + this.pitch / 2;
-      this.sheet.back.push({ shapes: [{ kind: "line", at: [EDGE, y, this.width, y], ink: "bad", width: 0.13, dash: "dashed" }] });
+    const groupedDevices = order.filter((device) => isInAnyGroup(groups, device));
+    for (const [upperDevice, lowerDevice] of pairwise(groupedDevices)) {
+      if (!areSeparated(groups, upperDevice, lowerDevice)) continue;
+      const y = this.getRowY(upperDevice) + this.pitch / 2;
+      this.sheet.addToBackground(drawPartitionBorder([MARGIN, y], [this.width, y]));
     }
   }
 
-  private rowBox(middle: number): Box {
-    const content = max(this.table.size[1], 2 * this.radius + 0.4);
-    const height = min(this.pitch, content + 0.7);
-    return [EDGE, middle - height / 2, this.width - 2 * EDGE, height];
+  /** Extend a device's lane into the part of the table that is not in use yet. */
+  private drawLaneStart(device: number): void {
+    const left = this.stripLeft + this.table.legend.width + 0.7;
+    if (left >= this.width - 1) return;
+    const y = this.getRowY(device);
+    this.sheet.addToBackground({ kind: "line", at: [left, y, this.width, y], ink: "lane", width: 0.12 });
   }
 
-  private putRow(device: number, isSelected: boolean): void {
-    const { board, table, sheet, radius, width } = this;
+  private drawSelectionFrame(device: number): void {
+    const [, stripHeight] = this.table.size;
+    const contentHeight = Math.max(stripHeight, 2 * this.radius + 0.4);
+    const height = Math.min(this.pitch, contentHeight + 0.7);
+    const top = this.getRowY(device) - height / 2;
+    const box: Box = [MARGIN, top, this.width - 2 * MARGIN, height];
+    this.sheet.addToBackground({ kind: "box", at: [...box, 0.6], ink: "text", width: 0.11 });
+  }
+
+  /** Put a device's disc and its strip of annotations. */
+  private putRow(device: number): void {
+    const { board, table, sheet, radius } = this;
     const center = this.centers[device]!;
-    const y = center[1];
-    const laneStart = this.left + table.legend.width + 0.7;
-    if (laneStart < width - 1) sheet.back.push({ shapes: [{ kind: "line", at: [laneStart, y, width, y], ink: "lane", width: 0.12 }] });
-    if (isSelected) sheet.back.push({ shapes: [{ kind: "box", at: [...this.rowBox(y), 0.6], ink: "text", width: 0.11 }] });
-    const disc = scaled(board.discs[device]!, radius / board.radius);
-    sheet.front.push({ shapes: disc, at: center, box: around(center, 2 * radius, 2 * radius), device });
-    for (const spot of table.strips[device]!) sheet.put(spot.tile, this.left + spot.x, y - table.size[1] / 2 + spot.y, device);
+    const shapes = scaleDisc(board.discs[device]!, radius / board.radius);
+    sheet.foreground.push({ shapes, at: center, box: createSquareAround(center, radius), device });
+    const [, stripHeight] = table.size;
+    const stripTop = this.getRowY(device) - stripHeight / 2;
+    for (const { tile, x, y } of table.strips[device]!) sheet.putTile(tile, this.stripLeft + x, stripTop + y, device);
   }
 }

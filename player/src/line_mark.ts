@@ -1,91 +1,154 @@
-/** The lines of the program that a step is about, each with a few words on what happens there. No DOM here. */
+/**
+ * Chooses the lines of the program that the site's editor highlights at a step, each with a note on what happens there.
+ */
 
-import { type DeviceView, type EventRow, type Failure, NOBODY, type Place, type Step } from "./description";
-import { nameOf, type Run } from "./run";
+import { compareTrueFirst } from "./collections";
+import { type DeviceView, type Failure, NOBODY, type SourceLocation, type Step } from "./description";
+import type { Run } from "./run";
+import { formatDeviceName } from "./sentences";
 import type { LineMark } from "./site_messages";
 import type { WhyLine } from "./why";
 import type { Answer } from "./why_card";
 
-/** What a device does at the line of an event, by its kind. The other kinds have no line of their own. */
-const DEEDS: Record<string, string> = {
-  send: "sends here", undeliverable: "sends to nobody here", receive: "receives here", ask: "asks to enter here",
-  enter: "enters here", leave: "leaves here", cut: "records its state here", invoke: "starts an operation here",
-  respond: "ends an operation here", log: "reports here", todo: "reaches a todo here",
+/** What a device does at the line of an event, by the kind of event. Other kinds have no line. */
+const EVENT_NOTES: Record<string, string> = {
+  send: "sends here",
+  undeliverable: "sends to nobody here",
+  receive: "receives here",
+  ask: "asks to enter here",
+  enter: "enters here",
+  leave: "leaves here",
+  cut: "records its state here",
+  invoke: "starts an operation here",
+  respond: "ends an operation here",
+  log: "reports here",
+  todo: "reaches a todo here",
 };
+const EXCEPTION_NOTE = "fails here";
+const DEADLOCK_NOTE = "waits here forever";
 
-export class LineMarks {
-  /** `verdictLine` is the line that the verdict on the run names. */
+export class LineMarker {
+  /** `verdictLine` is the line that the site's verdict on the run names. */
   constructor(private readonly run: Run, private readonly verdictLine: LineMark | null) {}
 
-  /** Return the lines of a step; the first is the one to look at.
-   *
-   * An answer has all its lines at its own step, and elsewhere those that ran there. Without any, it is the line of the
-   * selected device, or of one that has failed or waits for ever, or of the one that acts. That of an exception is never left out. */
-  at(step: Step, selected: number, answer?: Answer): LineMark[] {
-    const lines = answer?.why.lines.filter((line) => step.number === answer.home || step.number === line.step) ?? [];
-    const marks = oncePerLine(lines).map((line) => this.ofAnswer(line, step.number));
-    const own = this.ofStep(step, selected);
-    const isMissing = step.failure?.title === "error" && own?.isFailure && !marks.some(({ place }) => place.line === own.place.line);
-    return own && (isMissing || !marks.length) ? [own, ...marks] : marks;
+  /**
+   * Return the marks for a step, the main one first. These are the lines of the answer if it has any for this step, and
+   * otherwise the step's own line. The line of an exception is always included.
+   */
+  listMarks(step: Step, selectedDevice: number, answer?: Answer): LineMark[] {
+    const answerLines = answer ? selectAnswerLines(answer, step.number) : [];
+    const answerMarks = answerLines.map((line) => this.markAnswerLine(line, step.number));
+    const stepMark = this.markStep(step, selectedDevice);
+    if (!stepMark) return answerMarks;
+    if (answerMarks.length === 0) return [stepMark];
+    const isException = step.failure?.title === "error" && stepMark.isFailure;
+    const isInAnswer = answerMarks.some(({ place }) => place.line === stepMark.place.line);
+    return isException && !isInAnswer ? [stepMark, ...answerMarks] : answerMarks;
   }
 
-  /** Return a line of an answer with its values, as it is shown at a `position`. Only a marked line stands out.
-   *
-   * That one, and one whose values are from another step, also says who has run it, and when. */
-  ofAnswer({ file, line, values, is_marked, device, step }: WhyLine, position: number): LineMark {
-    const view = this.run.story.steps.at(-1)!.devices[device ?? NOBODY];
-    const who = view && (is_marked || step !== position) ? `${nameOf(view)}, ${this.run.nameOfStep(step)}` : "";
-    return { place: { file, line }, note: [who, values].filter(Boolean).join(": "), isFailure: false, isFaint: !is_marked };
+  /**
+   * Return the mark for a line of an answer, with its values as the note. If the answer singles the line out, or it ran
+   * in another step than the current one, the note also says who ran it when.
+   */
+  markAnswerLine(answerLine: WhyLine, currentStepNumber: number): LineMark {
+    const { file, line, values, step, is_marked: isSingledOut } = answerLine;
+    const device = this.run.lastStep.devices[answerLine.device ?? NOBODY];
+    const noteParts: string[] = [];
+    if (device && (isSingledOut || step !== currentStepNumber)) {
+      noteParts.push(`${formatDeviceName(device)}, ${this.run.formatStepName(step)}`);
+    }
+    if (values) noteParts.push(values);
+    return { place: { file, line }, note: noteParts.join(": "), isFailure: false, isFaint: !isSingledOut };
   }
 
-  private ofStep(step: Step, selected: number): LineMark | null {
-    if (step.devices[selected]) return this.ofDevice(step, step.devices[selected]);
-    const stopped = step.is_focused && step.failure && this.ofFailure(step.failure);
-    if (stopped) return stopped;
+  /** Mark the line of the selected device, else of the failure, else of the device that acts, else of the verdict. */
+  private markStep(step: Step, selectedDevice: number): LineMark | null {
+    const selected = step.devices[selectedDevice];
+    if (selected) return this.markDevice(step, selected);
+    const failureMark = step.is_focused && step.failure ? this.markFailure(step.failure) : null;
+    if (failureMark) return failureMark;
     const actor = step.devices[step.actor];
-    return (actor && this.ofDevice(step, actor)) ?? (step.is_end || step.number === this.run.story.start ? this.verdictLine : null);
+    const actorMark = actor ? this.markDevice(step, actor) : null;
+    if (actorMark) return actorMark;
+    const showsVerdict = step.is_end || step.number === this.run.story.start;
+    return showsVerdict ? this.verdictLine : null;
   }
 
-  private ofDevice(step: Step, view: DeviceView): LineMark | null {
-    if (view.flags.includes("failed")) return standing(view, "fails here", true);
-    if (view.index === step.actor) return this.ofEvent(step, this.run.story.rows[step.event]);
-    const isStuck = step.is_end && step.failure?.title === "deadlock";
-    return standing(view, isStuck ? "waits here forever" : "is here", isStuck);
+  /** Mark the line that a device has reached at a step, or return null if it has none. */
+  private markDevice(step: Step, device: DeviceView): LineMark | null {
+    if (device.flags.includes("failed")) return markStuckDevice(device, EXCEPTION_NOTE);
+    if (device.index === step.actor) return this.markEvent(step);
+    if (step.is_end && step.failure?.title === "deadlock") return markStuckDevice(device, DEADLOCK_NOTE);
+    return hasLeftProgram(device) ? null : markCurrentLine(device, "is here");
   }
 
-  /** Return where a device raises an exception or waits for ever. Any other failure has no line of its own. */
-  private ofFailure({ title, devices, step }: Failure): LineMark | null {
-    const words = title === "error" ? "fails here" : title === "deadlock" ? "waits here forever" : "";
-    const then = this.run.story.steps[this.run.placeOf(step)]!;
-    const marks = words ? devices.flatMap((device) => then.devices[device] ?? []).flatMap((view) => standing(view, words, true) ?? []) : [];
-    const named = this.verdictLine?.place;
-    return marks.find(({ place }) => named && isSame(place, named)) ?? (title === "error" ? this.verdictLine : null) ?? marks[0] ?? null;
+  /**
+   * Mark where a device raises an exception or waits forever, preferring the verdict's line. Other failures have none.
+   */
+  private markFailure({ title, devices, step: stepNumber }: Failure): LineMark | null {
+    if (title !== "error" && title !== "deadlock") return null;
+    const { verdictLine } = this;
+    const note = title === "error" ? EXCEPTION_NOTE : DEADLOCK_NOTE;
+    const views = this.run.findStep(stepNumber).devices;
+    const marks = devices
+      .filter((device) => device in views)
+      .map((device) => markStuckDevice(views[device]!, note))
+      .filter((mark) => mark !== null);
+    if (verdictLine) {
+      const markAtVerdictLine = marks.find(({ place }) => isSameLocation(place, verdictLine.place));
+      if (markAtVerdictLine) return markAtVerdictLine;
+      if (title === "error") return verdictLine;
+    }
+    return marks[0] ?? null;
   }
 
-  /** Return the line of the event that a step is about. */
-  private ofEvent(step: Step, event: EventRow | undefined): LineMark | null {
-    const view = step.devices[event?.device ?? NOBODY];
-    return event && view && DEEDS[event.kind] ? marked(view.place, `${nameOf(view)} ${DEEDS[event.kind]}`) : null;
+  /** Mark the line of the event that a step is about, or return null if it has none. */
+  private markEvent(step: Step): LineMark | null {
+    const event = this.run.story.rows[step.event];
+    if (!event) return null;
+    const device = step.devices[event.device ?? NOBODY];
+    const note = EVENT_NOTES[event.kind];
+    return device && note ? markCurrentLine(device, note) : null;
   }
 }
 
-/** Return the lines of an answer, the marked ones first and then the latest. A line that has run in several steps comes once. */
-function oncePerLine(lines: WhyLine[]): WhyLine[] {
-  const ordered = [...lines].reverse().sort((a, b) => Number(b.is_marked) - Number(a.is_marked));
-  return ordered.filter((line) => line === ordered.find((other) => other.file === line.file && other.line === line.line));
+/**
+ * Return the lines of an answer to show at a step: all of them where it was asked, and elsewhere those that ran there.
+ * Lines that it singles out come first, and then the latest. A line that ran several times is returned once.
+ */
+function selectAnswerLines({ why, askedAt }: Answer, stepNumber: number): WhyLine[] {
+  const lines = why.lines.filter((line) => stepNumber === askedAt || stepNumber === line.step);
+  lines.reverse().sort((a, b) => compareTrueFirst(a.is_marked, b.is_marked));
+  const linesByLocation = new Map<string, WhyLine>();
+  for (const line of lines) {
+    const location = `${line.file}:${line.line}`;
+    if (!linesByLocation.has(location)) linesByLocation.set(location, line);
+  }
+  return [...linesByLocation.values()];
 }
 
-/** Whether a place of a story, which names no more folders than it must, is one in the course. */
-function isSame({ file, line }: Place, inCourse: Place): boolean {
-  return line === inCourse.line && `/${inCourse.file}`.endsWith(`/${file}`);
+/**
+ * Return whether two locations are the same. The path in a story may lack leading folders that the course's path has.
+ */
+function isSameLocation(inStory: SourceLocation, inCourse: SourceLocation): boolean {
+  return inStory.line === inCourse.line && `/${inCourse.file}`.endsWith(`/${inStory.file}`);
 }
 
-function marked(place: Place | null, note: string, isFailure = false): LineMark | null {
-  return place && { place: { file: place.file, line: place.line }, note, isFailure };
+/** Return whether a device has crashed or finished, and so is at no line. One that raised an exception stays there. */
+function hasLeftProgram({ flags }: DeviceView): boolean {
+  return !flags.includes("failed") && (flags.includes("crashed") || flags.includes("ended"));
 }
 
-/** Return the line at which a device stands. One that has crashed or finished stands nowhere. */
-function standing(view: DeviceView, words: string, isFailure = false): LineMark | null {
-  const isGone = !view.flags.includes("failed") && view.flags.some((flag) => flag === "crashed" || flag === "ended");
-  return isGone ? null : marked(view.place, `${nameOf(view)} ${words}`, isFailure);
+/** Mark the line that a device has reached, if that is known. The note is its name followed by `activity`. */
+function markCurrentLine(device: DeviceView, activity: string): LineMark | null {
+  if (!device.place) return null;
+  const { file, line } = device.place;
+  return { place: { file, line }, note: `${formatDeviceName(device)} ${activity}`, isFailure: false };
+}
+
+/** Mark as a failure the line that a device never gets past. */
+function markStuckDevice(device: DeviceView, activity: string): LineMark | null {
+  if (hasLeftProgram(device)) return null;
+  const mark = markCurrentLine(device, activity);
+  return mark ? { ...mark, isFailure: true } : null;
 }

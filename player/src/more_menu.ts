@@ -1,61 +1,77 @@
-/** The More menu: everything that has no button of its own, in groups. It closes after a command, at Escape, and when it is left. */
+/**
+ * The More menu, which has everything that lacks a button of its own.
+ * It closes after a command, at Escape, or when left.
+ */
 
-import { find } from "./elements";
+import { getArrowKeyOffset, getElement, hasFocusWithin, isEventWithin, setAriaState } from "./elements";
+import { cycleFocus } from "./menu";
 
 export class MoreMenu {
-  private readonly opener = find("#more");
-  private readonly panel = find("#tools");
+  private readonly button = getElement("#more");
+  private readonly panel = getElement("#tools");
 
-  /** `fill` brings the menu's lists up to date before it opens. */
-  constructor(private readonly fill: () => void) {
-    const { opener, panel } = this;
-    for (const item of panel.querySelectorAll<HTMLElement>("button[aria-keyshortcuts]"))
-      item.dataset.key = item.getAttribute("aria-keyshortcuts")!.replace("Control", "Ctrl");
-    opener.onclick = () => (panel.hidden ? this.open() : this.close());
-    // Before the command, so that a command that moves the focus has the last word.
-    panel.addEventListener("click", ({ target }) => {
-      if ((target as Element).closest("button:not([aria-disabled=true])")) this.close();
-    }, true);
-    panel.addEventListener("keydown", (press) => this.press(press));
-    for (const kind of ["pointerdown", "focusin"])
-      addEventListener(kind, ({ target }) => {
-        if (target instanceof Element && !target.closest("#more, #tools")) this.close();
-      });
-    addEventListener("blur", () => this.close());
+  /** `beforeOpen` brings the menu's lists up to date. */
+  constructor(private readonly beforeOpen: () => void) {
+    this.showShortcuts();
+    this.button.onclick = () => {
+      if (this.panel.hidden) this.open();
+      else this.close();
+    };
+    this.panel.addEventListener("keydown", (event) => this.handleKey(event));
+    this.closeAutomatically();
   }
 
-  /** Open the menu with the focus on one of its items, or else on the first. */
-  open(item?: HTMLElement): void {
-    this.fill();
+  /** Open the menu with the focus on one of its items, by default the first. */
+  open(itemToFocus?: HTMLElement): void {
+    this.beforeOpen();
     this.panel.hidden = false;
-    this.opener.setAttribute("aria-expanded", "true");
-    (item ?? this.items[0]!).focus();
+    setAriaState(this.button, "aria-expanded", true);
+    const item = itemToFocus ?? this.listVisibleItems()[0]!;
+    item.focus();
   }
 
   close(): void {
     if (this.panel.hidden) return;
-    const hasFocus = document.hasFocus() && this.panel.contains(document.activeElement);
+    const hadFocus = hasFocusWithin(this.panel);
     this.panel.hidden = true;
-    this.opener.setAttribute("aria-expanded", "false");
-    if (hasFocus) this.opener.focus();
+    setAriaState(this.button, "aria-expanded", false);
+    if (hadFocus) this.button.focus();
   }
 
-  private get items(): HTMLElement[] {
-    return [...this.panel.querySelectorAll<HTMLElement>("button, input, select")].filter((item) => item.offsetParent);
-  }
-
-  /** The arrow keys move through the items. They pass a list without changing it; Space opens that. */
-  private press(press: KeyboardEvent): void {
-    const distance = { ArrowDown: 1, ArrowUp: -1 }[press.key];
-    if (press.key === "Escape") {
-      this.close();
-    } else if (distance && !press.altKey) {
-      const { items } = this;
-      items.at((items.indexOf(press.target as HTMLElement) + distance) % items.length)!.focus();
-    } else {
-      return;
+  /** Copy the shortcut of each item to `data-key`, which the style sheet displays. */
+  private showShortcuts(): void {
+    for (const item of this.panel.querySelectorAll<HTMLElement>("button[aria-keyshortcuts]")) {
+      item.dataset.key = item.getAttribute("aria-keyshortcuts")!.replace("Control", "Ctrl");
     }
-    press.preventDefault();
-    press.stopPropagation();
+  }
+
+  /** Close the menu when one of its commands is chosen, and when the pointer or the focus goes elsewhere. */
+  private closeAutomatically(): void {
+    const closeAtCommand = (event: Event) => {
+      if (isEventWithin(event, "button:not([aria-disabled=true])")) this.close();
+    };
+    const closeIfOutside = (event: Event) => {
+      if (event.target instanceof Element && !isEventWithin(event, "#more, #tools")) this.close();
+    };
+    // Closing moves the focus. It happens before the command runs, so that the command can move it again.
+    this.panel.addEventListener("click", closeAtCommand, { capture: true });
+    addEventListener("pointerdown", closeIfOutside);
+    addEventListener("focusin", closeIfOutside);
+    addEventListener("blur", () => this.close());
+  }
+
+  private listVisibleItems(): HTMLElement[] {
+    const items = [...this.panel.querySelectorAll<HTMLElement>("button, input, select")];
+    return items.filter((item) => item.offsetParent !== null);
+  }
+
+  /** Let the arrow keys move through the items. They pass over a dropdown without changing it; Space opens that. */
+  private handleKey(event: KeyboardEvent): void {
+    const offset = getArrowKeyOffset(event);
+    if (event.key === "Escape") this.close();
+    else if (offset !== 0 && !event.altKey) cycleFocus(this.listVisibleItems(), offset);
+    else return;
+    event.preventDefault();
+    event.stopPropagation();
   }
 }

@@ -1,13 +1,28 @@
-/** The names of commands and outcomes, for the player and the site.
+/**
+ * The names of commands and outcomes, for the player and the site.
+ *
  * They repeat those of `emulators/base/outcomes.py` and of the start window's buttons.
- * `tests/framework/test_shared_names.py` keeps them equal, and reads each table as JSON. */
+ * `tests/framework/test_shared_names.py` keeps them equal. It reads each table as JSON, so the keys must be quoted and
+ * there must be no trailing comma.
+ */
 
 export const SIGNS = { "good": "✓", "bad": "✗", "open": "○" };
 
-/** The outcomes whose name is not their value. */
-export const OUTCOMES = { "nothing to judge": "nothing to check", "not judged": "not checked", "to do": "not implemented yet" };
+/** The outcomes whose displayed name differs from their value. */
+export const OUTCOMES = {
+  "nothing to judge": "nothing to check",
+  "not judged": "not checked",
+  "to do": "not implemented yet"
+};
 
 export const COMMANDS = {
-  "run": "Run", "step": "Step", "live": "Live", "explore": "Explore", "stress": "Stress", "watch": "Watch",
-  "grade": "Grade", "grade_all": "Grade all", "output": "Output"
+  "run": "Run",
+  "step": "Step",
+  "live": "Live",
+  "explore": "Explore",
+  "stress": "Stress",
+  "watch": "Watch",
+  "grade": "Grade",
+  "grade_all": "Grade all",
+  "output": "Output"
 };

@@ -1,118 +1,223 @@
-/** The view of the network: paints the pieces of a step, and says what a click on one means. */
+/** The view of the network. It renders the picture of a step, and reports clicks on its devices, links and messages. */
 
+import type { Board } from "./board";
 import type { Clock } from "./clock";
 import type { Arrow, Step } from "./description";
-import { painted, type Shape } from "./drawing";
-import { joinCards } from "./joined_card";
+import { chooseFontSize, createSvgElement, renderShape, type Shape } from "./drawing";
+import { growBox, type Point, type Size } from "./geometry";
+import { joinCardsIfPossible } from "./joined_card";
 import { LaneTable } from "./lane_table";
-import type { Flight } from "./link_layout";
-import { emOf, NetworkPicture } from "./network_layout";
+import { NetworkPicture } from "./network_layout";
 import type { Run } from "./run";
-import { grown, type Piece, type Point } from "./sheet";
-import { trafficOf } from "./traffic";
+import type { Piece } from "./sheet";
+import { drawTimerRings } from "./timer_rings";
+import { Traffic } from "./traffic";
 
-/** The least size of letters: in a hall, and in a frame that is narrower than so many pixels. */
-const [HALL, SMALL, NARROW] = [16, 13, 1200];
+/** In pixels. A wide page may be on a projector, so its font has to be legible in a lecture hall. */
+const WIDE_PAGE_WIDTH = 1200;
+const MIN_FONT_SIZE_IF_WIDE = 16;
+const MIN_FONT_SIZE = 13;
 
-/** Something in the picture to which one can do something. */
-export type Thing = { device: number } | { arrow: Arrow } | { link: [number, number] };
+/** Something that the user can act on: a device, a message in transit, or a link. */
+export type ActionTarget =
+  | { kind: "device"; device: number }
+  | { kind: "flying"; arrow: Arrow }
+  | { kind: "link"; link: [number, number] };
 
-/** Something on which one can click: also a message that is no longer on its way, by its serial number, and a mark of a device. */
-export type Target = Thing | { message: number } | { owner: number; mark: string };
+/**
+ * Something that the user can click on. That includes a message that is no longer in transit, and an annotation of a
+ * device. The `kind` is also the CSS class of its element.
+ */
+export type ClickTarget =
+  | ActionTarget
+  | { kind: "arrived"; message: number }
+  | { kind: "mark"; device: number; name: string };
 
-export interface Clicks {
-  isOffered(thing: Target): boolean;
-  /** `place` is where the click was, or the device. */
-  click(thing: Target, place: DOMRect): void;
+export interface NetworkListener {
+  isClickable(target: ClickTarget): boolean;
+  /** `bounds` is the area on the screen beside which a menu should open. */
+  handleClick(target: ClickTarget, bounds: DOMRect): void;
 }
 
-function draw(tag: string, ...inside: (Node | string)[]): SVGElement {
-  const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
-  element.append(...inside);
-  return element;
+/** What the view is asked to show. */
+export interface NetworkScene {
+  step: Step;
+  selectedDevice: number;
+  /** Whether a broadcast counts as a single step. */
+  mergesBroadcasts: boolean;
+  /** Whether the messages move with simulated time. If so, `showAtTime` draws them. */
+  isAnimated: boolean;
 }
 
-const flightOf = ({ source, destination, start }: Arrow): Flight => [source, destination, start];
+/** A step that is laid out. */
+interface Layout {
+  step: Step;
+  picture: NetworkPicture | LaneTable;
+  /** The font size in pixels. */
+  em: number;
+  /** The messages in transit that the picture shows. */
+  arrows: Arrow[];
+  traffic?: Traffic;
+}
 
 export class NetworkView {
-  /** Where the devices stand, and the radius of their discs, in pixels. */
-  centers: Point[] = [];
-  radius = 0;
-  /** The height of each device's row in pixels, while the devices are a table that is joined with the diagram. */
-  rowHeights: Map<number, number> | null = null;
-  /** Show the timers and the moving messages of the step as they are at a time. */
-  showAt = (_time: number): void => {};
-  private shown: Step | undefined;
+  private layout!: Layout;
+  private previousStep: Step | undefined;
+  /** Holds what changes with simulated time: the rings of timers, and moving messages. */
+  private readonly animatedLayer = createSvgElement("g");
 
-  constructor(private readonly svg: SVGSVGElement, private readonly run: Run, private readonly clock: Clock, private readonly clicks: Clicks) {}
+  constructor(
+    private readonly svg: SVGSVGElement,
+    private readonly run: Run,
+    private readonly clock: Clock,
+    private readonly listener: NetworkListener,
+  ) {}
 
-  /** Show a step. While it `isMoving`, its messages are left to `showAt`. */
-  show(step: Step, selected: number, together: boolean, isMoving = false): void {
-    const board = this.run.story.boards[this.run.placeOf(step.number)]!;
-    const fit = joinCards(board.lane_board);
+  /** The centers of the devices' discs, in pixels. */
+  get discCenters(): Point[] {
+    const { picture, em } = this.layout;
+    return picture.centers.map(([x, y]) => [em * x, em * y]);
+  }
+
+  /** The radius that a device takes up, in pixels. */
+  get discRadius(): number {
+    const { picture, em } = this.layout;
+    return em * (picture instanceof NetworkPicture ? picture.router.radius : picture.radius);
+  }
+
+  /**
+   * The y of each device's row in pixels, if the view shows a table that is joined with the diagram. Otherwise empty.
+   */
+  get tableRowYs(): number[] {
+    return this.layout.picture instanceof LaneTable ? this.discCenters.map(([, y]) => y) : [];
+  }
+
+  show(scene: NetworkScene): void {
+    this.layout = this.layOut(scene);
+    const { background, foreground } = this.layout.picture.sheet;
+    const elements = [...background, ...foreground].map((piece) => this.renderPiece(piece));
+    this.svg.replaceChildren(...elements, this.animatedLayer);
+    this.showAtTime(this.clock.getTime(scene.step));
+    this.previousStep = scene.step;
+  }
+
+  /** Update the timers and the moving messages of the step that is shown. */
+  showAtTime(time: number): void {
+    const { step, picture, traffic } = this.layout;
+    const pieces = drawTimerRings(step.timers ?? [], time, picture);
+    if (traffic) pieces.push(...traffic.drawAt(time));
+    this.animatedLayer.replaceChildren(...pieces.map((piece) => this.renderPiece(piece)));
+  }
+
+  /** Lay out a step as a table that is joined with the diagram if possible, and otherwise as a network. */
+  private layOut(scene: NetworkScene): Layout {
+    const { step, selectedDevice } = scene;
+    const board = this.run.story.boards[this.run.findStepIndex(step.number)]!;
+    // Joining the cards changes the size of the picture, so it comes first.
+    const fit = joinCardsIfPossible(board.lane_board);
     const { width, height } = this.svg.getBoundingClientRect();
-    const em = fit?.em ?? emOf(width, height, window.innerWidth < NARROW ? SMALL : HALL);
-    const flying = fit ? [] : this.run.inTransit(step);
-    const picture = fit ? new LaneTable(board.lane_board!, fit.table, height / em, selected) :
-      new NetworkPicture(isMoving ? { ...board, messages: [], together: [] } : board, [width / em, height / em],
-        isMoving ? [] : flying.map(flightOf), (row) => this.run.story.pills[row]!, step.rows, selected, together);
-    this.centers = picture.centers.map(([x, y]) => [em * x, em * y]);
-    this.radius = em * picture.radius;
-    this.rowHeights = fit && new Map(this.centers.map(([, y], device) => [device, y]));
-    const arrows = new Map(flying.map((arrow) => [arrow.start, arrow]));
-    const [moves, timed] = [step !== this.shown, draw("g")];
-    const elements = (pieces: Piece[]) => pieces.map((piece) => this.element(piece, em, arrows.get(piece.row ?? -1), moves));
-    this.shown = step;
-    const traffic = picture instanceof NetworkPicture && isMoving ? trafficOf(picture, board.stage.token, this.run.story, flying) : () => [];
-    this.showAt = (time) => timed.replaceChildren(...elements([...picture.rings(step.timers ?? [], time), ...traffic(time)]));
-    this.svg.replaceChildren(...elements(picture.sheet.back), ...elements(picture.sheet.front), timed);
-    this.showAt(this.clock.timeOf(step));
+    if (fit) {
+      const picture = new LaneTable(fit.board, fit.table, height / fit.em, selectedDevice);
+      return { step, picture, em: fit.em, arrows: [] };
+    }
+    const minFontSize = innerWidth >= WIDE_PAGE_WIDTH ? MIN_FONT_SIZE_IF_WIDE : MIN_FONT_SIZE;
+    const em = chooseFontSize(width, height, minFontSize);
+    return this.layOutNetwork(scene, board, [width / em, height / em], em);
   }
 
-  private element(piece: Piece, em: number, arrow: Arrow | undefined, moves: boolean): SVGElement {
-    const { shapes, at: [x, y] = [0, 0], device, link, row, start, owner } = piece;
-    const group = draw("g", ...shapes.map((shape) => painted(shape, em)));
-    const message = this.run.story.rows[row ?? -1]?.message;
-    const thing = device !== undefined ? { device } : link ? { link } : arrow ? { arrow } : message && { message };
+  private layOutNetwork(scene: NetworkScene, board: Board, size: Size, em: number): Layout {
+    const { step, selectedDevice, mergesBroadcasts, isAnimated } = scene;
+    const { story } = this.run;
+    const arrows = this.run.listMessagesInTransit(step);
+    const getPill = (row: number) => story.pills[row]!;
+    const options = { getPill, rowCount: step.rows, selectedDevice, mergesBroadcasts };
+    if (isAnimated) {
+      const boardWithoutMessages = { ...board, messages: [], together: [] };
+      const picture = new NetworkPicture(boardWithoutMessages, size, { ...options, messagesInTransit: [] });
+      return { step, picture, em, arrows, traffic: new Traffic(picture, board.stage.token, story, arrows) };
+    }
+    const messagesInTransit = arrows.map(({ source, destination, start }) => ({ source, destination, row: start }));
+    return { step, picture: new NetworkPicture(board, size, { ...options, messagesInTransit }), em, arrows };
+  }
+
+  private renderPiece(piece: Piece): SVGElement {
+    const { step, em } = this.layout;
+    const { shapes, row, owner, start, at: [x, y] = [0, 0] } = piece;
+    const group = createSvgElement("g", ...shapes.map((shape) => renderShape(shape, em)));
     if (row !== undefined) {
-      const { text, source, destination } = this.run.story.rows[row]!;
+      const { text, source, destination } = this.run.getEvent(row);
+      group.append(createSvgElement("title", `${text}, ${source} → ${destination}`));
       if (shapes.some((shape) => shape.kind === "text")) group.classList.add("pill");
-      group.append(draw("title", `${text}, ${source} → ${destination}`));
     }
-    if (thing && this.clicks.isOffered(thing)) {
-      group.classList.add(link ? "link" : arrow ? "flying" : message ? "arrived" : "device");
-      if (device === undefined) group.prepend(haloOf(piece, em));
-      group.addEventListener("click", ({ clientX, clientY }) =>
-        this.clicks.click(thing, link ? new DOMRect(clientX, clientY) : group.getBoundingClientRect()));
-    } else if (row === undefined) group.setAttribute("pointer-events", "none");
-    if (owner !== undefined) group.append(...shapes.flatMap((shape) => this.areaOf(shape, owner, em)));
-    if (start && moves) {
+    const target = this.findTarget(piece);
+    if (target && this.listener.isClickable(target)) {
+      this.makeClickable(group, piece, target);
+    } else if (row === undefined) {
+      // Clicks pass through to what lies behind. A message keeps the pointer, for the sake of its tooltip.
+      group.setAttribute("pointer-events", "none");
+    }
+    if (owner !== undefined) group.append(...this.renderAnnotationAreas(shapes, owner));
+    if (start && step !== this.previousStep) {
+      const [startX, startY] = start;
       group.classList.add("current");
-      group.style.setProperty("--from", `${em * (start[0] - x)}px ${em * (start[1] - y)}px`);
+      group.style.setProperty("--from", `${em * (startX - x)}px ${em * (startY - y)}px`);
     }
-    const placed = draw("g", group);
-    placed.setAttribute("transform", `translate(${(em * x).toFixed(1)} ${(em * y).toFixed(1)})`);
-    return placed;
+    // The style sheet animates the position of the inner group, so an outer one holds the final position.
+    const wrapper = createSvgElement("g", group);
+    wrapper.setAttribute("transform", `translate(${(em * x).toFixed(1)} ${(em * y).toFixed(1)})`);
+    return wrapper;
   }
 
-  /** Return the area in which a click means a mark, if the shape is one and somebody takes that click. */
-  private areaOf({ kind, at, text: mark }: Shape, owner: number, em: number): SVGElement[] {
-    // A table may show attributes in place of marks. Those are asked about in the state.
-    const isMark = this.shown?.devices[owner]?.marks.some(({ name }) => name === mark);
-    if (kind !== "box" || !mark || !isMark || !this.clicks.isOffered({ owner, mark })) return [];
-    const area = painted({ kind, at: [...at.slice(0, 4), 0.2] }, em);
-    area.classList.add("mark");
-    area.append(draw("title", `Why ${mark}?`));
-    area.addEventListener("click", () => this.clicks.click({ owner, mark }, area.getBoundingClientRect()));
-    return [area];
+  /** Return what a piece stands for, or null if it is only decoration. */
+  private findTarget({ device, link, row }: Piece): ClickTarget | null {
+    if (device !== undefined) return { kind: "device", device };
+    if (link) return { kind: "link", link };
+    if (row === undefined) return null;
+    const arrow = this.layout.arrows.find(({ start }) => start === row);
+    if (arrow) return { kind: "flying", arrow };
+    const { message } = this.run.getEvent(row);
+    return message ? { kind: "arrived", message } : null;
+  }
+
+  private makeClickable(element: SVGElement, piece: Piece, target: ClickTarget): void {
+    element.classList.add(target.kind);
+    if (target.kind !== "device") {
+      const halo = renderShape(drawHalo(piece), this.layout.em);
+      halo.classList.add("halo");
+      element.prepend(halo);
+    }
+    element.addEventListener("click", ({ clientX, clientY }) => {
+      // A link can be long, so its menu opens at the pointer.
+      const bounds = target.kind === "link" ? new DOMRect(clientX, clientY) : element.getBoundingClientRect();
+      this.listener.handleClick(target, bounds);
+    });
+  }
+
+  /** Return an invisible, clickable area for each annotation of a device that is among some shapes. */
+  private renderAnnotationAreas(shapes: Shape[], device: number): SVGElement[] {
+    const { step, em } = this.layout;
+    const annotations = step.devices[device]?.marks ?? [];
+    const areas: SVGElement[] = [];
+    for (const { kind, at, text: name } of shapes) {
+      // A table may show attributes in place of annotations. The user asks about those in the state card.
+      if (kind !== "box" || !name || !annotations.some((annotation) => annotation.name === name)) continue;
+      const target: ClickTarget = { kind: "mark", device, name };
+      if (!this.listener.isClickable(target)) continue;
+      const box = at.slice(0, 4);
+      const area = renderShape({ kind: "box", at: [...box, 0.2] }, em);
+      area.classList.add(target.kind);
+      area.append(createSvgElement("title", `Why ${name}?`));
+      area.addEventListener("click", () => this.listener.handleClick(target, area.getBoundingClientRect()));
+      areas.push(area);
+    }
+    return areas;
   }
 }
 
-/** Return the room around a link or a message in which a click hits it. */
-function haloOf({ shapes, box, at: [x, y] = [0, 0] }: Piece, em: number): SVGElement {
-  const shape: Shape = box ? { kind: "box", at: [...grown([box[0] - x, box[1] - y, box[2], box[3]], 0.4), 0.6], fill: "lit" } :
-    { kind: "line", at: shapes[0]!.at, ink: "lit", width: 1.2 };
-  const halo = painted(shape, em);
-  halo.classList.add("halo");
-  return halo;
+/** Draw the area around a message or a link that lights up under the pointer, and makes it easier to hit. */
+function drawHalo({ shapes, box, at: [originX, originY] = [0, 0] }: Piece): Shape {
+  if (!box) return { kind: "line", at: shapes[0]!.at, ink: "lit", width: 1.2 };
+  const [left, top, width, height] = box;
+  const haloBox = growBox([left - originX, top - originY, width, height], 0.4);
+  return { kind: "box", at: [...haloBox, 0.6], fill: "lit" };
 }

@@ -1,268 +1,386 @@
-/** Puts the board of a step into a frame. `emulators/visualization/network/layout.py` explains it. */
+/**
+ * Fits the board of a step into a frame, so that nothing covers a text. Lengths are in em.
+ *
+ * The devices stand in a table if the board has one that fits, and otherwise they are spread over the frame.
+ * `emulators/visualization/network/layout.py` does the same for the window, and tests/network.test.ts checks that the
+ * two agree shape by shape.
+ */
 
-import type { Board, Pill, Rows, Table, Tile } from "./board";
-import type { RunningTimer } from "./description";
+import { type Board, isCrowd, type Pill, type Table, type Tile } from "./board";
+import { deduplicate } from "./collections";
+import { NOBODY } from "./description";
 import type { Shape } from "./drawing";
-import { type Flight, LinkLayout } from "./link_layout";
-import { arranged, beside, linesOf, MOST_DISCS, RIM, sidesOf } from "./placing";
-import { regionsOf } from "./regions";
-import { putScore } from "./score_tile";
-import { abs, around, type Box, centerOf, distance, grown, LEADING, type Line, LINE, max, min, movedInto, type Piece, type Point, Sheet } from "./sheet";
-import { ringOf } from "./timer_rings";
+import { type Box, createBoxAround, createSquareAround, growBox, type Point, type Size } from "./geometry";
+import { LinkLayout, type MessageInTransit } from "./link_layout";
+import { LinkRouter } from "./link_routing";
+import { CardPlacer, fillPanel, getDiscShapes, LARGE_FRAME_WIDTH } from "./network_cards";
+import { type Arrangement, arrangeDevices, type Circle, DISC_MARGIN, MAX_AVOIDED_DISCS } from "./placement";
+import { drawRegions } from "./regions";
+import { type DeviceDiscs, drawFailureBand, scaleDisc, Sheet, TEXT_LINE_HEIGHT } from "./sheet";
 
-const [FEW, WHOLE, EDGE, PANEL, WIDE_PANEL, LARGE, PILL] = [6, 3, 0.3, 3.9, 14, 39, 1.9];
-const [ABOVE_ROW, MOST_AIR, DIVIDER, HEAL, NEARER, WIDEST_GUTTER] = [2.6, 4, 1.9, 3.6, 0.5, 23];
-const TALL_CARD = 3;
-const ZERO: Tile = { width: 2.2, height: 1.2, shapes: [{ kind: "text", at: [1.1, 0.6], ink: "muted", text: "id 0", anchor: "middle" }] };
+const PICTURE_MARGIN = 0.3;
+const NOTE_GAP = 1;
+/** The share of the height that a tree of blocks may take. */
+const MAX_TREE_SHARE = 0.3;
+/** The height of the panel below a table. The panel below a crowd is twice as high. */
+const PANEL_HEIGHT = 3.9;
+/** The height to keep free above a column for the label of a message. */
+const PILL_HEIGHT = 1.9;
+/** The minimum height above a row of devices, for arcs and a message. */
+const SPACE_ABOVE_ROW = 2.6;
+/** The gap between a disc and its strip of a table. */
+const STRIP_GAP = 0.5;
+/** The most extra space between two devices of a column. */
+const MAX_EXTRA_PITCH = 4;
+/** The width in front of a column, for arcs and messages. */
+const MIN_ARC_WIDTH = 3;
+const MAX_GUTTER_WIDTH = 23;
+/** The height of the gap in a column that holds the name of a partition. */
+const DIVIDER_HEIGHT = 1.9;
+/** The window has a Heal button after the name of a partition. The page leaves the same space, so that they agree. */
+const HEAL_BUTTON_WIDTH = 3.6;
+const RING_ORIGIN_LABEL: Tile = {
+  width: 2.2,
+  height: 1.2,
+  shapes: [{ kind: "text", at: [1.1, 0.6], ink: "muted", text: "id 0", anchor: "middle" }],
+};
 
-export function emOf(width: number, height: number, least: number): number {
-  return max(Math.round(least), Math.floor(Math.sqrt(16 * min(width / 34, height / 30))));
+export interface NetworkOptions {
+  messagesInTransit: MessageInTransit[];
+  /** Return the label of the message in a row. */
+  getPill: (row: number) => Pill;
+  /** The number of events so far. The rows of the board's messages are relative to it. */
+  rowCount: number;
+  selectedDevice: number;
+  /** Whether a broadcast counts as a single step. */
+  mergesBroadcasts: boolean;
 }
 
-export class NetworkPicture {
-  readonly links: LinkLayout;
-  readonly centers: Point[];
+export class NetworkPicture implements DeviceDiscs {
   readonly sheet: Sheet;
+  readonly centers: Point[];
+  /** The radius of the discs as they are drawn. */
   radius: number;
-  private readonly divider: number;
-  private readonly radii = new Map<number, number>();
-  private readonly front: number[];
+  readonly router: LinkRouter;
+  /** The selected device, the one that acts, and those involved in the failure, in this order. */
+  private readonly foregroundDevices: number[];
+  private readonly table: Table | undefined;
+  /** Whether a column of devices has a gap after its first group, which holds the name of the partition. */
+  private readonly hasDivider: boolean;
+  /** The area in which the foreground devices are shown enlarged. */
   private panel: Box = [0, 0, 0, 0];
-  private ring: number[] = [];
 
-  constructor(private readonly board: Board, size: Point, flights: Flight[], pills: (row: number) => Pill, rows: number,
-    selected: number, together: boolean) {
-    this.front = [...new Set([selected, ...board.front])].filter((index) => board.cards[index]);
-    const sheet = (this.sheet = new Sheet(grown([0, 0, ...size], -EDGE)));
-    if (board.score) putScore(sheet, board.score);
-    this.trees();
-    const table = board.tables.find((table) => this.spare(table) + (board.partition ? 0 : this.roomOfNotes) >= 0);
-    this.divider = table ? this.dividerOf(table) : 0;
-    if (table && this.spare(table) < (this.divider ? DIVIDER : 0)) sheet.frame = [sheet.frame[0], sheet.frame[1], sheet.frame[2], sheet.frame[3] + LINE];
-    else this.notes(size[1] - EDGE - LINE, !table || table.rests.some((ways) => ways.length));
-    this.radius = board.stage.radius;
-    this.centers = table ? this.inLine(table) : this.spread();
-    this.ground(table);
-    this.discs(selected);
-    if (table) this.strips(table);
-    else this.cards();
-    const chosen = this.front[0] ?? -1;
-    this.links = new LinkLayout(sheet, this.centers, this.radius, table, pills, board.stage.token, board.stage.groups);
-    this.links.draw([...new Set([...board.stage.cuts, ...board.links, ...(board.routes[chosen] ?? [])])],
-      (together && board.together.length ? board.together : board.messages).map((link) => ({ ...link, row: rows + link.row })), flights, chosen);
+  constructor(private readonly board: Board, [width, height]: Size, options: NetworkOptions) {
+    const { stage } = board;
+    this.sheet = new Sheet(growBox([0, 0, width, height], -PICTURE_MARGIN));
+    this.radius = stage.radius;
+    this.foregroundDevices = deduplicate([options.selectedDevice, ...board.front]).filter(
+      (device) => device in board.cards,
+    );
+    if (board.score) this.putScore(board.score);
+    this.putBlockTree();
+    this.table = board.tables.find((table) => this.canFitTable(table));
+    this.hasDivider = this.canDivideColumn();
+    this.layOutBottomLine(height - PICTURE_MARGIN - TEXT_LINE_HEIGHT);
+
+    const arrangement = this.table ? this.arrangeInTable(this.table) : this.arrangeFreely();
+    this.centers = arrangement.centers;
+    this.drawPartitionRegions();
+    this.drawChannels();
+    this.drawDiscs(options.selectedDevice, arrangement.radius < stage.radius);
+    if (this.table) this.putTableStrips(this.table);
+    else this.putCards(arrangement);
+    if (arrangement.ring) this.drawRing(arrangement.ring);
+
+    this.router = new LinkRouter(this.sheet, arrangement, this.table, stage.groups);
+    this.drawLinks(options);
   }
 
-  /** Return the rings of timers at a time. */
-  rings(timers: RunningTimer[], time: number): Piece[] {
-    return timers.map((timer) => ({ shapes: ringOf(timer, time, this.radii.get(timer.device) ?? this.radius), at: this.centers[timer.device] }))
-      .filter(({ shapes }) => shapes.length);
+  // The edges of the frame
+
+  /** Put the score of a game at the top, and shrink the frame accordingly. */
+  private putScore(score: Tile): void {
+    const [left, top, width, height] = this.sheet.frame;
+    this.sheet.putTile(score, left + (width - score.width) / 2, top);
+    this.sheet.frame = [left, top + score.height, width, height - score.height];
   }
 
-  private notes(y: number, isFolded: boolean): void {
-    const { sheet, board } = this;
-    let x = EDGE + 0.2;
-    if (board.partition && !this.divider) {
-      this.namePartition(board.partition, x, y + LINE / 2);
-      x += board.partition.width + 1;
-    }
-    for (const note of [...board.legend, ...board.notes, ...(isFolded ? board.hints : [])]) {
-      if (x + note.width > EDGE + sheet.frame[2]) continue;
-      sheet.put(note, x, y);
-      x += note.width + 1;
-    }
-  }
-
-  private namePartition(name: Tile, x: number, middle: number): void {
-    this.sheet.put({ ...name, shapes: [{ kind: "box", at: [-0.3, 0, name.width + 0.6, LINE, 0.3], fill: "surface" }, ...name.shapes] }, x, middle - LINE / 2);
-  }
-
-  private dividerOf(table: Table): number {
-    const { order, groups: [first] } = this.board.stage;
-    if (table.is_row || !first || this.spare(table) + this.roomOfNotes < DIVIDER) return 0;
-    return first.every((device, at) => order[at] === device) ? first.length : 0;
-  }
-
-  private ground(table: Table | undefined): void {
-    const { sheet, centers, board: { stage: { groups, channels, order } } } = this;
-    if (groups.length) sheet.back.unshift({ shapes: regionsOf(groups, centers, sheet.frame) });
-    for (const { source, destination, pen } of channels) {
-      if (!table || (table.is_row && abs(order.indexOf(source) - order.indexOf(destination)) === 1))
-        sheet.back.push({ shapes: [{ ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] }], link: [source, destination] });
-    }
-  }
-
-  private get roomOfNotes(): number {
-    return this.board.trees.length ? 0 : LINE;
-  }
-
-  private trees(): void {
-    const { sheet, board } = this;
-    const [left, top, width] = sheet.frame;
-    let height = sheet.frame[3] - LINE;
-    const tree = board.trees.find((tree) => tree.width <= width && tree.height <= 0.3 * height);
+  /** Shrink the frame by the bottom line. Above that line, put the tree of blocks if the board has one that fits. */
+  private putBlockTree(): void {
+    const [left, top, width, fullHeight] = this.sheet.frame;
+    let height = fullHeight - TEXT_LINE_HEIGHT;
+    const tree = this.board.trees.find((tile) => tile.width <= width && tile.height <= MAX_TREE_SHARE * height);
     if (tree) {
-      height -= tree.height + 0.3;
-      sheet.put(tree, left, top + height + 0.3);
+      const gap = 0.3;
+      height -= tree.height + gap;
+      this.sheet.putTile(tree, left, top + height + gap);
     }
-    sheet.frame = [left, top, width, height - 0.1];
+    this.sheet.frame = [left, top, width, height - 0.1];
   }
 
-  private spare({ size: [wide, high], strips, legend, is_row, pitch }: Table): number {
-    const [[, , width, height], disc] = [this.sheet.frame, 2 * this.board.stage.radius];
-    if (is_row) return legend.width + strips.length * wide <= width ? height - ABOVE_ROW - disc - high : -Infinity;
-    return wide + disc + 3 <= width ? height - LINE - strips.length * pitch : -Infinity;
+  /** Give the bottom line, whose top is at `y`, to the table if that needs it. Otherwise, put the notes there. */
+  private layOutBottomLine(y: number): void {
+    const { table, sheet } = this;
+    if (table && this.measureSpareHeight(table) < this.dividerHeight) {
+      const [left, top, width, height] = sheet.frame;
+      sheet.frame = [left, top, width, height + TEXT_LINE_HEIGHT];
+    } else {
+      this.putNotes(y);
+    }
   }
 
-  private inLine(table: Table): Point[] {
-    const [{ sheet, radius, board: { partition, stage: { order } } }, { strips, legend, band }] = [this, table];
-    const [[left, , width], [wide, high], count, gap] = [sheet.frame, table.size, strips.length, this.divider ? DIVIDER : 0];
-    const spare = this.spare(table) - gap;
-    let [, top, , height] = sheet.frame;
-    if (spare >= PANEL + 2 * PILL) {
-      height -= PANEL;
-      this.panel = [left, top + height, width, PANEL];
+  /** Put the name of the partition and as many notes as fit side by side, with their tops at `y`. */
+  private putNotes(y: number): void {
+    const { sheet, board, table } = this;
+    let x = PICTURE_MARGIN + 0.2;
+    if (board.partition && !this.hasDivider) {
+      this.putPartitionName(board.partition, x, y);
+      x += board.partition.width + NOTE_GAP;
     }
+    const notes = [...board.legend, ...board.notes];
+    const mayHideAnnotations = !table || table.rests.some((variants) => variants.length > 0);
+    if (mayHideAnnotations) notes.push(...board.hints);
+    const [frameLeft, , frameWidth] = sheet.frame;
+    for (const note of notes) {
+      if (x + note.width > frameLeft + frameWidth) continue;
+      sheet.putTile(note, x, y);
+      x += note.width + NOTE_GAP;
+    }
+  }
+
+  /** Put the name of a partition on an opaque background, which hides the border behind it. */
+  private putPartitionName(name: Tile, left: number, top: number): void {
+    const padding = 0.3;
+    const box: Box = [-padding, 0, name.width + 2 * padding, TEXT_LINE_HEIGHT];
+    const background: Shape = { kind: "box", at: [...box, 0.3], fill: "surface" };
+    this.sheet.putTile({ ...name, shapes: [background, ...name.shapes] }, left, top);
+  }
+
+  // Devices in a table
+
+  /** The height that a table gains by taking over the bottom line. It cannot if a tree of blocks lies in between. */
+  private get reclaimableHeight(): number {
+    return this.board.trees.length > 0 ? 0 : TEXT_LINE_HEIGHT;
+  }
+
+  private get dividerHeight(): number {
+    return this.hasDivider ? DIVIDER_HEIGHT : 0;
+  }
+
+  /** Return whether a table fits, if necessary in place of the notes. The name of a partition is never given up. */
+  private canFitTable(table: Table): boolean {
+    const extraHeight = this.board.partition ? 0 : this.reclaimableHeight;
+    return this.measureSpareHeight(table) + extraHeight >= 0;
+  }
+
+  /**
+   * Return whether the devices form a column that starts with the first group of a partition and has space for a gap.
+   */
+  private canDivideColumn(): boolean {
+    const { table } = this;
+    const { order, groups: [firstGroup] } = this.board.stage;
+    if (!table || table.is_row || !firstGroup) return false;
+    const hasSpace = this.measureSpareHeight(table) + this.reclaimableHeight >= DIVIDER_HEIGHT;
+    return hasSpace && firstGroup.every((device, index) => order[index] === device);
+  }
+
+  /** Return how much of the frame's height a table leaves free. It is negative if the table is too high or too wide. */
+  private measureSpareHeight(table: Table): number {
+    const [, , frameWidth, frameHeight] = this.sheet.frame;
+    const [stripWidth, stripHeight] = table.size;
+    const deviceCount = table.strips.length;
+    const discSize = 2 * this.board.stage.radius;
     if (table.is_row) {
-      const x = left + (width - legend.width - count * wide) / 2;
-      const y = top + min(0.42 * height, height - high - radius - 0.5);
-      sheet.put(legend, x, y + radius + 0.5);
-      return strips.map((_, index) => [x + legend.width + (order.indexOf(index) + 0.5) * wide, y]);
+      if (table.legend.width + deviceCount * stripWidth > frameWidth) return -Infinity;
+      return frameHeight - SPACE_ABOVE_ROW - discSize - stripHeight;
     }
-    if (spare >= PILL) [top, height] = [top + PILL, height - PILL];
-    const pitch = min(table.pitch + MOST_AIR, (height - LINE - gap) / count);
-    const whole = LINE + gap + count * pitch;
-    const [x, centers] = [left + min(width - wide, WIDEST_GUTTER), [] as Point[]];
-    let y = top + (height - whole) / 2;
-    if (band.length) sheet.back.push({ shapes: [{ kind: "box", at: [x + band[0]!, y, band[1]!, whole, 0.3], fill: "bad", opacity: 0.13 }] });
-    sheet.put(legend, x, y);
-    y += LINE;
-    order.forEach((index, rank) => {
-      if (gap && rank === this.divider && partition) {
-        this.namePartition(partition, min(x, left + width - partition.width - HEAL - 0.8), y + gap / 2);
-        y += gap;
+    if (stripWidth + discSize + MIN_ARC_WIDTH > frameWidth) return -Infinity;
+    return frameHeight - TEXT_LINE_HEIGHT - deviceCount * table.pitch;
+  }
+
+  /** Position the devices of a table. Spare height goes to a panel below it, and to a message above a column. */
+  private arrangeInTable(table: Table): Arrangement {
+    const spareHeight = this.measureSpareHeight(table) - this.dividerHeight;
+    const [left, top, width, frameHeight] = this.sheet.frame;
+    let height = frameHeight;
+    if (spareHeight >= PANEL_HEIGHT + 2 * PILL_HEIGHT) {
+      height -= PANEL_HEIGHT;
+      this.panel = [left, top + height, width, PANEL_HEIGHT];
+    }
+    const pillHeight = !table.is_row && spareHeight >= PILL_HEIGHT ? PILL_HEIGHT : 0;
+    const area: Box = [left, top + pillHeight, width, height - pillHeight];
+    const centers = table.is_row ? this.arrangeInRow(table, area) : this.arrangeInColumn(table, area);
+    return { centers, radius: this.board.stage.radius, ring: null };
+  }
+
+  /** Put the headings of a table whose devices stand side by side, and return the centers of the devices. */
+  private arrangeInRow({ legend, strips, size }: Table, [left, top, width, height]: Box): Point[] {
+    const { order, radius } = this.board.stage;
+    const [stripWidth, stripHeight] = size;
+    const tableLeft = left + (width - legend.width - strips.length * stripWidth) / 2;
+    // The row stands a little above the middle, unless its strips need more space.
+    const y = top + Math.min(0.42 * height, height - stripHeight - radius - STRIP_GAP);
+    this.sheet.putTile(legend, tableLeft, y + radius + STRIP_GAP);
+    return strips.map((_, device) => [tableLeft + legend.width + (order.indexOf(device) + 0.5) * stripWidth, y]);
+  }
+
+  /** Put the headings of a table whose devices form a column, shrink the discs to fit, and return their centers. */
+  private arrangeInColumn(table: Table, [left, top, width, height]: Box): Point[] {
+    const { sheet, dividerHeight } = this;
+    const { order, groups, radius } = this.board.stage;
+    const [stripWidth] = table.size;
+    const maxPitch = (height - TEXT_LINE_HEIGHT - dividerHeight) / order.length;
+    const pitch = Math.min(table.pitch + MAX_EXTRA_PITCH, maxPitch);
+    const tableHeight = TEXT_LINE_HEIGHT + dividerHeight + order.length * pitch;
+    const tableLeft = left + Math.min(width - stripWidth, MAX_GUTTER_WIDTH);
+    const tableTop = top + (height - tableHeight) / 2;
+    this.radius = Math.min(radius, Math.max(table.radius, pitch / 2 - DISC_MARGIN - 0.15));
+    if (table.band.length !== 0) {
+      const [bandLeft, bandWidth] = table.band;
+      sheet.addToBackground(drawFailureBand([tableLeft + bandLeft, tableTop, bandWidth, tableHeight]));
+    }
+    sheet.putTile(table.legend, tableLeft, tableTop);
+
+    const centers: Point[] = [];
+    let y = tableTop + TEXT_LINE_HEIGHT;
+    for (const [rank, device] of order.entries()) {
+      if (this.hasDivider && rank === groups[0]!.length) {
+        this.putDivider(tableLeft, y);
+        y += dividerHeight;
       }
-      this.radii.set(index, min(radius, max(table.radius, pitch / 2 - RIM - 0.15)));
-      centers[index] = [x - radius - 0.6, y + pitch / 2];
+      centers[device] = [tableLeft - radius - 0.6, y + pitch / 2];
       y += pitch;
-    });
+    }
     return centers;
   }
 
-  private spread(): Point[] {
-    const { sheet, board: { stage } } = this;
-    const [left, top, width, height] = sheet.frame;
-    if (!stage.room.length && width > 0.9 * height) {
-      const wide = width > LARGE ? 12.8 : min(8.2, width / 3);
-      [this.panel, sheet.frame] = [[left + width - wide, top, wide, height], [left, top, width - wide - 0.3, height]];
-    } else if (!stage.room.length)
-      [this.panel, sheet.frame] = [[left, top + height - 2 * PANEL, width, 2 * PANEL], [left, top, width, height - 2 * PANEL]];
-    const [centers, radius, ring] = arranged(stage, sheet.frame);
-    [this.radius, this.ring] = [radius, ring];
-    return centers;
+  /** Put the name of the partition into the gap of a column, starting at `left` if it fits there. */
+  private putDivider(left: number, top: number): void {
+    const name = this.board.partition!;
+    const [frameLeft, , frameWidth] = this.sheet.frame;
+    const maxLeft = frameLeft + frameWidth - name.width - HEAL_BUTTON_WIDTH - 0.8;
+    this.putPartitionName(name, Math.min(left, maxLeft), top + (DIVIDER_HEIGHT - TEXT_LINE_HEIGHT) / 2);
   }
 
-  private disc(index: number): Shape[] {
-    const { acting, front, cards } = this.board;
-    return acting.length && index === front[0] ? acting : cards[index]!.disc;
+  /** Put each device's strip below or beside its disc. The panel shows what the strips of the foreground leave out. */
+  private putTableStrips(table: Table): void {
+    const { sheet, board } = this;
+    const [width, height] = table.size;
+    const distance = board.stage.radius + STRIP_GAP;
+    for (const [device, [centerX, centerY]] of this.centers.entries()) {
+      const left = table.is_row ? centerX - width / 2 : centerX + distance + 0.1;
+      const top = table.is_row ? centerY + distance : centerY - height / 2;
+      for (const { tile, x, y } of table.strips[device]!) {
+        sheet.foreground.push({ shapes: tile.shapes, at: [left + x, top + y], owner: device });
+      }
+      sheet.occupiedBoxes.push([left, top, width, height]);
+    }
+    const entries = this.foregroundDevices.map((device) => ({ device, variants: table.rests[device]! }));
+    fillPanel(sheet, board, this.panel, entries.filter(({ variants }) => variants.length > 0));
   }
 
-  private discs(selected: number): void {
-    const { sheet, board: { cards, stage } } = this, isWhole = this.radius === stage.radius;
-    cards.forEach(({ ink }, device) => {
-      const [at, radius] = [this.centers[device]!, this.radii.get(device) ?? this.radius];
-      const box = around(at, 2 * radius, 2 * radius);
-      sheet.front.push({ shapes: isWhole ? scaled(this.disc(device), radius / stage.radius) : [{ kind: "disc", at: [0, 0, radius], fill: ink }], at, box, device });
-      if (cards.length <= MOST_DISCS) sheet.taken.push(grown(box, RIM));
-      if (device === selected || (!isWhole && this.front.includes(device)))
-        sheet.front.push({ shapes: [{ kind: "disc", at: [0, 0, radius + 0.45], ink: "text" }], at });
+  // Devices spread over the frame
+
+  private arrangeFreely(): Arrangement {
+    const { stage } = this.board;
+    if (isCrowd(stage)) this.reservePanelForCrowd();
+    const arrangement = arrangeDevices(stage, this.sheet.frame);
+    this.radius = arrangement.radius;
+    return arrangement;
+  }
+
+  /** Split a panel off the frame: from its right side if it is wide, and else from its bottom. */
+  private reservePanelForCrowd(): void {
+    const [left, top, width, height] = this.sheet.frame;
+    if (width > 0.9 * height) {
+      const panelWidth = width > LARGE_FRAME_WIDTH ? 12.8 : Math.min(8.2, width / 3);
+      this.panel = [left + width - panelWidth, top, panelWidth, height];
+      this.sheet.frame = [left, top, width - panelWidth - PICTURE_MARGIN, height];
+    } else {
+      const panelHeight = 2 * PANEL_HEIGHT;
+      this.panel = [left, top + height - panelHeight, width, panelHeight];
+      this.sheet.frame = [left, top, width, height - panelHeight];
+    }
+  }
+
+  /** Put the cards beside the discs, unless those are mere dots. In a crowd, the panel shows the foreground devices. */
+  private putCards(arrangement: Arrangement): void {
+    const { sheet, board, foregroundDevices } = this;
+    const hasFullDiscs = arrangement.radius === board.stage.radius;
+    if (hasFullDiscs) new CardPlacer(sheet, board, arrangement, foregroundDevices).placeAll();
+    if (!isCrowd(board.stage)) return;
+    const entries = foregroundDevices.map((device) => {
+      const { front } = board.cards[device]!;
+      // A device without annotations gets one empty variant, so that the panel still shows its disc.
+      return { device, variants: front.length > 0 ? front : [[]] };
     });
+    fillPanel(sheet, board, this.panel, entries);
   }
 
-  private strips({ size: [wide, high], strips, rests, is_row }: Table): void {
-    const away = this.radius + 0.5;
-    this.centers.forEach(([x, y], index) => {
-      const [left, top] = is_row ? [x - wide / 2, y + away] : [x + away + 0.1, y - high / 2];
-      for (const spot of strips[index]!) this.sheet.front.push({ shapes: spot.tile.shapes, at: [left + spot.x, top + spot.y], owner: index });
-      this.sheet.taken.push([left, top, wide, high]);
-    });
-    this.enlarge(this.front.filter((index) => rests[index]!.length), (index) => rests[index]!);
+  /** Draw the ring of addresses, with a tick and a label at its top, where address 0 is. */
+  private drawRing({ center: [x, y], radius }: Circle): void {
+    const { sheet } = this;
+    const top = y - radius;
+    sheet.addToBackground(
+      { kind: "disc", at: [x, y, radius], ink: "lane", width: 0.14 },
+      { kind: "line", at: [x, top - 0.35, x, top + 0.35], ink: "muted" },
+    );
+    for (const labelY of [top + 1, top - 1, top + 2.5]) {
+      const box = createBoxAround([x, labelY], RING_ORIGIN_LABEL.width, RING_ORIGIN_LABEL.height);
+      if (!sheet.isFree(box)) continue;
+      const [labelLeft, labelTop] = box;
+      sheet.putTile(RING_ORIGIN_LABEL, labelLeft, labelTop);
+      return;
+    }
   }
 
-  private cards(): void {
-    const { sheet, board: { cards, stage } } = this;
-    const front = stage.room.length ? this.front : [];
-    if (this.radius === stage.radius) {
-      const [sides] = sidesOf(stage, this.centers, sheet.frame, this.ring);
-      const lines = linesOf(stage, this.centers, this.ring);
-      const isLarge = stage.room.length && sheet.frame[2] > LARGE;
-      for (const index of new Set([...front, ...cards.keys()])) {
-        const ways = cards[index]![front.includes(index) ? "front" : "back"];
-        const atHome = !front.includes(index) && cards.length > FEW ? ways : ways.slice(0, WHOLE);
-        this.card(index, ways, isLarge ? [...cards[index]!.front.slice(0, 2), ...atHome] : atHome, sides[index]!, lines);
+  // Both arrangements
+
+  private drawPartitionRegions(): void {
+    const { groups } = this.board.stage;
+    if (groups.length === 0) return;
+    const { areas, borders } = drawRegions(groups, this.centers, this.sheet.frame);
+    this.sheet.background.unshift({ shapes: [...areas, ...borders] });
+  }
+
+  /** Draw the channels. A row shows only those between neighbors, and a column shows none. */
+  private drawChannels(): void {
+    const { table, centers } = this;
+    const { channels, order } = this.board.stage;
+    if (table && !table.is_row) return;
+    for (const { source, destination, pen } of channels) {
+      const areNeighbors = Math.abs(order.indexOf(source) - order.indexOf(destination)) === 1;
+      if (table && !areNeighbors) continue;
+      const line: Shape = { ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] };
+      this.sheet.background.push({ shapes: [line], link: [source, destination] });
+    }
+  }
+
+  /** Draw the devices, as discs or as mere dots. A circle marks the selected one, and any dot in the foreground. */
+  private drawDiscs(selectedDevice: number, asDots: boolean): void {
+    const { sheet, board, radius } = this;
+    for (const [device, { ink }] of board.cards.entries()) {
+      const center = this.centers[device]!;
+      const box = createSquareAround(center, radius);
+      const dot: Shape = { kind: "disc", at: [0, 0, radius], fill: ink };
+      const shapes = asDots ? [dot] : scaleDisc(getDiscShapes(board, device), radius / board.stage.radius);
+      sheet.foreground.push({ shapes, at: center, box, device });
+      if (board.cards.length <= MAX_AVOIDED_DISCS) sheet.occupiedBoxes.push(growBox(box, DISC_MARGIN));
+      const isCircled = device === selectedDevice || (asDots && this.foregroundDevices.includes(device));
+      if (isCircled) {
+        sheet.foreground.push({ shapes: [{ kind: "disc", at: [0, 0, radius + 0.45], ink: "text" }], at: center });
       }
     }
-    if (!stage.room.length) this.enlarge(this.front, (index) => (cards[index]!.front.length ? cards[index]!.front : [[]]));
-    const [x = 0, y = 0, radius] = this.ring;
-    if (!radius) return;
-    sheet.back.push({ shapes: [{ kind: "disc", at: this.ring, ink: "lane", width: 0.14 },
-      { kind: "line", at: [x, y - radius - 0.35, x, y - radius + 0.35], ink: "muted" }] });
-    const box = [1, -1, 2.5].map((down) => around([x, y - radius + down], 2.2, 1.2)).find((box) => sheet.isFree(box));
-    if (box) sheet.put(ZERO, box[0], box[1]);
   }
 
-  private card(index: number, ways: Rows[], atHome: Rows[], sides: Point[], lines: Line[]): void {
-    const center = this.centers[index]!;
-    const put = (rows: Rows, side: Point, avoided: Line[] = [], rivals: Point[] = []) => {
-      const height = rows.reduce((sum, row) => sum + (row.height + LEADING), 0) - LEADING;
-      const box = beside(center, this.radius, side, [max(...rows.map((row) => row.width)), height], this.sheet.frame);
-      if (rivals.some((other) => gapBetween(other, box) <= gapBetween(center, box) + NEARER) || !this.sheet.isFree(box, avoided)) return false;
-      const share = (center[0] - box[0]) / (box[2] || 1);
-      this.sheet.write(rows, box, share < 0.4 ? 0 : share > 0.6 ? 1 : 0.5, index);
-      return true;
-    };
-    const isTall = (ways[0]?.length ?? 0) >= TALL_CARD && !this.front.includes(index);
-    const shortened = isTall ? ways.slice(WHOLE, WHOLE + 2) : [];
-    const onAnySide = (atOwnSide: Rows[], elsewhere: Rows[], avoided: Line[], rivals: Point[]) =>
-      sides.some((side, at) => (at ? elsewhere : atOwnSide).some((rows) => put(rows, side, avoided, rivals)));
-    const whole = (rivals: Point[]) => onAnySide(atHome.slice(0, WHOLE), ways.slice(0, WHOLE), lines, rivals) ||
-      onAnySide(shortened, shortened, lines, rivals) || onAnySide(atHome, ways.slice(0, WHOLE), [], rivals);
-    const others = this.centers.filter((other) => other !== center);
-    if ((others.length < FEW && whole(others)) || whole([])) return;
-    ways.slice(WHOLE).some((rows) => sides.some((side) => put(rows, side)));
+  private drawLinks({ messagesInTransit, getPill, rowCount, mergesBroadcasts }: NetworkOptions): void {
+    const { board } = this;
+    const mainDevice = this.foregroundDevices[0] ?? NOBODY;
+    const routes = board.routes[mainDevice] ?? [];
+    const links = deduplicate([...board.stage.cuts, ...board.links, ...routes]);
+    const boardMessages = mergesBroadcasts && board.together.length > 0 ? board.together : board.messages;
+    const currentMessages = boardMessages.map((message) => ({ ...message, row: rowCount + message.row }));
+    const layout = new LinkLayout(this.sheet, this.router, getPill, board.stage.token);
+    layout.drawAll({ links, currentMessages, messagesInTransit, mainDevice });
   }
-
-  private enlarge(devices: number[], ways: (index: number) => Rows[]): void {
-    const { sheet, board } = this;
-    let [left, top, width, height] = this.panel;
-    const size = 2 * (board.stage.radius + RIM);
-    const [indent, drop] = width > WIDE_PANEL ? [size + 0.5, 0.4] : [0.5, size];
-    for (const index of devices) {
-      const fit = ways(index).map((rows) => flow(rows, width - indent - 0.3)).find(([, high]) => max(size, drop + high + 0.45) <= height + 0.01);
-      if (!fit) return;
-      const high = max(size, drop + fit[1] + 0.45);
-      sheet.back.push({ shapes: [{ kind: "box", at: [left, top, width, high, 0.5], ink: "lane", width: 0.07 }] });
-      sheet.front.push({ shapes: this.disc(index), at: [left + 0.2 + size / 2, top + size / 2] });
-      for (const [row, x, y] of fit[0]) sheet.put(row, left + indent + x, top + drop + y, index);
-      sheet.taken.push([left, top, width, high]);
-      [top, height] = [top + high + 0.4, height - high - 0.4];
-    }
-  }
-}
-
-const gapBetween = (point: Point, box: Box) => distance(point, centerOf(movedInto([...point, 0, 0], box)));
-
-/** Return a disc that is a share as large, with letters of the usual size. */
-export function scaled(shapes: Shape[], share: number): Shape[] {
-  return share === 1 ? shapes : shapes.map((shape) => ({ ...shape, at: shape.at.map((at) => share * at), size: 1 }));
-}
-
-function flow(rows: Rows, width: number): [[Tile, number, number][], number] {
-  const placed: [Tile, number, number][] = [];
-  let [x, y, bottom] = [0, 0, 0];
-  for (const row of rows) {
-    if (x && (width < WIDE_PANEL || x + row.width > width)) [x, y] = [0, bottom + LEADING];
-    placed.push([row, x, y]);
-    [x, bottom] = [x + row.width + 0.8, max(bottom, y + row.height)];
-  }
-  return [placed, rows.every((row) => row.width <= width) ? bottom : Infinity];
 }

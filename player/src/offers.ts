@@ -1,24 +1,62 @@
-/** What a student can do in a story. `emulators/website/site_page.py` and `emulators/visualization/device_menu.py` explain each field. */
+/**
+ * The actions that the website offers in a run, and the commands that carry them out.
+ * `emulators/website/site_page.py` and `emulators/visualization/device_menu.py` define the format.
+ */
 
 import type { RequestView } from "./description";
 import type { Action } from "./site_messages";
 
-export interface Offer { title: string; line: string; request: RequestView | null; refusal: string; form_refusal: string; group: string }
-export interface Playing {
-  menus: Offer[][][]; deeds: [step: number, kind: string, words: string][]; has_earlier: boolean; has_later: boolean; undo: string; redo: string;
+/** An item in the menu of a device. */
+export interface DeviceMenuItem {
+  title: string;
+  /** The command, as it would be typed. That of a request has the suggested values. */
+  line: string;
+  request: RequestView | null;
+  /** Why the item is disabled, or empty. */
+  refusal: string;
+  /** Why a request is not possible with other values either, or empty. */
+  form_refusal: string;
+  /** Items of one group belong together. */
+  group: string;
 }
 
-export const WATCHING: Playing = { menus: [], deeds: [], has_earlier: false, has_later: false, undo: "", redo: "" };
-
-/** Return the action of a line, as it is typed in the terminal. */
-export function typed(line: string): Action {
-  const [, kind = "", text = ""] = /^\s*(\S*)(.*)$/s.exec(line)!;
-  return { kind, subjects: [], text };
+/** What a student can do in a story, and has done so far. */
+export interface InteractionData {
+  /** The menu of each device, by step index and device. */
+  menus: DeviceMenuItem[][][];
+  /** The actions so far. */
+  deeds: [stepNumber: number, kind: string, description: string][];
+  /** Whether the run has steps before or after those of this page. */
+  has_earlier: boolean;
+  has_later: boolean;
+  /** Descriptions of the actions that Undo and Redo apply to. They are empty if there is none. */
+  undo: string;
+  redo: string;
 }
 
-/** Return the action of a request, with a text for each of its fields. */
-export function withValues({ device, name }: RequestView, values: string[]): Action {
-  return typed(["request", device, name, ...values.map((value) => JSON.stringify(value))].join(" "));
+export const NO_INTERACTION: InteractionData = {
+  menus: [],
+  deeds: [],
+  has_earlier: false,
+  has_later: false,
+  undo: "",
+  redo: "",
+};
+
+/** Return the action for a command as it is typed in the terminal. Python parses everything after the first word. */
+export function parseCommand(command: string): Action {
+  const [, firstWord = "", rest = ""] = /^\s*(\S*)(.*)$/s.exec(command)!;
+  return { kind: firstWord, subjects: [], text: rest };
 }
 
-export const partitionOf = (groups: number[][]): string => `partition ${groups.map((group) => group.join(" ")).join(" | ")}`;
+/** Return the command that sends a request, given a value for each of its fields. */
+export function formatRequestCommand({ device, name }: RequestView, values: string[]): string {
+  const quotedValues = values.map((value) => JSON.stringify(value));
+  return ["request", device, name, ...quotedValues].join(" ");
+}
+
+/** Return the command that separates groups of devices, such as `partition 0 1 | 2`. */
+export function formatPartitionCommand(groups: number[][]): string {
+  const sides = groups.map((group) => group.join(" "));
+  return `partition ${sides.join(" | ")}`;
+}

@@ -1,29 +1,62 @@
-/** Reads a description as `emulators/visualization/packing.py` packs it. */
+/**
+ * Reads the compact format in which `emulators/visualization/packing.py` writes a description.
+ *
+ * Each distinct value is stored once, in a pool. An entry of the pool is a string, or a list that starts with the index
+ * of its type and continues with its fields. Trailing fields that have their default values are left out.
+ */
 
-type Item = string | number | boolean | null;
+/** A string refers to an earlier entry of the pool, by its index in base 36. Anything else stands for itself. */
+type PackedField = string | number | boolean | null;
 
-const TUPLE = -1;
-
-export interface Packed {
-  types: { name: string; fields: string[]; defaults: Item[] }[];
-  pool: (string | Item[])[];
+interface PackedType {
+  name: string;
+  fields: string[];
+  /** The default values of the last fields. */
+  defaults: PackedField[];
 }
 
-/** Return the whole. Equal values are one object, so `===` tells whether something has changed. */
-export function unpacked<T>({ types, pool }: Packed): T {
+export interface Packed {
+  types: PackedType[];
+  pool: (string | [type: number, ...fields: PackedField[]])[];
+}
+
+/** The type index of a plain list. */
+const LIST_TYPE = -1;
+const REFERENCE_RADIX = 36;
+
+/** Return the packed value. Equal parts of it are the same object, so `===` tells whether something has changed. */
+export function unpack<T>({ types, pool }: Packed): T {
   const values: unknown[] = [];
-  const value = (item: Item | undefined) => (typeof item === "string" ? values[parseInt(item, 36)] : item);
-  const blanks: Record<string, unknown>[] = []; // of each type, with its defaults: a copy is made quickly
+  const resolve = (field: PackedField | undefined) =>
+    typeof field === "string" ? values[parseInt(field, REFERENCE_RADIX)] : field;
+  // This is the hot path of loading a page. Copying a template is faster than adding the fields one by one.
+  const templates: Record<string, unknown>[] = [];
+
   for (const entry of pool) {
-    if (typeof entry === "string") values.push(entry);
-    else if (entry[0] === TUPLE) values.push(entry.slice(1).map(value));
-    else {
-      const { fields, defaults } = types[entry[0] as number]!;
-      const made = { ...blanks[entry[0] as number] ??=
-        Object.fromEntries(fields.map((field, at) => [field, value(defaults[at - fields.length + defaults.length])])) };
-      for (let at = 1; at < entry.length; at++) made[fields[at - 1]!] = value(entry[at]);
-      values.push(made);
+    if (typeof entry === "string") {
+      values.push(entry);
+      continue;
     }
+    const [typeIndex] = entry;
+    const fieldValues = entry.slice(1).map(resolve);
+    if (typeIndex === LIST_TYPE) {
+      values.push(fieldValues);
+      continue;
+    }
+    const type = types[typeIndex]!;
+    templates[typeIndex] ??= createTemplate(type, resolve);
+    const object = { ...templates[typeIndex] };
+    for (let index = 0; index < fieldValues.length; index++) object[type.fields[index]!] = fieldValues[index];
+    values.push(object);
   }
-  return values[values.length - 1] as T;
+  return values.at(-1) as T;
+}
+
+/** Return an object with all fields of a type. Each has its default value, or else undefined. */
+function createTemplate(
+  { fields, defaults }: PackedType,
+  resolve: (field: PackedField | undefined) => unknown,
+): Record<string, unknown> {
+  const requiredCount = fields.length - defaults.length;
+  return Object.fromEntries(fields.map((name, index) => [name, resolve(defaults[index - requiredCount])]));
 }

@@ -1,12 +1,24 @@
-/** Partitions as a picture has them. `emulators/visualization/partitions.py` explains them. */
+/** Network partitions, as `emulators/visualization/partitions.py` describes them. */
 
-export interface Partition { groups: number[][]; cuts: number[][] }
+export interface Partition {
+  /** The groups between which no message passes. A device that is in no group reaches all others. */
+  groups: number[][];
+  /** Single links that are cut in addition. */
+  cuts: [number, number][];
+}
 
-/** Return the number of the group of a device, or -1 if it is in none. */
-export const sideOf = (groups: number[][], device: number): number => groups.findIndex((group) => group.includes(device));
+/** Return the index of a device's group, or -1 if it is in none. */
+export function findGroup(groups: number[][], device: number): number {
+  return groups.findIndex((group) => group.includes(device));
+}
+
+export function isInAnyGroup(groups: number[][], device: number): boolean {
+  return findGroup(groups, device) >= 0;
+}
 
 /** Return whether two devices are in different groups. */
-export function areApart(groups: number[][], one: number, other: number): boolean {
-  const sides = [sideOf(groups, one), sideOf(groups, other)];
-  return !sides.includes(-1) && sides[0] !== sides[1];
+export function areSeparated(groups: number[][], device: number, otherDevice: number): boolean {
+  const group = findGroup(groups, device);
+  const otherGroup = findGroup(groups, otherDevice);
+  return group >= 0 && otherGroup >= 0 && group !== otherGroup;
 }

@@ -1,282 +1,391 @@
-/** The player: one place in a story, the ways to move it, and what the page shows there. */
+/**
+ * The player: the current step of a story, the ways to move to another one, and the update of all views.
+ * controls.ts connects it to buttons and keys. site_player.ts extends it for the course's website.
+ */
 
-import { Clock } from "./clock";
+import { Clock, type PlaybackPosition } from "./clock";
+import { clamp, deduplicate } from "./collections";
 import { type Caption, type DeviceView, NOBODY, type Step, type Story } from "./description";
-import { showCode, showEvents, showState } from "./details";
-import { find } from "./elements";
+import { showCode, showEventTable, showState, type StateLineHandler } from "./details";
+import { getElement, setAriaState } from "./elements";
 import { Footer } from "./footer";
 import { showCaption, showHeadline, showKeyMoment } from "./headline";
-import { hasSameIndicator, showLights } from "./lights";
-import { Menu } from "./menu";
-import { type Clicks, NetworkView, type Target } from "./network";
-import { Run } from "./run";
+import { PropertyIndicator } from "./indicator";
+import { PopupMenu } from "./menu";
+import { type ClickTarget, type NetworkListener, NetworkView } from "./network";
+import { type Direction, FORWARD, Run } from "./run";
 import { SpaceTimeView } from "./spacetime";
 import { EVERY_STEP, type StepFilter } from "./step_filter";
 import type { Why, WhyLine } from "./why";
-import { WhyCard, type WhyClicks } from "./why_card";
+import { WhyCard, type WhyListener } from "./why_card";
 
-/** A frame that has room for state and code only if it is asked to. */
-const SMALL = "(min-width: 600px) and ((max-width: 899px) or (max-height: 559px))";
-/** There all cards stand below each other, so that none takes the room of another. */
+/** On a page of this size, state and code are hidden by default, because they would squeeze the pictures. */
+const SMALL_PAGE = "(min-width: 600px) and ((max-width: 899px) or (max-height: 559px))";
+/** On a phone, the cards are stacked and the page scrolls, so state and code are always shown. */
 const PHONE = "(max-width: 599px)";
 
-/** Milliseconds between two pictures in simulated time. */
-const FRAME = 30;
+/** The milliseconds between two frames while playback follows simulated time. */
+const FRAME_INTERVAL = 30;
+/** After a longer delay, such as in a background tab, playback resumes rather than catching up. */
+const MAX_FRAME_DELAY = 4 * FRAME_INTERVAL;
 
-export class Player implements Clicks, WhyClicks {
+type DetailsContext = "failure" | "elsewhere";
+
+export class Player implements NetworkListener, WhyListener {
   readonly run: Run;
-  readonly spacetime: SpaceTimeView;
-  protected readonly network: NetworkView;
-  protected readonly menu = new Menu();
-  readonly why: WhyCard;
-  private readonly footer: Footer;
-  readonly hasState: boolean;
-  /** The place of the step at hand among those of the story. */
-  at = 0;
-  filter = EVERY_STEP;
-  selected = NOBODY;
-  causes = false;
-  /** Steps a second. */
-  speed = 1;
   readonly clock: Clock;
-  /** Virtual seconds a second, if Play follows simulated time; else 0. */
-  rate: number;
-  protected timer = 0;
-  /** The simulated time that Play has reached, while it follows that. */
-  private time: number | null = null;
-  protected isAnswered = false;
-  /** The step for which the indicator was last drawn. */
-  private indicated: Step | null = null;
-  /** Whether state and code are unfolded, where somebody has said so: at a failure, and elsewhere. */
-  private readonly unfolded = new Map<boolean, boolean>();
+  readonly spaceTimeView: SpaceTimeView;
+  readonly whyCard: WhyCard;
+  /** Whether the story has the state of any device. */
+  readonly hasStates: boolean;
+  protected readonly networkView: NetworkView;
+  protected readonly menu = new PopupMenu();
+  private readonly indicator: PropertyIndicator;
+  private readonly footer: Footer;
 
-  /** `ofFailure` says why the run fails, if the page carries that. */
-  constructor(readonly story: Story, ofFailure: Why | null) {
+  stepIndex = 0;
+  filter = EVERY_STEP;
+  selectedDevice = NOBODY;
+  showsCauses = false;
+  stepsPerSecond = 1;
+  /** Simulated seconds per real second. If it is 0, playback goes step by step instead. */
+  timeRate: number;
+  /** Null unless playback is running. */
+  protected playbackTimerId: number | null = null;
+  /** Null unless playback is following simulated time. */
+  private playbackPosition: PlaybackPosition | null = null;
+  /** Whether the answer to the current step's question has been revealed. */
+  private isAnswerRevealed = false;
+  /** Whether the user wants to see state and code, separately for failures and other steps. */
+  private readonly detailsPreferences = new Map<DetailsContext, boolean>();
+
+  /** `failureExplanation` says why the run fails, if the page includes that. */
+  constructor(readonly story: Story, failureExplanation: Why | null) {
+    const goToStep = (stepNumber: number) => this.goToStep(stepNumber);
     this.run = new Run(story);
     this.clock = new Clock(this.run);
-    this.rate = this.clock.usualRate;
-    this.network = new NetworkView(find("#network svg"), this.run, this.clock, this);
-    this.spacetime = new SpaceTimeView(find("#spacetime svg"), this.run, (number) => this.goToStep(number));
-    this.why = new WhyCard(this.run, this, ofFailure);
+    this.timeRate = this.clock.defaultRate;
+    this.networkView = new NetworkView(getElement<SVGSVGElement>("#network svg"), this.run, this.clock, this);
+    this.spaceTimeView = new SpaceTimeView(getElement<SVGSVGElement>("#spacetime svg"), this.run, goToStep);
+    this.indicator = new PropertyIndicator(this.menu, goToStep);
+    this.whyCard = new WhyCard(this.run, this, failureExplanation);
     this.footer = new Footer(this.run);
-    find("#show-why").hidden = !ofFailure;
-    this.hasState = [...new Set(story.steps.map((step) => step.devices))].some((views) => views.some((view) => view.state.length));
-    find("#title").textContent = story.title;
-    find("#about").textContent = story.about;
-    document.title = `${story.title}: ${story.about}`;
-    find("#caption").hidden = !story.captions.length;
-    find("#key-moment").hidden = !story.steps.some((step) => step.key_moment);
-    find("#state").hidden = !this.hasState;
-    find("#code").hidden = !story.sources.length;
-  }
+    // Most steps share their list of devices with others, so each list is checked only once.
+    const deviceLists = deduplicate(story.steps.map((step) => step.devices));
+    this.hasStates = deviceLists.some((devices) => devices.some((device) => device.state.length > 0));
 
-  get last(): number {
-    return this.story.steps.length - 1;
+    document.title = `${story.title}: ${story.about}`;
+    getElement("#title").textContent = story.title;
+    getElement("#about").textContent = story.about;
+    getElement("#show-why").hidden = !failureExplanation;
+    getElement("#caption").hidden = !this.run.hasCaptions;
+    getElement("#key-moment").hidden = !story.steps.some((step) => step.key_moment);
+    getElement("#state").hidden = !this.hasStates;
+    getElement("#code").hidden = story.sources.length === 0;
   }
 
   get step(): Step {
-    return this.story.steps[this.at]!;
+    return this.story.steps[this.stepIndex]!;
   }
 
-  /** Whether no step comes before the one at hand. */
+  get lastIndex(): number {
+    return this.story.steps.length - 1;
+  }
+
   protected get isAtStart(): boolean {
-    return this.at === 0;
+    return this.stepIndex === 0;
+  }
+
+  protected get isAtEnd(): boolean {
+    return this.stepIndex === this.lastIndex;
   }
 
   protected get isPlaying(): boolean {
-    return this.timer !== 0;
+    return this.playbackTimerId !== null;
   }
 
-  /** Whether no step comes after the one at hand. */
-  protected get isAtEnd(): boolean {
-    return this.at >= this.last;
-  }
-
+  /** The caption of the current step. */
   get caption(): Caption | undefined {
     return this.story.captions.find(({ step }) => step === this.step.number);
   }
 
-  get isAsking(): boolean {
-    return Boolean(this.caption?.answer) && !this.isAnswered;
+  /** Whether the caption asks a question whose answer has not been revealed yet. */
+  get hasOpenQuestion(): boolean {
+    return Boolean(this.caption?.answer) && !this.isAnswerRevealed;
   }
 
-  /** The device whose state is shown: the selected one, or the one that this step is about. */
-  get device(): DeviceView | undefined {
+  /** The device whose state is shown: the selected one, else the one that acts, else one that fails, else the first. */
+  get inspectedDevice(): DeviceView | undefined {
     const { actor, devices, failure } = this.step;
-    return devices[this.selected] ?? devices[actor] ?? devices[failure?.devices[0] ?? 0];
+    const fallbackDevice = failure?.devices[0] ?? 0;
+    return devices[this.selectedDevice] ?? devices[actor] ?? devices[fallbackDevice];
   }
 
-  // -- moving
+  // Moving
 
-  go(place: number): void {
-    const before = this.at;
+  /** Go to the step at an index, or to the nearer end of the story if the index is out of range. */
+  goToIndex(index: number): void {
     this.menu.close();
-    this.at = Math.max(0, Math.min(this.last, place));
-    this.isAnswered &&= this.at === before;
+    const newIndex = clamp(index, 0, this.lastIndex);
+    if (newIndex !== this.stepIndex) this.isAnswerRevealed = false;
+    this.stepIndex = newIndex;
     this.show();
-    if (location.protocol !== "about:") history.replaceState(null, "", `#step=${this.step.number}`); // not inside another page
+    // A player that is embedded in another page has no address of its own.
+    if (location.protocol !== "about:") history.replaceState(null, "", `#step=${this.step.number}`);
+  }
+
+  goToStep(stepNumber: number): void {
+    this.goToIndex(this.run.findStepIndex(stepNumber));
   }
 
   goToBeginning(): void {
-    this.go(0);
+    this.goToIndex(0);
   }
 
-  goToStep(number: number): void {
-    this.go(this.run.placeOf(number));
+  /**
+   * Go to the next step at which the filter stops, but not past a caption. At an open question, moving forward reveals
+   * the answer instead. `filterOverrides` change the filter for this move only.
+   */
+  move(direction: Direction, filterOverrides: Partial<StepFilter> = {}): void {
+    if (direction === FORWARD && this.hasOpenQuestion) {
+      this.isAnswerRevealed = true;
+      this.show();
+      return;
+    }
+    const stopIndex = this.run.findNextStop(this.stepIndex, direction, { ...this.filter, ...filterOverrides });
+    const captionIndex = this.findNextCaption(direction);
+    this.goToIndex(direction === FORWARD ? Math.min(stopIndex, captionIndex) : Math.max(stopIndex, captionIndex));
   }
 
-  /** Go to the next step that the filter tells, which may be narrowed for once; but past no caption or answer. */
-  move(direction: 1 | -1, narrowed: Partial<StepFilter> = {}): void {
-    if (direction > 0 && this.isAsking) return this.answer();
-    const places = [this.run.nextStop(this.at, direction, { ...this.filter, ...narrowed }), this.nextCaption(direction)];
-    this.go(direction > 0 ? Math.min(...places) : Math.max(...places));
+  /** Do what Next and Back do: go from caption to caption, or from step to step in a run without captions. */
+  advance(direction: Direction): void {
+    const revealsAnswer = direction === FORWARD && this.hasOpenQuestion;
+    if (this.run.hasCaptions && !revealsAnswer) this.goToIndex(this.findNextCaption(direction));
+    else this.move(direction);
   }
 
-  /** Do what the main key does: go from caption to caption, or without any from step to step. */
-  advance(direction: 1 | -1): void {
-    if (!this.story.captions.length || (direction > 0 && this.isAsking)) this.move(direction);
-    else this.go(this.nextCaption(direction));
+  /**
+   * Return the index of the next step with a caption.
+   * If there is none, return that of the story's end in that direction.
+   */
+  private findNextCaption(direction: Direction): number {
+    const currentNumber = this.step.number;
+    const captionSteps = this.story.captions.map(({ step }) => step);
+    // Without any arguments, Math.min returns Infinity and Math.max returns -Infinity.
+    const stepNumber = direction === FORWARD
+      ? Math.min(...captionSteps.filter((number) => number > currentNumber))
+      : Math.max(...captionSteps.filter((number) => number < currentNumber));
+    return this.run.findStepIndex(stepNumber);
   }
 
-  /** Return the place of the next caption in a direction; without any, the first or the last place. */
-  private nextCaption(direction: 1 | -1): number {
-    const ahead = this.story.captions.map(({ step }) => step).filter((step) => direction * (step - this.step.number) > 0);
-    return this.run.placeOf(direction > 0 ? Math.min(...ahead) : Math.max(...ahead));
+  // Playback
+
+  togglePlayback(): void {
+    if (this.isPlaying) this.pause();
+    else this.play();
   }
 
-  nextOfDevice(): void {
-    this.move(1, { device: this.device?.index ?? NOBODY });
-  }
-
-  private answer(): void {
-    this.isAnswered = true;
-    this.show();
-  }
-
-  play(on = !this.isPlaying): void {
-    if (on && this.isAtEnd) this.go(0);
-    clearInterval(this.timer);
-    const wasMoving = this.time !== null;
-    this.time = on && this.rate && this.clock.exists ? this.clock.timeOf(this.step) : null;
-    this.timer = !on ? 0 : this.time === null ? window.setInterval(() => this.playStep(), 1000 / this.speed) : this.followTime();
-    if (wasMoving || this.time !== null) this.show();
+  /**
+   * Start playback, from the beginning if the player is at the end. If it is running, restart it at the current speed.
+   */
+  play(): void {
+    if (this.isAtEnd) this.goToIndex(0);
+    const wasAnimated = this.stopPlaybackTimer();
+    const followsTime = this.timeRate > 0 && this.clock.isAvailable;
+    if (followsTime) this.startAnimation();
+    else this.playbackTimerId = window.setInterval(() => this.playNextStep(), 1000 / this.stepsPerSecond);
+    if (wasAnimated || followsTime) this.show();
     this.showPosition();
   }
 
-  private playStep(): void {
-    this.move(1);
-    if (this.isAtEnd || this.caption) this.play(false);
+  pause(): void {
+    const wasAnimated = this.stopPlaybackTimer();
+    if (wasAnimated) this.show();
+    this.showPosition();
   }
 
-  /** Let simulated time pass; return the timer for that. Time stands still under a pressed button, so that a click finds its target. */
-  private followTime(): number {
-    let [before, place] = [performance.now(), this.at];
-    return window.setInterval(() => {
-      const seconds = Math.min(performance.now() - before, 4 * FRAME) / 1000;
-      before = performance.now();
-      if (document.querySelector("#network:active")) return;
-      if (this.at === this.last) return this.playStep();
-      const from = place === this.at ? this.time! : this.clock.timeOf(this.step); // somebody may have moved meanwhile
-      [this.time, place] = this.clock.after(from, this.at, seconds, this.rate);
-      if (place !== this.at) this.go(place);
-      this.network.showAt(this.time);
-    }, FRAME);
+  /** Stop the timer of playback. Return whether the messages were moving, in which case they have to be redrawn. */
+  private stopPlaybackTimer(): boolean {
+    const wasAnimated = this.playbackPosition !== null;
+    if (this.playbackTimerId !== null) clearInterval(this.playbackTimerId);
+    this.playbackTimerId = null;
+    this.playbackPosition = null;
+    return wasAnimated;
   }
 
-  /** Set so many steps a second, or with a `rate`, so many virtual seconds. */
-  setSpeed(speed: number, rate = 0): void {
-    [this.speed, this.rate] = [speed, rate];
-    if (this.timer) this.play(true);
+  private playNextStep(): void {
+    this.move(FORWARD);
+    if (this.isAtEnd || this.caption) this.pause();
   }
 
-  isOffered(thing: Target): boolean {
-    return "device" in thing;
+  /** Start playback that follows simulated time. */
+  private startAnimation(): void {
+    this.playbackPosition = this.getPositionOfStep();
+    let lastFrameTime = performance.now();
+    this.playbackTimerId = window.setInterval(() => {
+      const now = performance.now();
+      const elapsedSeconds = Math.min(now - lastFrameTime, MAX_FRAME_DELAY) / 1000;
+      lastFrameTime = now;
+      this.playFrame(elapsedSeconds);
+    }, FRAME_INTERVAL);
   }
 
-  /** Select a device; again: none. */
-  click(thing: Target, _place: DOMRect): void {
-    if ("device" in thing) this.selected = this.selected === thing.device ? NOBODY : thing.device;
+  private getPositionOfStep(): PlaybackPosition {
+    return { time: this.clock.getTime(this.step), stepIndex: this.stepIndex };
+  }
+
+  /** Let simulated time pass for one frame, and show the steps that it reaches. */
+  private playFrame(elapsedSeconds: number): void {
+    // Time stands still while the pointer presses on the network, so that the click finds its target.
+    if (document.querySelector("#network:active")) return;
+    if (this.stepIndex === this.lastIndex) {
+      this.playNextStep();
+      return;
+    }
+    const hasUserMoved = this.playbackPosition?.stepIndex !== this.stepIndex;
+    const start = hasUserMoved ? this.getPositionOfStep() : this.playbackPosition!;
+    const position = this.clock.advance(start, elapsedSeconds, this.timeRate);
+    this.playbackPosition = position;
+    if (position.stepIndex !== this.stepIndex) this.goToIndex(position.stepIndex);
+    this.networkView.showAtTime(position.time);
+  }
+
+  /** Set the speed of playback. A `timeRate` other than 0 takes precedence over `stepsPerSecond`. */
+  setSpeed(stepsPerSecond: number, timeRate = 0): void {
+    this.stepsPerSecond = stepsPerSecond;
+    this.timeRate = timeRate;
+    if (this.playbackTimerId !== null) this.play();
+  }
+
+  // Clicks in the network
+
+  isClickable(target: ClickTarget): boolean {
+    return target.kind === "device";
+  }
+
+  /** Select the device that was clicked, or deselect it if it was selected. */
+  handleClick(target: ClickTarget, _bounds: DOMRect): void {
+    if (target.kind !== "device") return;
+    this.selectedDevice = this.selectedDevice === target.device ? NOBODY : target.device;
     this.show();
   }
 
-  // -- asking why: a page by itself has only the answer that it carries
+  // Explanations. A standalone page cannot answer questions, and has only the explanation of its failure.
 
-  goToLine({ step }: WhyLine): void {
-    this.goToStep(step);
+  goToLine(line: WhyLine): void {
+    this.goToStep(line.step);
   }
 
-  askAgain(_message: number, _words?: string): HTMLElement[] {
-    return [];
+  createFollowUpButton(_message: number, _label: string): HTMLElement | null {
+    return null;
   }
 
-  askWhy(_choose: boolean): void {
-    if (this.why.answer) this.toggleWhy();
+  /** Handle the key Y, with or without Shift. Here it toggles the Why card, if that has anything to show. */
+  handleWhyKey(_event: KeyboardEvent): void {
+    if (this.whyCard.currentAnswer) this.toggleWhyCard();
   }
 
-  toggleWhy(): void {
-    this.why.isOpen = !this.why.isOpen;
+  toggleWhyCard(): void {
+    this.whyCard.isOpen = !this.whyCard.isOpen;
     this.show();
   }
 
-  /** What a click on a line of a state does, if anything. */
-  protected get askAboutValue(): ((view: DeviceView, line: number) => void) | undefined {
+  /** Handles clicks on the lines of a state. If it is undefined, they are not clickable. */
+  protected get stateLineHandler(): StateLineHandler | undefined {
     return undefined;
   }
 
-  // -- showing
+  // Showing
 
-  protected get isUnfolded(): boolean {
+  private get detailsContext(): DetailsContext {
+    return this.step.is_focused ? "failure" : "elsewhere";
+  }
+
+  /** Whether state and code are shown. By default, they give way to a failure, a small page and the table of events. */
+  protected get areDetailsOpen(): boolean {
     if (matchMedia(PHONE).matches) return true;
-    return this.unfolded.get(this.step.is_focused) ?? !(this.step.is_focused || matchMedia(SMALL).matches || !find("#events").hidden);
+    const isSpaceShort = this.step.is_focused || matchMedia(SMALL_PAGE).matches || this.isEventTableOpen;
+    return this.detailsPreferences.get(this.detailsContext) ?? !isSpaceShort;
   }
 
   toggleDetails(): void {
-    this.unfolded.set(this.step.is_focused, !this.isUnfolded);
+    this.detailsPreferences.set(this.detailsContext, !this.areDetailsOpen);
     this.show();
   }
 
-  /** Show the step at hand. The words come first: they decide how much room the pictures have. */
+  protected get isEventTableOpen(): boolean {
+    return !getElement("#events").hidden;
+  }
+
+  toggleEventTable(): void {
+    const shouldOpen = !this.isEventTableOpen;
+    getElement("#events").hidden = !shouldOpen;
+    setAriaState(getElement("#list"), "aria-expanded", shouldOpen);
+    this.show();
+  }
+
+  /**
+   * Update all views for the current step. The pictures come last, because the rest decides how much space they have.
+   */
   show(): void {
-    const { step, selected, device } = this;
-    const together = this.filter.broadcasts;
-    if (!this.indicated || !hasSameIndicator(step, this.indicated)) this.showLights();
-    this.showWords();
-    find("#legend").textContent = step.left_out || [...new Set(step.devices.map((view) => view.legend))].join(" ").trim();
+    const { step, selectedDevice, showsCauses, networkView } = this;
+    if (!this.indicator.isUpToDate(step)) this.showIndicator();
+    this.showTexts();
+    this.showLegend();
     this.showPosition();
-    this.why.show(step.number);
-    const hasDetails = (this.hasState || this.story.sources.length > 0) && !step.left_out;
-    find("#unfold").hidden = !hasDetails;
-    find("#unfold").setAttribute("aria-expanded", String(this.isUnfolded));
-    find("#details").hidden = !hasDetails || !this.isUnfolded;
-    if (!find("#events").hidden) showEvents(find("#events"), this.run, step);
-    if (device && !find("#details").hidden) {
-      showState(find("#state"), device, this.askAboutValue);
-      if (!find("#code").hidden) showCode(find("#code"), device.place, this.story.sources);
-    }
-    this.network.show(step, selected, together, this.time !== null);
-    this.spacetime.alignLanes(this.network.rowHeights);
-    this.spacetime.show(step, selected, this.causes, together);
+    this.whyCard.show(step.number);
+    this.showDetails();
+
+    const scene = { step, selectedDevice, mergesBroadcasts: this.filter.broadcasts };
+    networkView.show({ ...scene, isAnimated: this.playbackPosition !== null });
+    this.spaceTimeView.show({ ...scene, showsCauses, tableRowYs: networkView.tableRowYs });
   }
 
-  showLights(): void {
-    this.indicated = this.step;
-    showLights(this.step, this.story.labels[this.at]!, this.menu, (number) => this.goToStep(number));
+  /** Update all views after the size of the page has changed. */
+  handleResize(): void {
+    this.showIndicator();
+    this.show();
   }
 
-  /** The step at hand as it is worded: where the run fails, that is the headline. */
-  protected get worded(): Step {
-    const { step, story: { headed } } = this;
-    return headed?.number === step.number ? headed : step;
+  protected showIndicator(): void {
+    this.indicator.show(this.step, this.story.labels[this.stepIndex]!);
   }
 
-  protected showWords(): void {
-    showHeadline(this.worded, this.filter.broadcasts);
+  /** The current step as its headline describes it. At the step of the failure, the failure is the headline. */
+  protected get headlineStep(): Step {
+    const failureStep = this.story.headed;
+    return failureStep?.number === this.step.number ? failureStep : this.step;
+  }
+
+  /** Show the texts above the pictures. */
+  protected showTexts(): void {
+    showHeadline(this.headlineStep, this.filter.broadcasts);
     showKeyMoment(this.step);
-    if (this.story.captions.length) showCaption(this.caption, this.isAnswered);
+    if (this.run.hasCaptions) showCaption(this.caption, this.isAnswerRevealed);
+  }
+
+  /** Explain what the devices display, or say that their states were not recorded at this step. */
+  private showLegend(): void {
+    const legends = deduplicate(this.step.devices.map((device) => device.legend));
+    getElement("#legend").textContent = this.step.left_out || legends.join(" ").trim();
   }
 
   protected showPosition(): void {
-    const { at, isAtStart, isAtEnd, isAsking, isPlaying } = this;
-    this.footer.show({ at, isAtStart, isAtEnd, isAsking, isPlaying });
+    const { stepIndex, isAtStart, isAtEnd, hasOpenQuestion, isPlaying } = this;
+    this.footer.show({ stepIndex, isAtStart, isAtEnd, hasOpenQuestion, isPlaying });
+  }
+
+  /** Show the state, the code and the table of events, as far as they are open. */
+  private showDetails(): void {
+    const { step, story, inspectedDevice, areDetailsOpen } = this;
+    const hasDetails = (this.hasStates || story.sources.length > 0) && !step.left_out;
+    const showsDetails = hasDetails && areDetailsOpen;
+    getElement("#unfold").hidden = !hasDetails;
+    setAriaState(getElement("#unfold"), "aria-expanded", areDetailsOpen);
+    getElement("#details").hidden = !showsDetails;
+    if (this.isEventTableOpen) showEventTable(this.run, step);
+    if (!showsDetails || !inspectedDevice) return;
+    showState(inspectedDevice, this.stateLineHandler);
+    if (!getElement("#code").hidden) showCode(inspectedDevice.place, story.sources);
   }
 }

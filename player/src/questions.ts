@@ -1,36 +1,62 @@
-/** What a person can ask why about at a step. `emulators/website/why_requests.py` reads a question. No DOM here. */
+/** The "why" questions that a student can ask at a step. `emulators/website/why_requests.py` answers them. */
 
-import type { DeviceView, Step } from "./description";
+import { type DeviceView, hasStopped, type Step } from "./description";
 import type { Run } from "./run";
 
 export type Question =
-  /** The last line of the state of this view. */
+  /** Why does the last line of the state in `view` have its value? Python needs the view with all its fields. */
   | { about: "value"; view: DeviceView }
+  /** Why does a device show this annotation? */
   | { about: "mark"; device: number; name: string }
+  /** Where is a device waiting? */
   | { about: "device"; device: number }
-  /** With the `receiver` as it was after the message, it is "why not?" if that has changed nothing. */
+  /** Why was a message sent? If `receiver` shows that receiving it changed nothing, the question is why it did not. */
   | { about: "message"; serial: number; receiver: DeviceView | null }
+  /** What becomes of a message? */
   | { about: "effect"; serial: number };
 
-export type Offer = [words: string, question: Question];
-
-export const aboutValue = (view: DeviceView, line: number): Question => ({ about: "value", view: { ...view, state: view.state.slice(0, line + 1) } });
-
-export const aboutSending = (serial: number): Question => ({ about: "message", serial, receiver: null });
-
-/** Return what a click on a message asks. */
-export function aboutMessage(run: Run, step: Step, serial: number): Question {
-  const { rows, steps } = run.story;
-  const receipt = rows.slice(0, step.rows).filter(({ kind, message }) => kind === "receive" && message === serial).at(-1);
-  return { about: "message", serial, receiver: (receipt && steps[run.placeOf(receipt.step)]!.devices[receipt.device!]) ?? null };
+/** A question with the text of its button. */
+export interface QuestionOption {
+  label: string;
+  question: Question;
 }
 
-export function offersAboutMessage(serial: number): Offer[] {
-  return [["Why was it sent?", aboutSending(serial)], ["What becomes of it?", { about: "effect", serial }]];
+/** Return the question why a line in a device's state has its value. */
+export function createValueQuestion(device: DeviceView, lineIndex: number): Question {
+  return { about: "value", view: { ...device, state: device.state.slice(0, lineIndex + 1) } };
 }
 
-export function offersAboutDevice({ index: device, marks, flags }: DeviceView): Offer[] {
-  const offers = marks.map(({ kind, name, text }): Offer => [`Why ${kind === "role" && text ? `“${text}”` : name}?`, { about: "mark", device, name }]);
-  const isGone = flags.some((flag) => ["ended", "crashed", "failed"].includes(flag));
-  return isGone ? offers : [...offers, ["Where is it waiting?", { about: "device", device }]];
+/** Return the question why a message was sent. */
+export function createSendingQuestion(serial: number): Question {
+  return { about: "message", serial, receiver: null };
+}
+
+/**
+ * Return the question that a click on a message asks. It includes the receiver, if the message has arrived by `step`.
+ */
+export function createMessageQuestion(run: Run, step: Step, serial: number): Question {
+  const eventsSoFar = run.story.rows.slice(0, step.rows);
+  const receipt = eventsSoFar.findLast(({ kind, message }) => kind === "receive" && message === serial);
+  if (!receipt) return createSendingQuestion(serial);
+  const receiver = run.findStep(receipt.step).devices[receipt.device!] ?? null;
+  return { about: "message", serial, receiver };
+}
+
+export function listMessageQuestions(serial: number): QuestionOption[] {
+  return [
+    { label: "Why was it sent?", question: createSendingQuestion(serial) },
+    { label: "What becomes of it?", question: { about: "effect", serial } },
+  ];
+}
+
+/** Return a question for each annotation of a device, and one about its position unless it has stopped. */
+export function listDeviceQuestions(device: DeviceView): QuestionOption[] {
+  const options = device.marks.map(({ kind, name, text }): QuestionOption => {
+    const subject = kind === "role" && text ? `“${text}”` : name;
+    return { label: `Why ${subject}?`, question: { about: "mark", device: device.index, name } };
+  });
+  if (!hasStopped(device)) {
+    options.push({ label: "Where is it waiting?", question: { about: "device", device: device.index } });
+  }
+  return options;
 }

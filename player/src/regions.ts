@@ -1,36 +1,87 @@
-/** Regions of a partition. The twin of `emulators/visualization/network/regions.py`, which explains it. */
+/**
+ * Draws the regions of a partition: a tinted area for each group, and the borders between them.
+ *
+ * Each point belongs to the nearest device, as in a Voronoi diagram, so the borders are right wherever the devices
+ * stand. The Python counterpart is `emulators/visualization/network/regions.py`.
+ */
 
-import type { Shape } from "./drawing";
-import { type Box, partWay, type Point } from "./sheet";
+import { sortNumbers } from "./collections";
+import { NOBODY } from "./description";
+import { drawPartitionBorder, getDeviceColor, type Shape } from "./drawing";
+import { type Box, interpolate, type Point } from "./geometry";
+import { areSeparated, findGroup } from "./partitions";
 
-const [MOST_SITES, EDGE] = [64, -1];
-type Corner = [Point, neighbor: number];
+/** Among more devices than this, a partition has only its name. */
+const MAX_DEVICES = 64;
+const ROUNDING_TOLERANCE = 1e-6;
 
-export function regionsOf(groups: number[][], centers: Point[], frame: Box): Shape[] {
-  const sides = new Map(groups.flatMap((group, at) => group.map((device) => [device, at] as const)));
-  const [grounds, borders]: [Shape[], Shape[]] = [[], []];
-  for (const device of centers.length <= MOST_SITES ? [...sides.keys()].sort((a, b) => a - b) : []) {
-    const [cell, own] = [cellOf(device, centers, frame), sides.get(device)];
-    grounds.push({ kind: "polygon", at: cell.flatMap(([corner]) => corner), fill: `device ${own}`, opacity: 0.07 });
-    cell.forEach(([start, other], at) => {
-      if (other > device && (sides.get(other) ?? own) !== own)
-        borders.push({ kind: "line", at: [...start, ...cell[(at + 1) % cell.length]![0]], ink: "bad", width: 0.13, dash: "dashed" });
-    });
-  }
-  return [...grounds, ...borders];
+/** A corner of a device's cell. */
+interface Corner {
+  point: Point;
+  /** The device on the other side of the edge that starts at this corner. `NOBODY` stands for the edge of the frame. */
+  neighbor: number;
 }
 
-function cellOf(device: number, centers: Point[], [left, top, width, height]: Box): Corner[] {
-  const [own, right, bottom] = [centers[device]!, left + width, top + height];
-  const corners: Point[] = [[left, top], [right, top], [right, bottom], [left, bottom]];
-  return centers.reduce((cell, center, other) => {
-    const [middle, across, down] = [partWay(own, center, 0.5), center[0] - own[0], center[1] - own[1]];
-    const beyond = cell.map(([[x, y]]) => (x - middle[0]) * across + (y - middle[1]) * down - 1e-6);
-    return cell.flatMap(([start, neighbor], at) => {
-      const following = (at + 1) % cell.length, [here, there] = [beyond[at]!, beyond[following]!];
-      const clipped: Corner[] = here <= 0 ? [[start, neighbor]] : [];
-      if (here <= 0 !== there <= 0) clipped.push([partWay(start, cell[following]![0], here / (here - there)), here <= 0 ? other : neighbor]);
-      return clipped;
-    });
-  }, corners.map((corner): Corner => [corner, EDGE]));
+export interface Regions {
+  areas: Shape[];
+  borders: Shape[];
+}
+
+export function drawRegions(groups: number[][], centers: Point[], frame: Box): Regions {
+  const areas: Shape[] = [];
+  const borders: Shape[] = [];
+  if (centers.length > MAX_DEVICES) return { areas, borders };
+  for (const device of sortNumbers(groups.flat())) {
+    const cell = computeCell(device, centers, frame);
+    const fill = getDeviceColor(findGroup(groups, device));
+    areas.push({ kind: "polygon", at: cell.flatMap((corner) => corner.point), fill, opacity: 0.07 });
+    for (const [index, { point, neighbor }] of cell.entries()) {
+      // Two cells share each edge. The one of the lower device draws it.
+      if (neighbor > device && areSeparated(groups, device, neighbor)) {
+        borders.push(drawPartitionBorder(point, getNextCorner(cell, index).point));
+      }
+    }
+  }
+  return { areas, borders };
+}
+
+function getNextCorner(cell: Corner[], index: number): Corner {
+  return cell[(index + 1) % cell.length]!;
+}
+
+/** Return the polygon of all points in a frame that are nearer to a device than to any other. */
+function computeCell(device: number, centers: Point[], [left, top, width, height]: Box): Corner[] {
+  const right = left + width;
+  const bottom = top + height;
+  const frameCorners: Point[] = [[left, top], [right, top], [right, bottom], [left, bottom]];
+  let cell = frameCorners.map((point) => ({ point, neighbor: NOBODY }));
+  for (const [rival, rivalCenter] of centers.entries()) {
+    if (rival !== device) cell = clipCell(cell, centers[device]!, rivalCenter, rival);
+  }
+  return cell;
+}
+
+/** Cut off the part of the cell around `center` that is nearer to the device `rival`, which stands at `rivalCenter`. */
+function clipCell(cell: Corner[], center: Point, rivalCenter: Point, rival: number): Corner[] {
+  const [centerX, centerY] = center;
+  const [rivalX, rivalY] = rivalCenter;
+  const [middleX, middleY] = interpolate(center, rivalCenter, 0.5);
+  // This is proportional to how far a point lies beyond the bisector of the two devices, and negative on our side.
+  const measureExcess = ([x, y]: Point) =>
+    (x - middleX) * (rivalX - centerX) + (y - middleY) * (rivalY - centerY) - ROUNDING_TOLERANCE;
+
+  const clippedCell: Corner[] = [];
+  for (const [index, corner] of cell.entries()) {
+    const nextPoint = getNextCorner(cell, index).point;
+    const excess = measureExcess(corner.point);
+    const nextExcess = measureExcess(nextPoint);
+    const isInside = excess <= 0;
+    const isNextInside = nextExcess <= 0;
+    if (isInside) clippedCell.push(corner);
+    if (isInside !== isNextInside) {
+      const crossing = interpolate(corner.point, nextPoint, excess / (excess - nextExcess));
+      clippedCell.push({ point: crossing, neighbor: isInside ? rival : corner.neighbor });
+    }
+  }
+  return clippedCell;
 }

@@ -1,79 +1,121 @@
-/** A story, with what is looked up in it. No DOM here, and nothing that Python has not decided. */
+/** Looks up steps, events and messages in a story. */
 
-import type { Arrow, DeviceView, Step, Story } from "./description";
+import { clamp, countLeading } from "./collections";
+import type { Arrow, EventRow, Step, Story } from "./description";
+import { formatSentence } from "./sentences";
 import { type StepFilter, stopsAt } from "./step_filter";
 
-/** Return the place of the last item whose key is at most `limit`, or -1. */
-export function lastUpTo<T>(sorted: T[], limit: number, key: (item: T) => number): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (key(sorted[middle]!) <= limit) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
-}
+export const FORWARD = 1;
+export const BACKWARD = -1;
+export type Direction = typeof FORWARD | typeof BACKWARD;
 
-export function nameOf({ name, index }: DeviceView): string {
-  return name || `device ${index}`;
-}
+/** How an event is causally related to the selected one. It is empty if that is unknown. */
+export type CausalRelation = "" | "selected" | "past" | "future" | "concurrent";
 
 export class Run {
   constructor(readonly story: Story) {}
 
-  /** Return the place in the story of the step with a number, or of the closest one. */
-  placeOf(number: number): number {
-    return Math.max(0, lastUpTo(this.story.steps, number, (step) => step.number));
+  /** The last step of the story. It knows all devices, and the failure if there is one. */
+  get lastStep(): Step {
+    return this.story.steps.at(-1)!;
   }
 
-  /** Return whether the story has the step with a number: that of a long run may begin late, or end early. */
-  has(number: number): boolean {
-    return this.story.steps[this.placeOf(number)]!.number === number;
+  get hasCaptions(): boolean {
+    return this.story.captions.length > 0;
   }
 
-  /** Return what a step is called: "step 7", or "end". */
-  nameOfStep(number: number): string {
-    return this.has(number) && this.story.steps[this.placeOf(number)]!.is_end ? "end" : `step ${number}`;
+  getEvent(row: number): EventRow {
+    return this.story.rows[row]!;
   }
 
-  /** Return the place of the step with an event. Events are counted from 0, without rounds and picks. */
-  placeOfEvent(event: number): number {
+  /** Return the index of the step with a number. If the story lacks that step, return the index of the closest one. */
+  findStepIndex(stepNumber: number): number {
+    const stepsSoFar = countLeading(this.story.steps, (step) => step.number <= stepNumber);
+    return Math.max(0, stepsSoFar - 1);
+  }
+
+  /** Return the step with a number. If the story lacks that step, return the closest one. */
+  findStep(stepNumber: number): Step {
+    return this.story.steps[this.findStepIndex(stepNumber)]!;
+  }
+
+  /** Return whether the story has a step. The story of a long run may begin late or end early. */
+  hasStep(stepNumber: number): boolean {
+    return this.findStep(stepNumber).number === stepNumber;
+  }
+
+  /** Return what a step is called: "step 7" or "end". */
+  formatStepName(stepNumber: number): string {
+    const isEnd = this.hasStep(stepNumber) && this.findStep(stepNumber).is_end;
+    return isEnd ? "end" : `step ${stepNumber}`;
+  }
+
+  /**
+   * Return the index of the step that contains an event, or the last index if there is no such event.
+   * Events are numbered from 0 as in a recording, which does not count rounds and picks.
+   */
+  findStepIndexOfEvent(eventNumber: number): number {
     const events = this.story.rows.filter(({ kind }) => kind !== "round" && kind !== "pick");
-    return this.placeOf(events[Math.max(0, event)]?.step ?? Infinity);
+    const event = events[Math.max(0, eventNumber)];
+    return event ? this.findStepIndex(event.step) : this.story.steps.length - 1;
   }
 
-  /** Return the next place in a direction at which a filter stops; at the latest, the first or last one. */
-  nextStop(from: number, direction: 1 | -1, filter: StepFilter): number {
+  /** Return the index of the next step at which a filter stops. If there is none, return the first or last index. */
+  findNextStop(startIndex: number, direction: Direction, filter: StepFilter): number {
     const { steps, rows } = this.story;
-    let place = from + direction;
-    while (steps[place] && !stopsAt(filter, steps[place]!, rows[steps[place]!.event])) place += direction;
-    return Math.max(0, Math.min(steps.length - 1, place));
-  }
-
-  /** Return the next place whose headline or events contain a text, going round at the ends; -1 for none. */
-  search(text: string, from: number, direction: 1 | -1): number {
-    const { steps, words } = this.story;
-    const wanted = text.trim().toLowerCase();
-    for (let distance = 1; wanted && distance <= steps.length; distance++) {
-      const place = (from + direction * distance + steps.length) % steps.length;
-      const { sentence, rows } = steps[place]!;
-      const said = [sentence.map((part) => part.text).join(""), ...words.slice(steps[place - 1]?.rows ?? 0, rows)];
-      if (said.some((line) => line.toLowerCase().includes(wanted))) return place;
+    let index = startIndex + direction;
+    for (; index >= 0 && index < steps.length; index += direction) {
+      const step = steps[index]!;
+      if (stopsAt(filter, step, rows[step.event])) break;
     }
-    return -1;
+    return clamp(index, 0, steps.length - 1);
   }
 
-  /** Return the messages that are on their way at a step, oldest first. */
-  inTransit({ rows }: Step): Arrow[] {
-    return this.story.arrows.filter(({ start, end, fate }) => start < rows && fate !== "nobody" && (end ?? rows) >= rows);
+  /**
+   * Return the index of the next step whose headline or events contain a text, or null if none does.
+   * The search ignores case, and wraps around at the ends.
+   */
+  search(text: string, startIndex: number, direction: Direction): number | null {
+    const { steps, words } = this.story;
+    const query = text.trim().toLowerCase();
+    if (!query) return null;
+    for (let distance = 1; distance <= steps.length; distance++) {
+      const index = (startIndex + direction * distance + steps.length) % steps.length;
+      const step = steps[index]!;
+      const firstRow = steps[index - 1]?.rows ?? 0;
+      const texts = [formatSentence(step.sentence), ...words.slice(firstRow, step.rows)];
+      if (texts.some((candidate) => candidate.toLowerCase().includes(query))) return index;
+    }
+    return null;
   }
 
-  /** Return whether the event in one row happened before that in another. */
-  isBefore(earlier: number, later: number): boolean {
-    const { rows, pasts } = this.story;
-    if (!pasts[earlier]?.length || !pasts[later]?.length) return false;
-    const device = rows[earlier]!.device!;
-    return device === rows[later]!.device ? earlier < later : pasts[later]![device]! >= earlier;
+  /** Return the messages that are in transit at a step, the oldest first. */
+  listMessagesInTransit(step: Step): Arrow[] {
+    return this.story.arrows.filter(({ start, end, fate }) => {
+      const isSent = start < step.rows && fate !== "nobody";
+      return isSent && (end === null || end >= step.rows);
+    });
+  }
+
+  /** Return whether the story knows which events happened before the one in a row. */
+  knowsCausalPast(row: number): boolean {
+    return Boolean(this.story.pasts[row]?.length);
+  }
+
+  /** Return how the event in a row is related to the selected event, whose causal past must be known. */
+  getCausalRelation(row: number, selectedRow: number): CausalRelation {
+    if (row === selectedRow) return "selected";
+    if (!this.knowsCausalPast(row)) return "";
+    if (this.happenedBefore(row, selectedRow)) return "past";
+    if (this.happenedBefore(selectedRow, row)) return "future";
+    return "concurrent";
+  }
+
+  /** Return whether one event happened before another in Lamport's sense. Both causal pasts must be known. */
+  private happenedBefore(row: number, otherRow: number): boolean {
+    const device = this.getEvent(row).device!;
+    if (device === this.getEvent(otherRow).device) return row < otherRow;
+    const lastRowInPast = this.story.pasts[otherRow]![device]!;
+    return row <= lastRowInPast;
   }
 }

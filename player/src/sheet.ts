@@ -1,61 +1,106 @@
-/** Points, boxes, and the pieces of a picture while it is laid out: `shapes.py` and `sheet.py` in `emulators/visualization`. */
+/**
+ * Collects the pieces of the network picture during layout, and tracks which areas they occupy. Lengths are in em.
+ * The Python counterpart is in `emulators/visualization/network`.
+ */
 
-import type { Rows, Tile } from "./board";
+import type { Tile } from "./board";
 import type { Shape } from "./drawing";
+import { type Box, crosses, growBox, isInside, overlaps, type Point, type Segment } from "./geometry";
 
-export type Point = [x: number, y: number];
-export type Box = [x: number, y: number, width: number, height: number];
-export type Line = [Point, Point];
-export interface Piece { shapes: Shape[]; at?: Point; box?: Box; device?: number; link?: [number, number]; row?: number; start?: Point; owner?: number }
+export const TEXT_LINE_HEIGHT = 1.4;
+/** The vertical gap between the lines of a card. */
+export const LINE_GAP = 0.15;
+/** How far a box may stick out of the frame because of rounding. */
+const FRAME_TOLERANCE = 0.01;
+const LINE_CLEARANCE = 0.15;
 
-export const LINE = 1.4;
-export const LEADING = 0.15;
-export const { min, max, abs } = Math;
+/** Shapes that belong together, and what they stand for. */
+export interface Piece {
+  shapes: Shape[];
+  /** The origin of the shapes' coordinates, if it is not that of the picture. */
+  at?: Point;
+  /** The area in which a click hits the piece. */
+  box?: Box;
+  /** The device whose disc this is. */
+  device?: number;
+  /** The ends of the channel that this is. */
+  link?: [number, number];
+  /** The row of the message that this is. */
+  row?: number;
+  /** Where the piece comes from, if it slides into place. */
+  start?: Point;
+  /** The device whose annotations this shows. */
+  owner?: number;
+}
 
-export const distance = ([x, y]: Point, [u, v]: Point) => Math.hypot(u - x, v - y);
-export const partWay = ([x, y]: Point, [u, v]: Point, share: number): Point => [x + (u - x) * share, y + (v - y) * share];
-export const towards = (start: Point, end: Point, length: number) => partWay(start, end, length / (distance(start, end) || 1));
-export const around = ([x, y]: Point, width: number, height: number): Box => [x - width / 2, y - height / 2, width, height];
-export const centerOf = ([x, y, width, height]: Box): Point => [x + width / 2, y + height / 2];
-export const grown = ([x, y, width, height]: Box, rim: number): Box => [x - rim, y - rim, width + 2 * rim, height + 2 * rim];
-export const overlaps = ([x, y, w, h]: Box, [u, v, s, t]: Box) => x < u + s && u < x + w && y < v + t && v < y + h;
-export const isInside = ([x, y, w, h]: Box, [u, v, s, t]: Box) => u <= x && v <= y && x + w <= u + s && y + h <= v + t;
-export const movedInto = ([x, y, w, h]: Box, [u, v, s, t]: Box): Box => [max(u, min(x, u + s - w)), max(v, min(y, v + t - h)), w, h];
-
-export function crosses([[x, y], [u, v]]: Line, [left, top, width, height]: Box): boolean {
-  if (min(x, u) > left + width || max(x, u) < left || min(y, v) > top + height || max(y, v) < top) return false;
-  return 2 * abs((u - x) * (top + height / 2 - y) - (v - y) * (left + width / 2 - x)) < abs(u - x) * height + abs(v - y) * width;
+/** Where the devices of a picture stand, and how large their discs are. */
+export interface DeviceDiscs {
+  readonly centers: Point[];
+  readonly radius: number;
 }
 
 export class Sheet {
-  readonly back: Piece[] = [];
-  readonly front: Piece[] = [];
-  readonly taken: Box[] = [];
-  readonly written: Box[] = [];
+  readonly background: Piece[] = [];
+  readonly foreground: Piece[] = [];
+  /** The areas that nothing else may cover. */
+  readonly occupiedBoxes: Box[] = [];
+  /** The areas of cards and labels, which arrows try to avoid. */
+  readonly textBoxes: Box[] = [];
+  /** The area that is left for the devices. It shrinks as other things are put along the edges. */
   frame: Box;
 
-  constructor(readonly whole: Box) {
-    this.frame = whole;
+  constructor(readonly bounds: Box) {
+    this.frame = bounds;
   }
 
-  isFree(box: Box, lines: Line[] = []): boolean {
-    return isInside(box, grown(this.frame, 0.01)) && !this.taken.some((other) => overlaps(box, other)) &&
-      !lines.some((line) => crosses(line, grown(box, 0.15)));
+  isOccupied(box: Box): boolean {
+    return this.occupiedBoxes.some((other) => overlaps(box, other));
   }
 
-  put({ shapes, width, height }: Tile, x: number, y: number, owner?: number): void {
-    this.front.push({ shapes, at: [x, y], owner });
-    this.taken.push([x, y, width, height]);
+  /** Return whether a box lies inside the frame, covers nothing, and keeps clear of some lines. */
+  isFree(box: Box, avoidedLines: Segment[] = []): boolean {
+    if (!isInside(box, growBox(this.frame, FRAME_TOLERANCE)) || this.isOccupied(box)) return false;
+    const paddedBox = growBox(box, LINE_CLEARANCE);
+    return !avoidedLines.some((line) => crosses(line, paddedBox));
   }
 
-  write(rows: Rows, box: Box, align = 0, owner?: number): void {
-    let y = box[1];
-    for (const { shapes, width, height } of rows) {
-      const ground: Shape = { kind: "box", at: [0, 0, width, height + LEADING, 0.3], fill: "surface" };
-      this.front.push({ shapes: [ground, ...shapes], at: [box[0] + align * (box[2] - width), y], owner });
-      y += height + LEADING;
+  addToBackground(...shapes: Shape[]): void {
+    this.background.push({ shapes });
+  }
+
+  /** Put a tile with its upper left corner at a point. `owner` is the device whose annotations it shows, if any. */
+  putTile({ shapes, width, height }: Tile, x: number, y: number, owner?: number): void {
+    this.foreground.push({ shapes, at: [x, y], owner });
+    this.occupiedBoxes.push([x, y, width, height]);
+  }
+
+  /**
+   * Stack tiles in a box, each on an opaque background. `alignment` is 0 for flush left, 0.5 for centered and 1 for
+   * flush right. `owner` is the device whose annotations they show, if any.
+   */
+  stackTiles(tiles: Tile[], box: Box, alignment = 0, owner?: number): void {
+    const [left, top, boxWidth, boxHeight] = box;
+    let y = top;
+    for (const { shapes, width, height } of tiles) {
+      const background: Shape = { kind: "box", at: [0, 0, width, height + LINE_GAP, 0.3], fill: "surface" };
+      const x = left + alignment * (boxWidth - width);
+      this.foreground.push({ shapes: [background, ...shapes], at: [x, y], owner });
+      y += height + LINE_GAP;
     }
-    this.written.push(box);
-    this.taken.push([box[0] - 0.5, box[1] - 0.2, box[2] + 1, box[3] + 0.4]);
+    this.textBoxes.push(box);
+    const marginX = 0.5;
+    const marginY = 0.2;
+    this.occupiedBoxes.push([left - marginX, top - marginY, boxWidth + 2 * marginX, boxHeight + 2 * marginY]);
   }
+}
+
+/** Scale the shapes of a device's disc. If the size changes, its text gets the usual font size. */
+export function scaleDisc(shapes: Shape[], factor: number): Shape[] {
+  if (factor === 1) return shapes;
+  return shapes.map((shape) => ({ ...shape, at: shape.at.map((length) => factor * length), size: 1 }));
+}
+
+/** Draw the tinted band behind the column of a table that is involved in a failure. */
+export function drawFailureBand(box: Box): Shape {
+  return { kind: "box", at: [...box, 0.3], fill: "bad", opacity: 0.13 };
 }

@@ -1,58 +1,111 @@
-/** Adapts the page to a frame of the course's web site: adds the parts that only the site has, and fits its words into the frame. */
+/**
+ * Adapts the page to a frame of the course's website: adds the parts that only the site has, and fits texts into it.
+ */
 
-import { button, find } from "./elements";
+import type { Caption, Step } from "./description";
+import { createButton, createElement, getElement } from "./elements";
+import { createTextPart } from "./sentences";
 
-/** The sizes that the words above the pictures try, before they take more room. The style sheet has the least. */
-const SCALES = [1, 0.9, 0.8, 0.7, 0.6];
+/** The factors by which the texts above the pictures are scaled down. The style sheet sets a minimum size. */
+const TEXT_SCALES = [1, 0.9, 0.8, 0.7, 0.6];
 
-/** The cards that take the place of a picture, each with its name and the item of the More menu that toggles it. */
-const CLOSABLE_CARDS = [["#choices", "Play the network", "#act"], ["#state", "the state", "#unfold"], ["#events", "the events", "#list"]] as const;
+/** The cards that take the place of a picture, each with the item of the More menu that toggles it. */
+const CLOSABLE_CARDS = [
+  { card: "#choices", name: "Play the network", toggle: "#act" },
+  { card: "#state", name: "the state", toggle: "#unfold" },
+  { card: "#events", name: "the events", toggle: "#list" },
+];
 
-/** Give the page the parts that only the site has. */
-export function furnish(): void {
-  const parts = find<HTMLTemplateElement>("template#site").content;
-  const part = (selector: string) => parts.querySelector(selector)!;
+/** Insert the elements that only the site has, and hide those that the site provides itself. */
+export function adaptPageToSite(): void {
+  const template = getElement<HTMLTemplateElement>("template#site").content;
+  const takeFromTemplate = (selector: string) => template.querySelector(selector)!;
   document.documentElement.classList.add("site");
-  find("h1").after(part("#switch"));
-  find("main").append(part("#choices"), find("#events"));
-  find("#why-bar").append(part("#ask"));
-  find("#more").before(part("#undo"));
-  find("#tools").prepend(part("#actions"));
-  find("#unfold").textContent = "State";
-  for (const selector of ["#code", "#theme", "#tip"]) find(selector).hidden = true;
-  for (const [card, name, toggle] of CLOSABLE_CARDS) {
-    const close = button("close", "×", () => {
-      find(toggle).click();
-      find("#more").focus();
+  getElement("h1").after(takeFromTemplate("#switch"));
+  getElement("h1").title = document.title;
+  getElement("main").append(takeFromTemplate("#choices"), getElement("#events"));
+  getElement("#why-bar").append(takeFromTemplate("#ask"));
+  getElement("#more").before(takeFromTemplate("#undo"));
+  getElement("#tools").prepend(takeFromTemplate("#actions"));
+  getElement("#unfold").textContent = "State";
+  for (const selector of ["#code", "#theme", "#tip"]) getElement(selector).hidden = true;
+  addCloseButtons();
+}
+
+function addCloseButtons(): void {
+  for (const { card, name, toggle } of CLOSABLE_CARDS) {
+    const button = createButton("close", "×", () => {
+      getElement(toggle).click();
+      getElement("#more").focus();
     });
-    close.ariaLabel = close.title = `Close ${name}`;
-    find(card).prepend(close);
+    button.title = `Close ${name}`;
+    button.ariaLabel = button.title;
+    getElement(card).prepend(button);
   }
 }
 
-/** Say as much about the run as has room. The first parts go first, since the site shows the lecture's title itself. */
-export function fitAbout(about: string): void {
-  const heading = find("h1");
-  const parts = about.split(", ");
-  for (let first = 0; first <= parts.length; first++) {
-    find("#about").textContent = parts.slice(first).join(", ");
+/**
+ * Show as much of a run's comma-separated subtitle as fits into the header.
+ * The first parts are dropped first, because the site shows the title of the lecture itself.
+ */
+export function fitSubtitle(subtitle: string): void {
+  const heading = getElement("h1");
+  const parts = subtitle.split(", ");
+  for (let droppedCount = 0; droppedCount <= parts.length; droppedCount++) {
+    getElement("#about").textContent = parts.slice(droppedCount).join(", ");
     if (heading.scrollWidth <= heading.clientWidth) return;
   }
 }
 
-/** Shrink the words of a step to their usual room, so that the pictures stand still. What is too long even then gets more room. */
-export function fitWords(): void {
-  const words = find("#step");
-  const detail = find("#detail");
-  words.classList.remove("long");
-  const fits = SCALES.some((scale) => {
-    words.style.setProperty("--scale", String(scale));
-    // The time of a step is not worth a line of its own; the diagram has it too.
-    detail.hidden = false;
-    detail.hidden = !detail.closest(".end") && detail.offsetLeft <= find("#headline").offsetLeft;
-    return words.scrollHeight <= words.clientHeight;
-  });
-  words.classList.toggle("long", !fits);
-  words.scrollTop = 0;
-  words.tabIndex = words.scrollHeight > words.clientHeight ? 0 : -1;
+/**
+ * Scale the texts of a step down to their usual space, so that the pictures do not move.
+ * If that fails, enlarge the space.
+ */
+export function fitStepTexts(): void {
+  const section = getElement("#step");
+  const overflows = () => section.scrollHeight > section.clientHeight;
+  section.classList.remove("long");
+  for (const scale of TEXT_SCALES) {
+    section.style.setProperty("--scale", String(scale));
+    hideWrappedDetail();
+    if (!overflows()) break;
+  }
+  section.classList.toggle("long", overflows());
+  section.scrollTop = 0;
+  // If even the enlarged space overflows, the keyboard must be able to scroll it.
+  section.tabIndex = overflows() ? 0 : -1;
+}
+
+/** Hide the time beside a headline if it would need a line of its own. The diagram shows it too. */
+function hideWrappedDetail(): void {
+  const detail = getElement("#detail");
+  const headline = getElement("#headline");
+  // It has to be visible to be measured.
+  detail.hidden = false;
+  const startsLine = detail.offsetLeft <= headline.offsetLeft;
+  // At the end and at a failure, the detail says more than the time.
+  detail.hidden = startsLine && !headline.classList.contains("end");
+}
+
+/** At a step without a caption, keep the latest earlier one in sight. */
+export function showPreviousCaption(captions: Caption[], stepNumber: number): void {
+  const caption = captions.findLast(({ step }) => step <= stepNumber);
+  if (!caption) return;
+  const prefix = caption.step > 0 ? `At step ${caption.step}: ` : "";
+  getElement("#caption").replaceChildren(createElement("p", "soft", prefix, caption.answer || caption.text));
+}
+
+/**
+ * Return the step of a failure with a headline that does not repeat the failure, for when the site's verdict describes it.
+ *
+ * `failureStep` is the same step with the failure as its headline. Its aside says what led to the failure, and the part
+ * of that up to the first "·" becomes the new headline.
+ */
+export function rewordWithoutFailure(step: Step, failureStep: Step): Step {
+  const aside = failureStep.above;
+  if (step.is_end || aside === step.sentence) return step;
+  const separatorIndex = aside.findIndex(({ text }) => text.trim() === "·");
+  const cause = separatorIndex < 0 ? aside : aside.slice(0, separatorIndex);
+  const sentence = cause.length > 0 ? cause : [createTextPart("The run goes wrong here")];
+  return { ...step, sentence, above: aside.slice(cause.length + 1), broadcast: null };
 }

@@ -1,36 +1,65 @@
-/** What the course's web site and the player in its frame say to each other. The other side is `site/src/screen/stage.ts`. */
+/**
+ * The messages between the course's website and the player in its frame. The other side is `site/src/screen/stage.ts`.
+ */
 
 import type { Why } from "./why";
 
-/** The name of a frame of the site is this, and then its `Opening` as JSON: so the first picture is the right one. */
+/**
+ * The site names its frame with this prefix and an `Opening` as JSON, so that the very first picture is the right one.
+ */
 export const FRAME_NAME_PREFIX = "site:";
 
-/** A command of the stepping terminal, in three parts. `emulators/runs/stepping/action_syntax.py` reads it, and refuses what is none. */
-export interface Action { kind: string; subjects: number[]; text?: string }
+/** A command of the stepping terminal, in three parts. Python parses it, and rejects anything that is not a command. */
+export interface Action {
+  kind: string;
+  /** The devices or messages that it is about. */
+  subjects: number[];
+  /** The rest of the command, as it was typed. */
+  text?: string;
+}
 
-/** A line of the program that a step is about, and a few words on what happens there. One that `isFaint` is only shown, and not singled out. */
-export interface LineMark { place: { file: string; line: number }; note: string; isFailure: boolean; isFaint?: boolean }
+/** A line of the program that the editor highlights, with a few words on what happens there. */
+export interface LineMark {
+  place: { file: string; line: number };
+  note: string;
+  isFailure: boolean;
+  /** Whether the line is only context, and should not stand out. */
+  isFaint?: boolean;
+}
 
-/** How a run opens. `verdictLine` is the line that its verdict names; the verdict `verdictShowsFailure` if it has the sentence of the failure.
- * `view` is what the player of the run before has said with its action, to go on as it was. */
-export interface Opening { step: number | null; verdictLine: LineMark | null; verdictShowsFailure: boolean; canAct: boolean; autoplay: boolean; view: string }
+/** How the player opens a run. */
+export interface Opening {
+  /** The number of the step to show, or null to let the player choose. */
+  step: number | null;
+  /** The line that the site's verdict on the run names. */
+  verdictLine: LineMark | null;
+  /** Whether the site's verdict describes the failure, so that the player need not repeat it. */
+  verdictShowsFailure: boolean;
+  /** Whether Python can answer questions about the run and carry out actions in it. */
+  canAct: boolean;
+  autoplay: boolean;
+  /** The `view` that the previous page sent with its action, so that this one can continue as it was. May be empty. */
+  view: string;
+}
 
 export type ToPlayer =
+  /** Python is at work, and takes no actions or questions meanwhile. */
   | { kind: "busy"; isBusy: boolean }
   | { kind: "focus" }
-  /** The site no longer says what has gone wrong in this run, and may speak of another. */
+  /** The site no longer shows its verdict on this run, and may show one on another. */
   | { kind: "verdict gone" }
   | { kind: "answer"; question: string; why: Why };
 
 export type FromPlayer =
-  /** The first picture is on the screen, with so many devices. */
+  /** The first picture is on the screen. `devices` is their number. */
   | { kind: "drawn"; devices: number }
-  /** The first of the lines is the one to look at; it `isChosen` if the student has clicked on it. */
+  /** The lines to highlight have changed. The first is the main one, and `isChosen` if the student clicked on it. */
   | { kind: "moved"; marks: LineMark[]; isChosen: boolean }
-  /** The card "Why" is opened or closed. */
+  /** The Why card was opened or closed. */
   | { kind: "explaining"; isOn: boolean }
   /** `question` is JSON, which only Python reads. */
   | { kind: "ask"; step: number; question: string }
+  /** `view` is JSON, which only the player reads. */
   | { kind: "act"; step: number; action: Action; view: string }
-  /** Ctrl+Enter, which is the site's key. */
+  /** The student pressed Ctrl+Enter, which is a shortcut of the site. */
   | { kind: "enter"; shiftKey: boolean };

@@ -1,388 +1,563 @@
-/** The player in a frame of the course's web site: it fits into the frame, tells the site its lines, and lets a student ask why and play the network. */
+/**
+ * The player in a frame of the course's website.
+ *
+ * It tells the site which lines of the program to highlight, and lets the student ask why and act on the network.
+ * Python answers each action with a new page, so the player passes its view along with the action, for that page to
+ * restore.
+ */
 
 import { ActionButtons } from "./action_buttons";
-import { ChoiceList, type Hands, offersOf, type Spot, titleOf } from "./choice_list";
-import { Choices } from "./choices";
-import { type DeviceView, NOBODY, type RequestView, type Step, type Story } from "./description";
-import { button, find, make } from "./elements";
-import { partitionForm, requestForm } from "./forms";
-import { Gesture } from "./gesture";
-import { Inquiry } from "./inquiry";
-import { LineMarks } from "./line_mark";
-import type { Target } from "./network";
-import { partitionOf, type Playing, typed } from "./offers";
+import { type ActionHandler, renderChoiceButtons, renderChoiceTitle } from "./choice_buttons";
+import { ChoiceList, FIRST_DELIVER_BUTTON, type ListFocus } from "./choice_list";
+import { StepChoices } from "./choices";
+import { NOBODY, type RequestView, type Step, type Story } from "./description";
+import type { StateLineHandler } from "./details";
+import { createButton, createElement, getElement, isRefused, setAriaState } from "./elements";
+import { createPartitionForm, createRequestForm } from "./forms";
+import { PartitionGesture } from "./gesture";
+import { Inquiry, type InquiryHost } from "./inquiry";
+import { LineMarker } from "./line_mark";
+import type { ActionTarget, ClickTarget } from "./network";
+import { formatPartitionCommand, type InteractionData, parseCommand } from "./offers";
 import { Player } from "./player";
-import { aboutMessage, aboutSending, aboutValue, offersAboutMessage, type Question } from "./questions";
-import { nameOf } from "./run";
-import { fitAbout, fitWords, furnish } from "./site_frame";
+import { createMessageQuestion, createSendingQuestion, createValueQuestion, type Question } from "./questions";
+import { type Direction, FORWARD } from "./run";
+import { formatDeviceName } from "./sentences";
+import { adaptPageToSite, fitStepTexts, fitSubtitle, rewordWithoutFailure, showPreviousCaption } from "./site_frame";
+import { connectSiteKeys } from "./site_keys";
 import type { Action, FromPlayer, Opening, ToPlayer } from "./site_messages";
-import { EVERY_STEP, type StepFilter } from "./step_filter";
+import type { StepFilter } from "./step_filter";
 import { Tour } from "./tour";
-import { isEmpty, type Why, type WhyLine } from "./why";
+import { isEmptyAnswer, type Why, type WhyLine } from "./why";
 
-/** A diagram has room for so many messages, so none of them is folded away. */
-const FEW_MESSAGES = 8;
+/** A diagram has space for this many messages, so a failure among them is not folded. */
+const MAX_UNFOLDED_MESSAGES = 8;
 
-/** What a student has opened. It outlasts an action, after which the run is another page. */
-interface View { picture: string; hasList: boolean; hasState: boolean; selected: number; listed: number; spot: Spot | null; filter: StepFilter; speed: number; rate: number }
+/** A move that has led past the edge of a page, and that the next page completes. */
+interface PendingMove {
+  direction: Direction;
+  filterOverrides: Partial<StepFilter>;
+  wasPlaying: boolean;
+}
 
-/** A move that has led beyond a page, and that the next one completes. */
-interface Onward { direction: 1 | -1; narrowed: Partial<StepFilter>; plays: boolean }
+/** What the student has opened and chosen. It is handed from one page to the next as JSON. */
+interface SavedView {
+  picture: string;
+  isChoiceListOpen: boolean;
+  isStateOpen: boolean;
+  selectedDevice: number;
+  listFilterDevice: number;
+  listFocus: ListFocus | null;
+  filter: StepFilter;
+  stepsPerSecond: number;
+  /** Left out unless the student has chosen a speed, because the next run may have another default. */
+  timeRate?: number;
+  pendingMove?: PendingMove;
+}
 
-const tell = (message: FromPlayer) => parent.postMessage(message, "*");
+function sendToSite(message: FromPlayer): void {
+  parent.postMessage(message, "*");
+}
 
-export class SitePlayer extends Player implements Hands {
-  private readonly view: View & { onward?: Onward } =
-    { picture: "network", hasList: false, hasState: false, selected: NOBODY, listed: NOBODY, spot: null, filter: EVERY_STEP, speed: this.speed, rate: this.rate };
-  private readonly marks: LineMarks;
+export class SitePlayer extends Player implements ActionHandler, InquiryHost {
+  private readonly lineMarker: LineMarker;
   private readonly tour: Tour = new Tour(this, () => this.showPosition());
-  private readonly list: ChoiceList;
+  private readonly inquiry: Inquiry = new Inquiry(this, this.menu);
+  private readonly choiceList: ChoiceList;
   private readonly actionButtons: ActionButtons;
-  private readonly inquiry: Inquiry;
-  private isBusy = false;
-  /** What the site knows: the marks as JSON, and whether the card "Why" is open. */
-  private told: { marks?: string; isExplaining?: boolean } = {};
+  private readonly pictureButtons: HTMLButtonElement[];
 
-  constructor(story: Story, ofFailure: Why | null, private readonly opening: Opening, private readonly playing: Playing) {
-    super(story, ofFailure);
-    furnish();
-    this.marks = new LineMarks(this.run, opening.verdictLine);
-    this.list = new ChoiceList(this);
-    this.actionButtons = new ActionButtons(playing, (action) => this.act(action), (place) =>
-      this.openForm(place, "Which devices should be cut off from the others?", partitionForm(this.step.devices, (action) => this.act(action))));
-    this.inquiry = new Inquiry(this, this.menu, (step, question) => this.send(step, question), (device) => this.showStateOf(device));
-    Object.assign(this.view, JSON.parse(opening.view || "{}"));
-    this.view.hasList &&= opening.canAct;
-    this.why.isOpen = ofFailure !== null && !isEmpty(ofFailure) && !opening.view; // it takes the place of the diagram
-    ({ selected: this.selected, listed: this.list.device, filter: this.filter, speed: this.speed, rate: this.rate } = this.view);
-    if (story.arrows.length <= FEW_MESSAGES) this.spacetime.unfoldFailures();
-    find("h1").title = document.title;
-    find("#actions").hidden = find("#undo").hidden = !opening.canAct || !this.last;
-    find("#show-why").hidden &&= !opening.canAct;
-    find("#ask").hidden = !opening.canAct;
-    find("#selection").hidden = opening.canAct; // there a device is selected by its menu
-    this.sayFailure(!opening.verdictShowsFailure);
-    document.body.classList.toggle("tabled", story.boards.some((board) => board.tables.length));
+  /** The picture that is shown if there is space for only one: `network` or `spacetime`. */
+  private picture = "network";
+  private isChoiceListOpen = false;
+  private isStateOpen = false;
+  /** What the previous page has left for this one to finish. */
+  private pendingListFocus: ListFocus | null = null;
+  private pendingMove: PendingMove | undefined;
+  /** Whether Python is at work, and takes no actions or questions. */
+  private isBusy = false;
+  /** Whether the player describes the failure. It does not while the site's verdict does. */
+  private showsFailure = false;
+  /** What the site was last told: the line marks as JSON, and whether the Why card is open. */
+  private reportedMarks: string | undefined;
+  private reportedWhyOpen: boolean | undefined;
+
+  constructor(
+    story: Story,
+    failureExplanation: Why | null,
+    private readonly opening: Opening,
+    private readonly interaction: InteractionData,
+  ) {
+    super(story, failureExplanation);
+    adaptPageToSite();
+    this.lineMarker = new LineMarker(this.run, opening.verdictLine);
+    this.choiceList = new ChoiceList(this);
+    this.actionButtons = new ActionButtons(interaction, (command) => this.runCommand(command));
+    this.pictureButtons = [...getElement("#switch").querySelectorAll("button")];
+    if (opening.view) this.restoreView(JSON.parse(opening.view));
+    // The Why card takes the place of the diagram, so it opens by itself only for a new run that it can explain.
+    this.whyCard.isOpen = failureExplanation !== null && !isEmptyAnswer(failureExplanation) && !opening.view;
+    if (story.arrows.length <= MAX_UNFOLDED_MESSAGES) this.spaceTimeView.unfoldFailuresByDefault();
+    this.hideUnavailableControls();
+    this.setShowsFailure(!opening.verdictShowsFailure);
+    document.body.classList.toggle("tabled", story.boards.some((board) => board.tables.length > 0));
     document.body.classList.toggle("scored", story.steps.some((step) => step.score));
   }
 
-  /** Connect what only the site has, and show the first step. */
-  open(): void {
-    find("#act").onclick = () => this.toggleList();
-    find("#ask").onclick = () => this.askWhy(true);
-    for (const choice of find("#switch").querySelectorAll("button")) choice.onclick = () => this.showPicture(choice.dataset.picture!);
-    for (const kind of ["click", "keydown", "input", "focusin"])
-      addEventListener(kind, ({ target }) => { if (target !== find("#play") && this.tour.isOn) this.tour.stop(); }, true);
-    addEventListener("keydown", (press) => this.press(press), true);
-    // A frame may learn its size only after this script has run, and then no `resize` tells it.
-    new ResizeObserver(() => { this.showLights(); this.show(); }).observe(document.body);
-    addEventListener("message", ({ data, source }) => { if (source === parent) this.hear(data); });
-    if (this.opening.canAct) new Gesture(find("#network svg"), {
-      begin: () => {
-        this.play(false);
+  private restoreView(view: SavedView): void {
+    this.picture = view.picture;
+    this.isChoiceListOpen = view.isChoiceListOpen && this.opening.canAct;
+    this.isStateOpen = view.isStateOpen;
+    this.selectedDevice = view.selectedDevice;
+    this.choiceList.filterDevice = view.listFilterDevice;
+    this.pendingListFocus = view.listFocus;
+    this.filter = view.filter;
+    this.stepsPerSecond = view.stepsPerSecond;
+    this.timeRate = view.timeRate ?? this.timeRate;
+    this.pendingMove = view.pendingMove;
+  }
+
+  private saveView(): SavedView {
+    const { picture, isChoiceListOpen, isStateOpen, choiceList, filter, stepsPerSecond } = this;
+    const hasDefaultSpeed = stepsPerSecond === 1 && this.timeRate === this.clock.defaultRate;
+    return {
+      picture,
+      isChoiceListOpen,
+      isStateOpen,
+      selectedDevice: isStateOpen ? this.selectedDevice : NOBODY,
+      listFilterDevice: choiceList.filterDevice,
+      listFocus: choiceList.getFocus(),
+      filter,
+      stepsPerSecond,
+      timeRate: hasDefaultSpeed ? undefined : this.timeRate,
+    };
+  }
+
+  /** Whether the student can act on the network. A run without any steps offers nothing to act on. */
+  get offersActions(): boolean {
+    return this.opening.canAct && this.lastIndex > 0;
+  }
+
+  private hideUnavailableControls(): void {
+    const { canAct } = this.opening;
+    getElement("#actions").hidden = !this.offersActions;
+    getElement("#undo").hidden = !this.offersActions;
+    getElement("#ask").hidden = !canAct;
+    if (canAct) getElement("#show-why").hidden = false;
+    // A student who can act selects a device through its menu.
+    getElement("#selection").hidden = canAct;
+  }
+
+  // Starting
+
+  /** Connect the controls that only the site has, and show the first step. */
+  start(): void {
+    this.connectSiteControls();
+    if (this.opening.canAct) this.enablePartitionGesture();
+    this.goToStep(this.chooseFirstStep());
+    if (this.pendingMove) {
+      const { direction, filterOverrides, wasPlaying } = this.pendingMove;
+      super.move(direction, filterOverrides);
+      if (wasPlaying && !this.isAtEnd) this.play();
+    }
+    // By the second frame, the first one has been painted.
+    const reportDrawn = () => sendToSite({ kind: "drawn", devices: this.step.devices.length });
+    requestAnimationFrame(() => requestAnimationFrame(reportDrawn));
+    if (this.opening.autoplay && !matchMedia("(prefers-reduced-motion: reduce)").matches) this.play();
+  }
+
+  /** Return the number of the step to open at. An uneventful run opens at its end, where the diagram is complete. */
+  private chooseFirstStep(): number {
+    const { opening, story, run } = this;
+    if (opening.step !== null) return opening.step;
+    const isNarrated = opening.autoplay || run.hasCaptions;
+    return story.start > 0 || isNarrated ? story.start : run.lastStep.number;
+  }
+
+  private connectSiteControls(): void {
+    getElement("#act").onclick = () => this.toggleChoiceList();
+    getElement("#ask").onclick = () => this.openQuestionMenu();
+    getElement("#partition").onclick = () => this.openPartitionForm();
+    for (const button of this.pictureButtons) button.onclick = () => this.switchToPicture(button.dataset.picture!);
+
+    const interruptTour = (event: Event) => {
+      if (this.tour.isRunning && event.target !== getElement("#play")) this.tour.stop();
+    };
+    for (const type of ["click", "keydown", "input", "focusin"]) {
+      addEventListener(type, interruptTour, { capture: true });
+    }
+    connectSiteKeys(this);
+    addEventListener("message", ({ data, source }) => {
+      if (source === parent) this.handleSiteMessage(data);
+    });
+    // A frame may get its size only after this script has run, without a `resize` event.
+    new ResizeObserver(() => this.handleResize()).observe(document.body);
+  }
+
+  private enablePartitionGesture(): void {
+    const gesture = new PartitionGesture(getElement<SVGSVGElement>("#network svg"), {
+      beginStroke: () => {
+        this.pause();
         this.menu.close();
-        return { centers: this.network.centers, radius: this.network.radius, clients: this.step.clients ?? [] };
+        const { discCenters, discRadius } = this.networkView;
+        return { centers: discCenters, radius: discRadius, clients: this.step.clients ?? [] };
       },
-      end: (groups) => this.act(typed(partitionOf(groups))),
+      finishStroke: (groups) => this.runCommand(formatPartitionCommand(groups)),
     });
-    const { start, steps, captions } = this.story;
-    const isTold = this.opening.autoplay || captions.length > 0; // else the end has the whole diagram
-    this.goToStep(this.opening.step ?? (start || isTold ? start : steps.at(-1)!.number));
-    const { onward } = this.view;
-    if (onward) super.move(onward.direction, onward.narrowed);
-    if (onward?.plays && !this.isAtEnd) this.play(true);
-    requestAnimationFrame(() => requestAnimationFrame(() => tell({ kind: "drawn", devices: this.step.devices.length })));
-    if (this.opening.autoplay && !matchMedia("(prefers-reduced-motion: reduce)").matches) this.play(true);
+    gesture.enable();
   }
 
-  private hear(message: ToPlayer | null): void {
-    if (message?.kind === "busy") {
-      this.isBusy = message.isBusy;
-      this.showBusy();
-    } else if (message?.kind === "focus") {
-      if (this.view.hasList && this.view.spot) this.list.focus(this.view.spot);
-      else if (!this.tour.isOn) find(this.isAtEnd ? "#back" : "#next").focus();
-      this.view.spot = null;
-    } else if (message?.kind === "verdict gone") {
-      this.sayFailure(true);
-      this.why.isOpen = false;
-      this.told.marks = JSON.stringify(this.marks.at(this.step, this.selected)); // the editor has those of the new verdict
-      this.show();
-    } else if (message?.kind === "answer") {
-      const from = this.inquiry.settle();
-      if (from === null) return;
-      this.makeRoom();
-      this.why.add(message.question, message.why, from, this.step.number);
+  // Messages to and from the site
+
+  /** Pass Ctrl+Enter on to the site, whose shortcut it is. */
+  forwardEnterKey({ shiftKey }: KeyboardEvent): void {
+    sendToSite({ kind: "enter", shiftKey });
+  }
+
+  private handleSiteMessage(message: ToPlayer | null): void {
+    switch (message?.kind) {
+      case "busy":
+        this.isBusy = message.isBusy;
+        this.updateDisabledButtons();
+        break;
+      case "focus":
+        this.takeFocus();
+        break;
+      case "verdict gone":
+        this.takeOverFromVerdict();
+        break;
+      case "answer":
+        this.showAnswer(message.question, message.why);
+        break;
     }
   }
 
-  /** Say what has gone wrong, or leave that to the site. */
-  private sayFailure(isSaid: boolean): void {
-    document.body.classList.toggle("failing", isSaid && this.story.steps.some((step) => step.failure));
+  /** Put the focus where it was in the previous page's list of choices, or else on the button that moves on. */
+  private takeFocus(): void {
+    if (this.isChoiceListOpen && this.pendingListFocus) this.choiceList.restoreFocus(this.pendingListFocus);
+    else if (!this.tour.isRunning) getElement(this.isAtEnd ? "#back" : "#next").focus();
+    this.pendingListFocus = null;
   }
 
-  /** Take the keys that are not those of a player alone: Space presses a button, and the site chooses light or dark. */
-  private press(press: KeyboardEvent): void {
-    const { ctrlKey, metaKey, altKey, shiftKey } = press;
-    const key = press.key.length === 1 ? press.key.toLowerCase() : press.key;
-    const within = (selector: string) => press.target instanceof Element && press.target.closest(selector);
-    const isCommand = ctrlKey || metaKey;
-    const isTyping = within("input:not([type=range]), select");
-    const canAct = !find("#actions").hidden && !isTyping;
-    if (key === "Enter" && isCommand) {
-      press.preventDefault();
-      tell({ kind: "enter", shiftKey });
-    } else if ((key === "z" || key === "y") && isCommand && canAct) {
-      press.preventDefault();
-      find(key === "y" || shiftKey ? "#redo" : "#undo").click();
-    } else if (key === "x" && !isCommand && !altKey && canAct) {
-      this.toggleList();
-    } else if (key === "Escape" && this.view.hasList && within("#choices")) {
-      this.toggleList();
-    } else if (key === "Escape" && within("#why")) {
-      this.toggleWhy();
-      find("#show-why").focus();
-    } else {
-      const isLeftToBrowser = key === "t" || (key === " " && within("button, select")) || (key === "Enter" && within("#menu") && !within("input"));
-      if (!isLeftToBrowser) return;
-    }
-    press.stopPropagation();
-  }
-
-  // -- moving
-
-  protected override get isAtStart(): boolean {
-    return super.isAtStart && !this.playing.has_earlier;
-  }
-
-  protected override get isPlaying(): boolean {
-    return super.isPlaying || this.tour.isOn;
-  }
-
-  protected override get isAtEnd(): boolean {
-    return super.isAtEnd && !this.playing.has_later;
-  }
-
-  /** At an edge of a page that has only a part of its run, ask Python for the page beyond it. */
-  override move(direction: 1 | -1, narrowed: Partial<StepFilter> = {}): void {
-    const isAtEdge = direction > 0 ? this.at === this.last && this.playing.has_later : !this.at && this.playing.has_earlier;
-    if (isAtEdge) this.act(typed("show"), this.step.number, { direction, narrowed, plays: this.timer !== 0 });
-    else super.move(direction, narrowed);
-  }
-
-  override goToBeginning(): void {
-    if (this.playing.has_earlier) this.act(typed("show"), 0);
-    else super.goToBeginning();
-  }
-
-  override play(on = !this.isPlaying): void {
-    if (!this.story.captions.length) return super.play(on);
-    if (!on) return this.tour.stop();
-    if (this.at === this.last && !this.isAsking) this.go(0);
-    this.tour.start();
-  }
-
-  // -- asking why
-
-  /** Follow the answer at hand to the sender of its message; without one, or to `choose`, offer all questions. */
-  override askWhy(choose: boolean): void {
-    if (!this.opening.canAct) return super.askWhy(choose);
-    const { isOpen, answer } = this.why;
-    if (!choose && isOpen && answer?.why.message && [answer.home, answer.why.step].includes(this.step.number)) return this.inquiry.ask(aboutSending(answer.why.message));
-    this.play(false);
-    this.inquiry.openMenu(find(this.why.isOpen ? "#ask" : "#show-why").getBoundingClientRect());
-    this.showBusy();
-  }
-
-  override askAgain(message: number, words = "Why?"): HTMLElement[] {
-    const buttons = this.opening.canAct ? this.inquiry.buttonsOf([[words, aboutSending(message)]]) : [];
-    return buttons.map((again) => Object.assign(again, { title: "Why was this message sent? (Y)" }));
-  }
-
-  protected override get askAboutValue() {
-    return this.opening.canAct ? (view: DeviceView, line: number) => this.inquiry.ask(aboutValue(view, line)) : undefined;
-  }
-
-  private send(step: number, question: Question): boolean {
-    if (!this.isBusy) tell({ kind: "ask", step, question: JSON.stringify(question) });
-    return !this.isBusy;
-  }
-
-  override goToLine(line: WhyLine): void {
-    super.goToLine(line);
-    const own = this.marks.ofAnswer(line, this.step.number);
-    const others = this.marks.at(this.step, this.selected, this.why.answer).filter(({ place }) => place.line !== line.line || place.file !== line.file);
-    tell({ kind: "moved", marks: [{ ...own, isFaint: false }, ...others], isChosen: true });
-  }
-
-  override toggleWhy(): void {
-    if (!this.why.isOpen) this.makeRoom();
-    super.toggleWhy();
-  }
-
-  /** Close what has the place of the card "Why". */
-  private makeRoom(): void {
-    Object.assign(this.view, { hasList: false, hasState: false });
-    this.selected = NOBODY;
-    if (!find("#events").hidden) find("#list").click();
-  }
-
-  private showStateOf(device: number): void {
-    this.menu.close();
-    this.selected = device;
-    if (this.view.hasState) this.show();
-    else this.toggleDetails();
-    find("#state .lines > *").focus();
-  }
-
-  // -- playing the network
-
-  override isOffered(thing: Target): boolean {
-    return super.isOffered(thing) || (this.opening.canAct && !("link" in thing && this.step.is_end));
-  }
-
-  /** Open the menu of something. A device is selected as long as its menu is open, or its state is shown. */
-  override click(thing: Target, place: DOMRect): void {
-    if (!this.opening.canAct) return super.click(thing, place);
-    this.play(false);
-    this.menu.close();
-    if ("mark" in thing) return this.inquiry.ask({ about: "mark", device: thing.owner, name: thing.mark });
-    if ("message" in thing) return this.inquiry.ask(aboutMessage(this.run, this.step, thing.message));
-    const choice = this.choices.of(thing);
-    const actions = offersOf(choice, this);
-    if (this.step.is_end && this.last) actions.push(button("", "Go back to play the network", () => this.toggleList(true)));
-    let questions: HTMLElement[] = [];
-    if ("arrow" in thing) questions = this.inquiry.buttonsOf(offersAboutMessage(thing.arrow.message));
-    if ("device" in thing) {
-      this.selected = thing.device;
-      questions = this.inquiry.itemsOf(this.step.devices[thing.device]!);
-      this.show();
-    }
-    const columns = [actions, questions].filter((items) => items.length).map((items) => make("div", "", ...items));
-    this.menu.open(place, titleOf(choice), [make("div", "columns", ...columns)], () => {
-      if (!this.view.hasState) this.selected = NOBODY;
-      this.show();
-    });
-    this.showBusy();
-  }
-
-  get choices(): Choices {
-    return new Choices(this.run, this.step, this.playing.menus[this.at]);
-  }
-
-  askForValues(request: RequestView, place: DOMRect): void {
-    const title = `Request to ${nameOf(this.step.devices[request.device]!)}: ${request.name}`;
-    this.openForm(place, title, requestForm(request, (action) => this.act(action)));
-  }
-
-  private openForm(place: DOMRect, title: string, form: HTMLElement): void {
-    this.play(false);
-    this.menu.close();
-    this.menu.open(place, [title], [form]);
-    this.showBusy();
-  }
-
-  act(action: Action, step = this.step.number, onward?: Onward): void {
-    if (this.isBusy) return;
-    this.play(false);
-    const { filter, speed, list } = this;
-    const rate = this.rate === this.clock.usualRate && speed === 1 ? undefined : this.rate; // what nobody has chosen may suit the next run less
-    const view = { ...this.view, selected: this.view.hasState ? this.selected : NOBODY, listed: list.device, spot: list.spot, filter, speed, rate, onward };
-    this.menu.close();
-    tell({ kind: "act", step, action, view: JSON.stringify(view) });
-  }
-
-  private toggleList(on = !this.view.hasList): void {
-    this.play(false);
-    this.view.hasList = on;
-    this.why.isOpen &&= !on;
-    if (on && this.step.is_end) this.list.leaveEnd();
-    else this.show();
-    if (on) this.list.focus([0, 0, "pick"]);
-    else find("#more").focus();
-  }
-
-  // -- showing
-
-  protected override get isUnfolded(): boolean {
-    return this.view.hasState;
-  }
-
-  override toggleDetails(): void {
-    this.view.hasState = !this.view.hasState;
-    if (this.view.hasState) this.why.isOpen = false;
-    else this.selected = NOBODY;
+  /** Describe the failure from now on, because the site no longer shows its verdict on this run. */
+  private takeOverFromVerdict(): void {
+    this.setShowsFailure(true);
+    this.whyCard.isOpen = false;
+    // The editor now has the marks of a newer verdict. Treating ours as reported keeps them from replacing those.
+    this.reportedMarks = JSON.stringify(this.lineMarker.listMarks(this.step, this.selectedDevice));
     this.show();
   }
 
-  /** Show one picture and nothing in its place, where there is room for only one. */
-  private showPicture(picture: string): void {
-    Object.assign(this.view, { picture, hasList: false, hasState: false });
-    this.why.isOpen = false;
-    if (!find("#events").hidden) find("#list").click();
+  private setShowsFailure(isWanted: boolean): void {
+    this.showsFailure = isWanted && this.story.steps.some((step) => step.failure);
+    document.body.classList.toggle("failing", this.showsFailure);
+  }
+
+  // Moving. A long run is split into pages, and Python provides the one that is asked for.
+
+  protected override get isAtStart(): boolean {
+    return super.isAtStart && !this.interaction.has_earlier;
+  }
+
+  protected override get isAtEnd(): boolean {
+    return super.isAtEnd && !this.interaction.has_later;
+  }
+
+  protected override get isPlaying(): boolean {
+    return super.isPlaying || this.tour.isRunning;
+  }
+
+  /** At the edge of a page that has only a part of its run, ask for the next page, which completes the move. */
+  override move(direction: Direction, filterOverrides: Partial<StepFilter> = {}): void {
+    const leavesPage = direction === FORWARD
+      ? this.stepIndex === this.lastIndex && this.interaction.has_later
+      : this.stepIndex === 0 && this.interaction.has_earlier;
+    if (leavesPage) {
+      const pendingMove = { direction, filterOverrides, wasPlaying: this.playbackTimerId !== null };
+      this.sendAction(parseCommand("show"), this.step.number, pendingMove);
+    } else {
+      super.move(direction, filterOverrides);
+    }
+  }
+
+  override goToBeginning(): void {
+    if (this.interaction.has_earlier) this.sendAction(parseCommand("show"), 0);
+    else super.goToBeginning();
+  }
+
+  /** Start playback. A captioned run is played as a guided tour. */
+  override play(): void {
+    if (!this.run.hasCaptions) {
+      super.play();
+      return;
+    }
+    if (this.stepIndex === this.lastIndex && !this.hasOpenQuestion) this.goToIndex(0);
+    this.tour.start();
+  }
+
+  override pause(): void {
+    if (this.run.hasCaptions) this.tour.stop();
+    else super.pause();
+  }
+
+  // Asking why
+
+  /** Ask why the message of the current answer was sent. With Shift, or without such a message, offer all questions. */
+  override handleWhyKey(event: KeyboardEvent): void {
+    if (!this.opening.canAct) {
+      super.handleWhyKey(event);
+      return;
+    }
+    const message = this.whyCard.findFollowUpMessage(this.step.number);
+    if (message !== null && !event.shiftKey) this.inquiry.ask(createSendingQuestion(message));
+    else this.openQuestionMenu();
+  }
+
+  private openQuestionMenu(): void {
+    this.pause();
+    const button = getElement(this.whyCard.isOpen ? "#ask" : "#show-why");
+    this.inquiry.openSubjectMenu(button.getBoundingClientRect());
+    this.updateDisabledButtons();
+  }
+
+  override createFollowUpButton(message: number, label: string): HTMLElement | null {
+    if (!this.opening.canAct) return null;
+    const button = this.inquiry.createQuestionButton({ label, question: createSendingQuestion(message) });
+    button.title = "Why was this message sent? (Y)";
+    return button;
+  }
+
+  protected override get stateLineHandler(): StateLineHandler | undefined {
+    if (!this.opening.canAct) return undefined;
+    return (device, lineIndex) => this.inquiry.ask(createValueQuestion(device, lineIndex));
+  }
+
+  sendQuestion(question: Question): boolean {
+    if (this.isBusy) return false;
+    sendToSite({ kind: "ask", step: this.step.number, question: JSON.stringify(question) });
+    return true;
+  }
+
+  /** Show Python's answer, unless this page has not asked for one. */
+  private showAnswer(question: string, why: Why): void {
+    const askedAt = this.inquiry.finishQuestion();
+    if (askedAt === null) return;
+    this.makeSpaceForWhyCard();
+    this.whyCard.addAnswer({ question, why, askedAt }, this.step.number);
+  }
+
+  /** Go to the step in which a line of the answer ran, and have the editor scroll to that line. */
+  override goToLine(line: WhyLine): void {
+    super.goToLine(line);
+    const { lineMarker, step } = this;
+    const chosenMark = { ...lineMarker.markAnswerLine(line, step.number), isFaint: false };
+    const allMarks = lineMarker.listMarks(step, this.selectedDevice, this.whyCard.currentAnswer);
+    const otherMarks = allMarks.filter(({ place }) => place.line !== line.line || place.file !== line.file);
+    sendToSite({ kind: "moved", marks: [chosenMark, ...otherMarks], isChosen: true });
+  }
+
+  override toggleWhyCard(): void {
+    if (!this.whyCard.isOpen) this.makeSpaceForWhyCard();
+    super.toggleWhyCard();
+  }
+
+  private makeSpaceForWhyCard(): void {
+    this.selectedDevice = NOBODY;
+    this.closeOtherCards();
+  }
+
+  /** Close the list of choices, the state and the table of events, which share their place with the Why card. */
+  private closeOtherCards(): void {
+    this.isChoiceListOpen = false;
+    this.isStateOpen = false;
+    if (this.isEventTableOpen) this.toggleEventTable();
+  }
+
+  openStateOfDevice(device: number): void {
+    this.menu.close();
+    this.selectedDevice = device;
+    if (this.isStateOpen) this.show();
+    else this.toggleDetails();
+    getElement("#state .lines > *").focus();
+  }
+
+  // Acting on the network
+
+  get choices(): StepChoices {
+    return new StepChoices(this.run, this.step, this.interaction.menus[this.stepIndex]);
+  }
+
+  override isClickable(target: ClickTarget): boolean {
+    if (!this.opening.canAct) return super.isClickable(target);
+    return target.kind !== "link" || !this.step.is_end;
+  }
+
+  /** Ask about an annotation or a message that has arrived, and open the menu of anything else. */
+  override handleClick(target: ClickTarget, bounds: DOMRect): void {
+    if (!this.opening.canAct) {
+      super.handleClick(target, bounds);
+      return;
+    }
+    this.pause();
+    this.menu.close();
+    if (target.kind === "mark") this.inquiry.ask({ about: "mark", device: target.device, name: target.name });
+    else if (target.kind === "arrived") this.inquiry.ask(createMessageQuestion(this.run, this.step, target.message));
+    else this.openTargetMenu(target, bounds);
+  }
+
+  /**
+   * Open a menu with a column of actions and one of questions. A device is selected while its menu or state is open.
+   */
+  private openTargetMenu(target: ActionTarget, anchor: DOMRect): void {
+    const choice = this.choices.getChoice(target);
+    const actionItems = renderChoiceButtons(choice, this);
+    if (this.step.is_end && this.offersActions) {
+      actionItems.push(createButton("", "Go back to play the network", () => this.openChoiceList()));
+    }
+    const columns = createElement("div", "columns");
+    for (const items of [actionItems, this.inquiry.createItems(target)]) {
+      if (items.length > 0) columns.append(createElement("div", "", ...items));
+    }
+    if (target.kind === "device") {
+      this.selectedDevice = target.device;
+      this.show();
+    }
+    this.menu.open(anchor, renderChoiceTitle(choice), [columns], () => {
+      if (!this.isStateOpen) this.selectedDevice = NOBODY;
+      this.show();
+    });
+    this.updateDisabledButtons();
+  }
+
+  openRequestForm(request: RequestView, anchor: DOMRect): void {
+    const title = `Request to ${formatDeviceName(this.step.devices[request.device]!)}: ${request.name}`;
+    this.openForm(anchor, title, createRequestForm(request, (command) => this.runCommand(command)));
+  }
+
+  private openPartitionForm(): void {
+    const form = createPartitionForm(this.step.devices, (command) => this.runCommand(command));
+    const anchor = getElement("#more").getBoundingClientRect();
+    this.openForm(anchor, "Which devices should be cut off from the others?", form);
+  }
+
+  private openForm(anchor: DOMRect, title: string, form: HTMLElement): void {
+    this.pause();
+    this.menu.close();
+    this.menu.open(anchor, [title], [form]);
+    this.updateDisabledButtons();
+  }
+
+  private runCommand(command: string): void {
+    this.performAction(parseCommand(command));
+  }
+
+  performAction(action: Action): void {
+    this.sendAction(action, this.step.number);
+  }
+
+  /** Ask the site to carry out an action at a step, unless Python is busy. The site then replaces this page. */
+  private sendAction(action: Action, stepNumber: number, pendingMove?: PendingMove): void {
+    if (this.isBusy) return;
+    this.pause();
+    const view = { ...this.saveView(), pendingMove };
+    this.menu.close();
+    sendToSite({ kind: "act", step: stepNumber, action, view: JSON.stringify(view) });
+  }
+
+  toggleChoiceList(): void {
+    if (this.isChoiceListOpen) this.closeChoiceList();
+    else this.openChoiceList();
+  }
+
+  /** Open the list "Play the network". At the end of the run, go back to a step at which the student can act. */
+  private openChoiceList(): void {
+    this.pause();
+    this.isChoiceListOpen = true;
+    this.whyCard.isOpen = false;
+    if (this.step.is_end) this.choiceList.goBackFromEnd();
+    else this.show();
+    this.choiceList.restoreFocus(FIRST_DELIVER_BUTTON);
+  }
+
+  private closeChoiceList(): void {
+    this.pause();
+    this.isChoiceListOpen = false;
+    this.show();
+    getElement("#more").focus();
+  }
+
+  // Showing
+
+  protected override get areDetailsOpen(): boolean {
+    return this.isStateOpen;
+  }
+
+  override toggleDetails(): void {
+    this.isStateOpen = !this.isStateOpen;
+    if (this.isStateOpen) this.whyCard.isOpen = false;
+    else this.selectedDevice = NOBODY;
+    this.show();
+  }
+
+  /** Show a picture in a frame that has space for only one, and close the cards that would cover it. */
+  private switchToPicture(picture: string): void {
+    this.picture = picture;
+    this.whyCard.isOpen = false;
+    this.closeOtherCards();
     this.show();
   }
 
   override show(): void {
-    const { picture, hasList } = this.view;
-    find("main").dataset.picture = picture;
-    this.why.isOpen &&= find("#events").hidden;
-    for (const choice of find("#switch").querySelectorAll("button"))
-      choice.setAttribute("aria-pressed", String(choice.dataset.picture === picture && !this.why.isOpen));
-    find("#act").setAttribute("aria-expanded", String(hasList));
-    find("#choices").hidden = !hasList;
-    super.show();
-    if (hasList) this.list.show();
-    this.actionButtons.show(this.step);
-    this.showBusy();
-    const { isOpen, answer } = this.why;
-    const marks = this.marks.at(this.step, this.selected, isOpen ? answer : undefined);
-    if (JSON.stringify(marks) !== this.told.marks) tell({ kind: "moved", marks, isChosen: false });
-    if (isOpen !== this.told.isExplaining) tell({ kind: "explaining", isOn: isOpen });
-    this.told = { marks: JSON.stringify(marks), isExplaining: isOpen };
-  }
-
-  private showBusy(): void {
-    for (const offer of document.querySelectorAll(".offer"))
-      offer.setAttribute("aria-disabled", String(this.isBusy || offer.classList.contains("refused")));
-  }
-
-  /** While the site's verdict says the failure, its step says what has led to it. */
-  protected override get worded(): Step {
-    const [{ step }, headed] = [this, super.worded];
-    if (headed === step || document.body.classList.contains("failing")) return headed;
-    if (step.is_end || headed.above === step.sentence) return step;
-    const gap = headed.above.findIndex(({ text }) => text.trim() === "·"), first = gap < 0 ? headed.above : headed.above.slice(0, gap);
-    const sentence = first.length ? first : [{ text: "The run goes wrong here", device: NOBODY, is_message: false }];
-    return { ...step, sentence, above: headed.above.slice(first.length + 1), is_rule: false, broadcast: null };
-  }
-
-  /** Between two captions the one before stays. The words shrink to fit their room, so the pictures stand still. */
-  protected override showWords(): void {
-    super.showWords();
-    find("#failure").hidden ||= !document.body.classList.contains("failing");
-    const serial = this.story.rows[this.step.event]?.message;
-    if (serial && this.opening.canAct)
-      for (const name of find("#step").querySelectorAll<HTMLElement>("#sentence .message")) this.offerMessage(name, serial);
-    const before = this.story.captions.filter(({ step }) => step <= this.step.number).at(-1);
-    if (!this.caption && before) {
-      const when = before.step ? `At step ${before.step}: ` : "";
-      find("#caption").replaceChildren(make("p", "soft", when, before.answer || before.text));
+    const { picture, isChoiceListOpen, whyCard } = this;
+    if (this.isEventTableOpen) whyCard.isOpen = false;
+    getElement("main").dataset.picture = picture;
+    for (const button of this.pictureButtons) {
+      setAriaState(button, "aria-pressed", button.dataset.picture === picture && !whyCard.isOpen);
     }
-    fitWords();
+    setAriaState(getElement("#act"), "aria-expanded", isChoiceListOpen);
+    getElement("#choices").hidden = !isChoiceListOpen;
+    super.show();
+    if (isChoiceListOpen) this.choiceList.show();
+    this.actionButtons.show(this.step);
+    this.updateDisabledButtons();
+    this.reportChangesToSite();
   }
 
-  override showLights(): void {
-    super.showLights();
-    fitAbout(this.story.about);
+  /** Tell the site which lines to highlight and whether the Why card is open, if either has changed. */
+  private reportChangesToSite(): void {
+    const { isOpen, currentAnswer } = this.whyCard;
+    const marks = this.lineMarker.listMarks(this.step, this.selectedDevice, isOpen ? currentAnswer : undefined);
+    const marksJson = JSON.stringify(marks);
+    if (marksJson !== this.reportedMarks) sendToSite({ kind: "moved", marks, isChosen: false });
+    if (isOpen !== this.reportedWhyOpen) sendToSite({ kind: "explaining", isOn: isOpen });
+    this.reportedMarks = marksJson;
+    this.reportedWhyOpen = isOpen;
   }
 
-  /** Let a click on the name of the step's message ask about it. The words may name other messages, too. */
-  private offerMessage(name: HTMLElement, serial: number): void {
-    const { text, source } = this.story.rows[this.step.event]!;
-    const part = this.worded.sentence[[...name.parentElement!.children].indexOf(name)];
-    if (part?.text !== text || part.device !== source) return;
-    name.classList.add("arrived");
-    Object.assign(name, { title: "Why?", onclick: () => this.inquiry.ask(aboutMessage(this.run, this.step, serial)) });
+  /** Disable the buttons that need Python while it is busy. Those that are refused stay disabled afterward. */
+  private updateDisabledButtons(): void {
+    for (const button of document.querySelectorAll(".offer")) {
+      setAriaState(button, "aria-disabled", this.isBusy || isRefused(button));
+    }
+  }
+
+  protected override showIndicator(): void {
+    super.showIndicator();
+    fitSubtitle(this.story.about);
+  }
+
+  /** While the site's verdict describes the failure, the headline of its step says what led to it instead. */
+  protected override get headlineStep(): Step {
+    const usualStep = super.headlineStep;
+    const isHeadedByFailure = usualStep !== this.step;
+    return isHeadedByFailure && !this.showsFailure ? rewordWithoutFailure(this.step, usualStep) : usualStep;
+  }
+
+  protected override showTexts(): void {
+    super.showTexts();
+    if (!this.showsFailure) getElement("#failure").hidden = true;
+    if (this.opening.canAct) this.inquiry.makeHeadlineMessageClickable(this.headlineStep.sentence);
+    if (!this.caption) showPreviousCaption(this.story.captions, this.step.number);
+    fitStepTexts();
   }
 }

@@ -1,39 +1,59 @@
-/** The marks on the slider: remarkable events, captions, and the failure. */
+/** The markers on the slider: notable events, captions, and the failure. */
 
 import type { EventRow } from "./description";
-import { make } from "./elements";
+import { createElement } from "./elements";
 import type { Run } from "./run";
 
-const HARMFUL = ["crash", "fail", "lose", "partition"];
-const REMARKABLE = new Set([...HARMFUL, "enter", "restart", "heal", "cut"]);
-const MOST = 300;
-/** More harmless events than this are not remarkable. */
-const MOST_HARMLESS = 60;
+const HARMFUL_KINDS = ["crash", "fail", "lose", "partition"];
+const NOTABLE_KINDS = [...HARMFUL_KINDS, "enter", "restart", "heal", "cut"];
+const MAX_EVENT_MARKERS = 300;
+/** If there are more harmless events than this, none of them is notable. */
+const MAX_HARMLESS_EVENTS = 60;
 
-/** A mark, and the step that it is about. That of a question is always shown, since it gives nothing away. */
-export interface SliderMark { element: HTMLElement; step: number; isQuestion: boolean }
-
-export function sliderMarks(run: Run): SliderMark[] {
-  const { steps, captions } = run.story;
-  const mark = (step: number, className: string, text = ""): SliderMark => {
-    const element = make("i", className, text);
-    element.style.left = `${(100 * run.placeOf(step)) / Math.max(1, steps.length - 1)}%`;
-    return { element, step, isQuestion: false };
-  };
-  const events = captions.length ? [] : remarkableEvents(run);
-  const marks = events.map(({ step, kind }) => mark(step, HARMFUL.includes(kind) ? "harm" : ""));
-  for (const { step, answer } of captions) marks.push(answer ? { ...mark(step, "sign", "?"), isQuestion: true } : mark(step, ""));
-  const { failure } = steps.at(-1)!;
-  if (failure) marks.push(mark(failure.step, "sign harm", "✗"));
-  return marks;
+export interface SliderMarker {
+  element: HTMLElement;
+  stepNumber: number;
+  /** The marker of a question gives nothing away, so it is never hidden. */
+  isQuestion: boolean;
 }
 
-function remarkableEvents(run: Run): EventRow[] {
-  const { rows, steps } = run.story;
-  const isOfPartition = ({ kind, step }: EventRow) => kind === "lose" && steps[run.placeOf(step)]!.network.splits.length > 0;
-  const remarkable = rows.filter((row) => row.by_person || (REMARKABLE.has(row.kind) && !isOfPartition(row)));
-  const harmful = remarkable.filter(({ kind }) => HARMFUL.includes(kind));
-  const events = remarkable.length - harmful.length > MOST_HARMLESS ? harmful : remarkable;
-  const stride = Math.ceil(events.length / MOST);
+/** Create a marker for each caption, or else for the notable events, and one for the failure. */
+export function createSliderMarkers(run: Run): SliderMarker[] {
+  const { steps, captions } = run.story;
+  const createMarker = (stepNumber: number, className = "", symbol = ""): SliderMarker => {
+    const element = createElement("i", className, symbol);
+    const percentage = 100 * run.findStepIndex(stepNumber) / Math.max(1, steps.length - 1);
+    element.style.left = `${percentage}%`;
+    return { element, stepNumber, isQuestion: false };
+  };
+  const events = run.hasCaptions ? [] : selectNotableEvents(run);
+  const markers = events.map((event) => createMarker(event.step, isHarmful(event) ? "harm" : ""));
+  for (const { step, answer } of captions) {
+    if (answer) markers.push({ ...createMarker(step, "sign", "?"), isQuestion: true });
+    else markers.push(createMarker(step));
+  }
+  const { failure } = run.lastStep;
+  if (failure) markers.push(createMarker(failure.step, "sign harm", "✗"));
+  return markers;
+}
+
+function isHarmful({ kind }: EventRow): boolean {
+  return HARMFUL_KINDS.includes(kind);
+}
+
+function isNotable(run: Run, event: EventRow): boolean {
+  if (event.by_person) return true;
+  // A partition has its own marker, so the messages that are lost during it need none.
+  if (event.kind === "lose") return run.findStep(event.step).network.splits.length === 0;
+  return NOTABLE_KINDS.includes(event.kind);
+}
+
+/** Return the events that get a marker. If there are too many, return an evenly spaced sample. */
+function selectNotableEvents(run: Run): EventRow[] {
+  const notableEvents = run.story.rows.filter((event) => isNotable(run, event));
+  const harmfulEvents = notableEvents.filter(isHarmful);
+  const harmlessCount = notableEvents.length - harmfulEvents.length;
+  const events = harmlessCount > MAX_HARMLESS_EVENTS ? harmfulEvents : notableEvents;
+  const stride = Math.ceil(events.length / MAX_EVENT_MARKERS);
   return events.filter((_, index) => index % stride === 0);
 }

@@ -1,99 +1,133 @@
-/** View of the space-time diagram: paints the events up to a step, and goes to the one that is clicked. */
+/** The view of the space-time diagram. It renders the events up to a step, and goes to the event that is clicked. */
 
+import { clamp } from "./collections";
 import type { Step } from "./description";
 import { Diagram } from "./diagram";
 import { ScrollingAxis } from "./diagram_axis";
-import { focusOf, gridOf, type Viewport } from "./diagram_grid";
-import { isInside, type Point } from "./diagram_labels";
-import { painted } from "./drawing";
-import { emOf } from "./network_layout";
+import { createGrid, findFocus, type Grid, type Viewport } from "./diagram_grid";
+import { chooseFontSize, renderShape } from "./drawing";
+import { containsPoint, type Point } from "./geometry";
 import type { Run } from "./run";
 
-const ABOUT = "A lane for each device, an arrow for each message";
+const DESCRIPTION = "A lane for each device, an arrow for each message";
+/** When the diagram scrolls back to a failure, it shows this many earlier columns too. */
 const COLUMNS_BEFORE_FAILURE = 3;
 
+/** What the diagram is asked to show. */
+export interface SpaceTimeScene {
+  step: Step;
+  selectedDevice: number;
+  showsCauses: boolean;
+  mergesBroadcasts: boolean;
+  /** If the lanes continue the rows of a table, the y of each device's row in pixels. Otherwise it is empty. */
+  tableRowYs: number[];
+}
+
 export class SpaceTimeView {
-  private isWhole = false;
+  private showsWholeRun = false;
+  /** Whether a failure is shown among all events, instead of only those that lead to it. */
   private isUnfolded = false;
-  private opensUnfolded = false;
-  private em = 16;
-  private laneYs: ReadonlyMap<number, number> | null = null;
-  private shown?: [step: Step, selected: number, causes: boolean, together: boolean];
-  private diagram?: Diagram;
+  private isUnfoldedByDefault = false;
+  /** What is on the screen, with its font size in pixels. */
+  private rendering?: { scene: SpaceTimeScene; diagram: Diagram; em: number };
 
-  constructor(private readonly svg: SVGSVGElement, private readonly run: Run, private readonly go: (step: number) => void) {
-    svg.addEventListener("click", ({ clientX, clientY }) => {
-      const { left, top } = svg.getBoundingClientRect();
-      this.click([(clientX - left) / this.em, (clientY - top) / this.em]);
+  constructor(
+    private readonly svg: SVGSVGElement,
+    private readonly run: Run,
+    private readonly goToStep: (stepNumber: number) => void,
+  ) {
+    svg.addEventListener("click", (event) => this.handleClick(event));
+  }
+
+  /** Show failures among all events from the start, instead of only those that lead to them. */
+  unfoldFailuresByDefault(): void {
+    this.isUnfoldedByDefault = true;
+    this.isUnfolded = true;
+  }
+
+  /** Unfold a failure if it is folded. Otherwise, zoom out to the whole run or back in. The next `show` applies it. */
+  toggleWholeRun(): void {
+    if (this.rendering?.diagram.grid.isFitted) {
+      this.isUnfolded = true;
+    } else if (this.showsWholeRun) {
+      this.showsWholeRun = false;
+      this.isUnfolded = false;
+    } else {
+      this.showsWholeRun = true;
+    }
+  }
+
+  show(scene: SpaceTimeScene): void {
+    const { svg, run } = this;
+    const { width, height } = svg.getBoundingClientRect();
+    if (width === 0 || height === 0) return;
+    const { step, selectedDevice, showsCauses, mergesBroadcasts, tableRowYs } = scene;
+    if (!findFocus(step)) this.isUnfolded = this.isUnfoldedByDefault;
+
+    const em = chooseFontSize(width, height, parseFloat(getComputedStyle(svg).fontSize));
+    const grid = this.chooseGrid(scene, {
+      width: width / em,
+      height: height / em,
+      first: null,
+      zoom: 1,
+      is_unfolded: this.isUnfolded,
+      lane_ys: tableRowYs.map((y) => y / em),
     });
+    const canShowCauses = showsCauses && run.knowsCausalPast(step.event);
+    const getRelation = canShowCauses ? (row: number) => run.getCausalRelation(row, step.event) : undefined;
+    const diagram = new Diagram(step, grid, { selectedDevice, mergesBroadcasts, getRelation });
+    this.rendering = { scene, diagram, em };
+
+    const label = step.event >= 0 ? `${DESCRIPTION}. Highlighted: ${run.story.words[step.event]}` : DESCRIPTION;
+    svg.setAttribute("aria-label", label);
+    svg.replaceChildren(...diagram.shapes.map((shape) => renderShape(shape, em)));
   }
 
-  /** Fold or unfold a failure, or go to an event. Repeated clicks go back through the events that share a point. */
-  private click(point: Point): void {
-    if (!this.diagram || !this.shown) return;
-    const { grid } = this.diagram;
-    const { axis } = grid;
-    if (grid.strip.length && isInside([...point, 0, 0], grid.stripBox)) {
+  /**
+   * Return the grid for a viewport, zoomed out to the whole run or scrolled back to a failure if that is called for.
+   */
+  private chooseGrid({ step, selectedDevice }: SpaceTimeScene, viewport: Viewport): Grid {
+    const { story } = this.run;
+    const grid = createGrid(story, step, viewport, selectedDevice);
+    if (!(grid.axis instanceof ScrollingAxis)) return grid;
+    if (this.showsWholeRun) {
+      const zoom = Math.min(1, grid.axis.computeZoomToFit());
+      return createGrid(story, step, { ...viewport, zoom }, selectedDevice);
+    }
+    const focus = findFocus(step);
+    if (!focus) return grid;
+    const failureRow = Math.min(step.rows - 1, Math.max(...focus.rows));
+    if (grid.axis.showsRow(failureRow)) return grid;
+    const firstColumn = Math.max(0, grid.eventIndex.getColumn(failureRow) - COLUMNS_BEFORE_FAILURE);
+    return createGrid(story, step, { ...viewport, first: firstColumn }, selectedDevice);
+  }
+
+  /** Fold or unfold the failure at a click on the banner, and go to the event at any other click on the lanes. */
+  private handleClick({ clientX, clientY }: MouseEvent): void {
+    if (!this.rendering) return;
+    const { scene, diagram, em } = this.rendering;
+    const { banner, left: lanesLeft } = diagram.grid;
+    const bounds = this.svg.getBoundingClientRect();
+    const x = (clientX - bounds.left) / em;
+    const y = (clientY - bounds.top) / em;
+    if (banner.lines.length > 0 && containsPoint(banner.box, [x, y])) {
       this.isUnfolded = !this.isUnfolded;
-      this.show(...this.shown);
-      return;
+      this.show(scene);
+    } else if (x >= lanesLeft) {
+      const stepNumbers = findClickedRows(diagram, [x, y]).map((row) => this.run.getEvent(row).step);
+      // Repeated clicks go backward through the events that share a point.
+      const target = stepNumbers.findLast((number) => number < scene.step.number) ?? stepNumbers.at(-1);
+      if (target !== undefined) this.goToStep(target);
     }
-    if (point[0] < grid.left) return;
-    let rows = this.diagram.rowsAt(point);
-    if (axis instanceof ScrollingAxis && axis.isDense && !rows.length) {
-      const column = Math.max(0, Math.min(axis.total - 1, Math.round(axis.position(point[0]))));
-      rows = axis.rowsIn(column);
-    }
-    const steps = rows.map((row) => this.run.story.rows[row]!.step);
-    const current = this.shown[0].number;
-    const step = steps.filter((number) => number < current).at(-1) ?? steps.at(-1);
-    if (step !== undefined) this.go(step);
-  }
-
-  /** From the next `show` on, put each device's lane at a height in pixels of the picture, and leave out the names. */
-  alignLanes(ys: ReadonlyMap<number, number> | null): void {
-    this.laneYs = ys;
-  }
-
-  /** Let failures open with all messages, and not only with those that lead to them. */
-  unfoldFailures(): void {
-    this.isUnfolded = this.opensUnfolded = true;
-  }
-
-  /** Unfold a failure; else make the run so far fit, or go back from there. */
-  toggleWhole(): void {
-    if (this.diagram?.grid.isFitted) this.isUnfolded = true;
-    else [this.isWhole, this.isUnfolded] = [!this.isWhole, this.isUnfolded && !this.isWhole];
-  }
-
-  show(step: Step, selected: number, causes: boolean, together: boolean): void {
-    const { width, height } = this.svg.getBoundingClientRect();
-    if (!width || !height) return;
-    const { story } = this.run, focus = focusOf(step);
-    const em = this.em = emOf(width, height, parseFloat(getComputedStyle(this.svg).fontSize));
-    this.shown = [step, selected, causes, together];
-    if (!focus) this.isUnfolded = this.opensUnfolded;
-    const relation = causes ? relationTo(this.run, step.event) : null;
-    const lane_ys = Object.fromEntries([...this.laneYs ?? []].map(([device, y]) => [device, y / em]));
-    const viewport: Viewport = { width: width / em, height: height / em, first: null, zoom: 1, is_unfolded: this.isUnfolded && !!focus, lane_ys };
-    let grid = gridOf(story, step, viewport, selected);
-    if (grid.axis instanceof ScrollingAxis && (this.isWhole || focus)) {
-      // An unfolded failure is shown at its place, even if the run has gone on.
-      const zoom = this.isWhole ? Math.min(1, grid.axis.zoomToFit()) : 1;
-      const failing = focus && !this.isWhole ? Math.min(step.rows - 1, Math.max(...focus.rows)) : null;
-      const isHidden = failing !== null && !grid.axis.has(failing);
-      const first = isHidden ? Math.max(0, Math.floor(story.positions[failing]!) - COLUMNS_BEFORE_FAILURE) : null;
-      grid = gridOf(story, step, { ...viewport, zoom, first }, selected);
-    }
-    this.diagram = new Diagram(step, grid, { device: selected, together, relation });
-    this.svg.setAttribute("aria-label", step.event >= 0 ? `${ABOUT}. Highlighted: ${story.words[step.event]}` : ABOUT);
-    this.svg.replaceChildren(...this.diagram.shapes.map((shape) => painted(shape, em)));
   }
 }
 
-/** Return a function that says what any event is to this one, if its causal past is known. */
-export function relationTo(run: Run, event: number): ((row: number) => string) | null {
-  if (!run.story.pasts[event]?.length) return null;
-  return (row) => row === event ? "selected" : !run.story.pasts[row]?.length ? "" :
-    run.isBefore(row, event) ? "past" : run.isBefore(event, row) ? "future" : "concurrent";
+/** Return the rows that a click can mean. Where a dense diagram draws no events, these are the nearest column's. */
+function findClickedRows(diagram: Diagram, point: Point): number[] {
+  const rows = diagram.findRowsAt(point);
+  const { axis } = diagram.grid;
+  if (rows.length > 0 || !(axis instanceof ScrollingAxis && axis.isDense)) return rows;
+  const [x] = point;
+  const column = clamp(Math.round(axis.xToPosition(x)), 0, axis.columnCount - 1);
+  return axis.listRowsInColumn(column);
 }

@@ -1,25 +1,28 @@
-/** Keeps the answer of a question secret: while one is open or still ahead, nothing after the current step is shown. No DOM here. */
+/** Keeps the answers to a captioned run's questions secret. While a question is ahead, later steps are hidden. */
 
+import { minBy } from "./collections";
 import type { Caption, Story } from "./description";
-import type { Run } from "./run";
+import { type Direction, FORWARD, type Run } from "./run";
 
-/** Return the first question at a step or after it. */
-export function nextQuestion({ captions }: Story, step: number): Caption | undefined {
-  const ahead = captions.filter((caption) => caption.answer && caption.step >= step);
-  return ahead.sort((a, b) => a.step - b.step)[0];
+/** Return the first question at or after a step. */
+export function findNextQuestion({ captions }: Story, stepNumber: number): Caption | undefined {
+  const questionsAhead = captions.filter((caption) => caption.answer && caption.step >= stepNumber);
+  return minBy(questionsAhead, (question) => question.step);
 }
 
-/** Return the number of the last step about which the page may say something while it is at `step`. */
-export function lastVisibleStep(story: Story, step: number): number {
-  return nextQuestion(story, step) ? step : Infinity;
+/** Return the number of the last step that the page may reveal while it is at a step. Infinity means all of them. */
+export function getLastRevealedStep(story: Story, stepNumber: number): number {
+  return findNextQuestion(story, stepNumber) ? stepNumber : Infinity;
 }
 
-/** Search as `Run.search` does, but only among the steps that are visible from the place `from`. */
-export function searchVisible(run: Run, text: string, from: number, direction: 1 | -1): number {
+/** Search as `Run.search` does, but only among the steps that may be revealed at `startIndex`. */
+export function searchRevealedSteps(run: Run, text: string, startIndex: number, direction: Direction): number | null {
   const { steps } = run.story;
-  const isVisible = (place: number) => place >= 0 && steps[place]!.number <= lastVisibleStep(run.story, steps[from]!.number);
-  const nearest = run.search(text, from, direction);
-  if (isVisible(nearest)) return nearest;
-  const earliest = run.search(text, steps.length - 1, 1);
-  return isVisible(earliest) ? earliest : -1;
+  const lastRevealedStep = getLastRevealedStep(run.story, steps[startIndex]!.number);
+  const isRevealed = (index: number | null) => index !== null && steps[index]!.number <= lastRevealedStep;
+  const nearestMatch = run.search(text, startIndex, direction);
+  if (isRevealed(nearestMatch)) return nearestMatch;
+  // A search from the last step wraps around, and so finds the first match in the story.
+  const firstMatch = run.search(text, steps.length - 1, FORWARD);
+  return isRevealed(firstMatch) ? firstMatch : null;
 }

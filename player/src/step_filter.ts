@@ -1,18 +1,30 @@
-/** At which steps a story stops: the twin of `emulators/visualization/step_filter.py`. */
+/** Decides at which steps the player stops. `emulators/visualization/step_filter.py` does the same for the window. */
 
 import { type EventRow, NOBODY, type Step } from "./description";
 
-export interface StepFilter { broadcasts: boolean; changes: boolean; device: number; type: string }
+export interface StepFilter {
+  /** Treat a broadcast as a single step. */
+  broadcasts: boolean;
+  /** Stop only where an annotation changes. */
+  changes: boolean;
+  /** Stop only at the events of this device, unless it is `NOBODY`. */
+  device: number;
+  /** Stop only at messages of this class, unless it is empty. */
+  type: string;
+}
 
 export const EVERY_STEP: StepFilter = { broadcasts: false, changes: false, device: NOBODY, type: "" };
 
-/** Return whether a step is told; `event` is that of its message. */
-export function stopsAt({ broadcasts, changes, device, type }: StepFilter, step: Step, event: EventRow | undefined): boolean {
+/** Return whether a filter stops at a step. `event` is the event that the step is about, if it has one. */
+export function stopsAt(filter: StepFilter, step: Step, event: EventRow | undefined): boolean {
+  // No filter skips the beginning, the end, a failure, an action of the user, or the waiting of a live run.
   if (!event || step.is_focused || event.by_person || event.kind === "idle") return true;
-  if ((changes && !step.changes_mark) || (type && type !== event.type)) return false;
-  if (device !== NOBODY) {
-    const isOwn = [event.source, event.destination, event.device].includes(device);
-    return isOwn && !(broadcasts && step.is_inner && step.actor === device);
-  }
-  return changes || !(broadcasts && step.is_inner);
+  if (filter.changes && !step.changes_mark) return false;
+  if (filter.type && filter.type !== event.type) return false;
+
+  const isInsideBroadcast = filter.broadcasts && step.is_inner;
+  if (filter.device === NOBODY) return filter.changes || !isInsideBroadcast;
+  const involvesDevice = [event.source, event.destination, event.device].includes(filter.device);
+  const isInsideItsBroadcast = isInsideBroadcast && step.actor === filter.device;
+  return involvesDevice && !isInsideItsBroadcast;
 }

@@ -1,47 +1,95 @@
-/** A stroke across the network, and the groups that it separates. `emulators/visualization/network/partition_gesture.py` explains it. */
+/**
+ * A stroke that the user draws across the network, and the two groups of devices that it separates. Lengths are in
+ * pixels. The Python counterpart is `emulators/visualization/network/partition_gesture.py`.
+ */
 
-import { distanceToLine } from "./link_layout";
-import { distance, type Line, type Point, towards } from "./sheet";
+import { pairwise, sum } from "./collections";
+import { measureDistance, measureDistanceToSegment, moveTowards, type Point, type Segment } from "./geometry";
 
-/** Where the devices stand and the radius of their discs, in pixels, and which of them are clients. */
-export interface Discs { centers: Point[]; radius: number; clients: number[] }
+/** A shorter stroke is a slip of the hand. */
+const MIN_LENGTH = 45;
+/** A distance that reaches beyond any picture. */
+const FAR_AWAY = 5000;
+/** A stroke is a loop if the distance between its ends is less than this share of its length. */
+const MAX_LOOP_GAP_SHARE = 0.4;
+/** The direction at an end of a stroke is measured over this share of its length, so that jitter does not matter. */
+const DIRECTION_SHARE = 0.35;
 
-/** In pixels. */
-const [SHORTEST, FAR] = [45, 5000];
-const [LOOP, TAIL] = [0.4, 0.35];
-
-const linesOf = (points: Point[]) => points.slice(1).map((end, at): Line => [points[at]!, end]);
-const isLeft = (point: Point, start: Point, end: Point) => (end[0] - start[0]) * (point[1] - start[1]) < (end[1] - start[1]) * (point[0] - start[0]);
-
-function crossing(start: Point, end: Point, [one, other]: Line): number {
-  return isLeft(start, one, other) === isLeft(end, one, other) ? 0 : Number(isLeft(one, start, end)) - Number(isLeft(other, start, end));
+/** The devices that a stroke divides. */
+export interface StrokeTargets {
+  centers: Point[];
+  radius: number;
+  clients: number[];
 }
 
+/** A loop around some devices, or a line between them that continues beyond its ends. */
 export class Stroke {
   private readonly length: number;
   private readonly isLoop: boolean;
 
-  constructor(readonly points: Point[]) {
-    this.length = linesOf(points).reduce((sum, line) => sum + distance(...line), 0);
-    this.isLoop = distance(points[0]!, points.at(-1)!) < LOOP * this.length;
+  constructor(private readonly points: Point[]) {
+    this.length = sum(pairwise(points).map(([start, end]) => measureDistance(start, end)));
+    this.isLoop = measureDistance(points[0]!, points.at(-1)!) < MAX_LOOP_GAP_SHARE * this.length;
   }
 
-  get completed(): Point[] {
+  /**
+   * The closed loop, or the line with both ends extended beyond the picture. It is empty if the stroke is too short.
+   */
+  get completedPath(): Point[] {
     const { points } = this;
-    if (this.length < SHORTEST) return [];
-    return this.isLoop ? [...points, points[0]!] : [this.beyond(points), ...points, this.beyond([...points].reverse())];
+    if (this.length < MIN_LENGTH) return [];
+    if (this.isLoop) return [...points, points[0]!];
+    const reversedPoints = [...points].reverse();
+    return [this.extendBeforeStart(points), ...points, this.extendBeforeStart(reversedPoints)];
   }
 
-  private beyond(points: Point[]): Point {
-    return towards(points.find((point) => distance(points[0]!, point) >= TAIL * this.length) ?? points.at(-1)!, points[0]!, FAR);
+  /** Return a faraway point on the straight continuation of a path before its first point. */
+  private extendBeforeStart(path: Point[]): Point {
+    const start = path[0]!;
+    const minDistance = DIRECTION_SHARE * this.length;
+    const innerPoint = path.find((point) => measureDistance(start, point) >= minDistance) ?? path.at(-1)!;
+    return moveTowards(innerPoint, start, FAR_AWAY);
   }
 
-  groups({ centers, radius, clients }: Discs): number[][] {
-    const lines = linesOf(this.completed);
-    const crossings = (start: Point, end: Point) => lines.reduce((sum, line) => sum + crossing(start, end, line), 0);
-    const sides = centers.map((center) => (this.isLoop ? crossings(center, [FAR, center[1]]) : crossings(center, centers[0]!) % 2) !== 0);
-    const devices = [...centers.keys()].filter((device) => !clients.includes(device) || lines.every((line) => distanceToLine(centers[device]!, ...line) > radius));
-    const groups = [false, true].map((side) => devices.filter((device) => sides[device] === side));
-    return groups.every((group) => group.length) ? groups.sort((a, b) => a.length - b.length || a[0]! - b[0]!) : [];
+  /**
+   * Return the devices on either side, the smaller group first. Return no groups if one side is empty.
+   * A client whose disc the stroke passes through is on neither side, so it can still reach both.
+   */
+  divideDevices({ centers, radius, clients }: StrokeTargets): number[][] {
+    const segments = pairwise(this.completedPath);
+    const nearSide: number[] = [];
+    const farSide: number[] = [];
+    for (const [device, center] of centers.entries()) {
+      const isOnStroke = segments.some((segment) => measureDistanceToSegment(center, segment) <= radius);
+      if (isOnStroke && clients.includes(device)) continue;
+      if (this.isOnFarSide(center, centers[0]!, segments)) farSide.push(device);
+      else nearSide.push(device);
+    }
+    if (nearSide.length === 0 || farSide.length === 0) return [];
+    return [nearSide, farSide].sort((a, b) => a.length - b.length || a[0]! - b[0]!);
   }
+
+  /** Return whether a point is inside the loop, or across the line from a reference point. */
+  private isOnFarSide(point: Point, reference: Point, segments: Segment[]): boolean {
+    const countCrossings = (end: Point) => sum(segments.map((segment) => getCrossingSign([point, end], segment)));
+    if (!this.isLoop) return countCrossings(reference) % 2 !== 0;
+    // This is the winding number, which is right even if the hand has gone around more than once.
+    const [, y] = point;
+    return countCrossings([FAR_AWAY, y]) !== 0;
+  }
+}
+
+/** Return 1 or -1 for the direction in which a segment crosses a ray, or 0 if the two do not cross. */
+function getCrossingSign(ray: Segment, segment: Segment): number {
+  const [rayStart, rayEnd] = ray;
+  const [segmentStart, segmentEnd] = segment;
+  if (isLeftOf(rayStart, segment) === isLeftOf(rayEnd, segment)) return 0;
+  const startsLeft = isLeftOf(segmentStart, ray);
+  if (startsLeft === isLeftOf(segmentEnd, ray)) return 0;
+  return startsLeft ? 1 : -1;
+}
+
+/** Return whether a point lies to the left of the line through a segment, seen from its start. */
+function isLeftOf([x, y]: Point, [[startX, startY], [endX, endY]]: Segment): boolean {
+  return (endX - startX) * (y - startY) < (endY - startY) * (x - startX);
 }

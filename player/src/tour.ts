@@ -1,63 +1,98 @@
-/** The tour of a captioned run: it moves by itself, and rests where there is something to read. */
+/**
+ * Plays a captioned run as a guided tour, which pauses wherever there is something to read. Times are in milliseconds.
+ */
 
+import { clamp } from "./collections";
 import type { Player } from "./player";
+import { FORWARD } from "./run";
 
-/** Milliseconds: before the first step, for a step, for all steps between two captions, and to think about a question. */
-const [FIRST, STEP, BETWEEN, THINKING] = [400, 1100, 9000, 2500];
-
-const timeToRead = (text: string) => 1500 + 55 * text.length;
+/** The delay before the first move, and between checks whether a postponed move can be made. */
+const RETRY_DELAY = 400;
+const MAX_STEP_TIME = 1100;
+const MIN_STEP_TIME = MAX_STEP_TIME / 4;
+/** Steps get shorter so that all those between two captions take about this long. */
+const TIME_BETWEEN_CAPTIONS = 9000;
+const THINKING_TIME = 2500;
+const BASE_READING_TIME = 1500;
+const READING_TIME_PER_CHARACTER = 55;
 
 export class Tour {
-  private timer = 0;
-  /** When the caption at hand has been read. */
-  private readAt = 0;
-  private isInSight = true;
+  private timerId: number | null = null;
+  /** The time by which the caption at which the tour started has been read. */
+  private readingDeadline = 0;
+  private isOnScreen = true;
 
-  constructor(private readonly player: Player, private readonly changed: () => void) {
-    new IntersectionObserver((seen) => { this.isInSight = seen.at(-1)!.isIntersecting; }).observe(document.body);
+  /** `onToggle` is called when the tour starts or stops. */
+  constructor(private readonly player: Player, private readonly onToggle: () => void) {
+    const observer = new IntersectionObserver((entries) => {
+      this.isOnScreen = entries.at(-1)!.isIntersecting;
+    });
+    observer.observe(document.body);
   }
 
-  get isOn(): boolean {
-    return this.timer !== 0;
+  get isRunning(): boolean {
+    return this.timerId !== null;
   }
 
-  /** Begin to move at once. The caption at hand stays while it is read. */
+  /** Start moving almost at once. The current caption is not replaced until there has been time to read it. */
   start(): void {
-    this.readAt = performance.now() + this.reading;
-    this.wait(FIRST);
-    this.changed();
+    this.readingDeadline = performance.now() + this.estimateCaptionTime();
+    this.scheduleMove(RETRY_DELAY);
+    this.onToggle();
   }
 
   stop(): void {
-    clearTimeout(this.timer);
-    this.timer = 0;
-    this.changed();
+    this.cancelMove();
+    this.onToggle();
   }
 
-  private get reading(): number {
-    const { caption, isAsking, speed } = this.player;
-    return !caption ? 0 : (isAsking ? timeToRead(caption.text) + THINKING : timeToRead(caption.answer || caption.text)) / speed;
+  private cancelMove(): void {
+    if (this.timerId !== null) clearTimeout(this.timerId);
+    this.timerId = null;
   }
 
-  /** The time of a step: less where the next caption is far from the last. */
-  private get pace(): number {
-    const { story, step, speed } = this.player;
-    const numbers = [0, ...story.captions.map((caption) => caption.step), story.steps.at(-1)!.number];
-    const next = numbers.findIndex((number) => number > step.number);
-    return Math.max(STEP / 4, Math.min(STEP, BETWEEN / (numbers[next]! - numbers[next - 1]!))) / speed;
+  private scheduleMove(delay: number): void {
+    this.cancelMove();
+    this.timerId = window.setTimeout(() => this.moveOn(), delay);
   }
 
-  private wait(time: number): void {
-    clearTimeout(this.timer);
-    this.timer = window.setTimeout(() => this.move(), time);
-  }
-
-  private move(): void {
+  /** Make the next move and schedule the one after it. While nobody is watching or still reading, try again later. */
+  private moveOn(): void {
     const { player } = this;
-    const replacesCaption = player.isAsking || player.story.captions.some(({ step }) => step === player.step.number + 1);
-    if (document.hidden || !this.isInSight || (replacesCaption && performance.now() < this.readAt)) return this.wait(FIRST);
-    player.move(1);
-    if (player.at === player.last && !player.isAsking) this.stop();
-    else this.wait(this.reading || this.pace);
+    const nextStepHasCaption = player.story.captions.some(({ step }) => step === player.step.number + 1);
+    const replacesCaption = player.hasOpenQuestion || nextStepHasCaption;
+    const isStillReading = replacesCaption && performance.now() < this.readingDeadline;
+    if (document.hidden || !this.isOnScreen || isStillReading) {
+      this.scheduleMove(RETRY_DELAY);
+      return;
+    }
+    player.move(FORWARD);
+    if (player.stepIndex === player.lastIndex && !player.hasOpenQuestion) this.stop();
+    else this.scheduleMove(player.caption ? this.estimateCaptionTime() : this.computeStepTime());
   }
+
+  /**
+   * Return the time needed to read the current caption, and to think about it if it is a question. It is 0 without one.
+   */
+  private estimateCaptionTime(): number {
+    const { caption, hasOpenQuestion, stepsPerSecond } = this.player;
+    if (!caption) return 0;
+    const time = hasOpenQuestion
+      ? estimateReadingTime(caption.text) + THINKING_TIME
+      : estimateReadingTime(caption.answer || caption.text);
+    return time / stepsPerSecond;
+  }
+
+  /** Return how long a step without a caption is shown. The farther apart the captions around it are, the shorter. */
+  private computeStepTime(): number {
+    const { run, step, stepsPerSecond } = this.player;
+    const stops = [0, ...run.story.captions.map((caption) => caption.step), run.lastStep.number];
+    const nextStop = stops.findIndex((stepNumber) => stepNumber > step.number);
+    const stepCount = stops[nextStop]! - stops[nextStop - 1]!;
+    return clamp(TIME_BETWEEN_CAPTIONS / stepCount, MIN_STEP_TIME, MAX_STEP_TIME) / stepsPerSecond;
+  }
+}
+
+function estimateReadingTime(text: string): number {
+  return BASE_READING_TIME + READING_TIME_PER_CHARACTER * text.length;
 }

@@ -1,39 +1,120 @@
-/** Traffic: all messages on their way at one moment of simulated time, each where it is then. As in `emulators/visualization/network/traffic.py`. */
+/**
+ * Draws the messages in transit where they are at a given simulated time, for playing a run in real time.
+ * The Python counterpart is `emulators/visualization/network/traffic.py`.
+ */
 
+import { computeTravelingTriangle, type Curve, flattenCurve, getPointOnCurve } from "./curves";
 import type { Arrow, Story } from "./description";
-import { wrapped } from "./diagram_labels";
-import { textWidth } from "./drawing";
-import { along, arrowHead } from "./link_layout";
+import { getDeviceColor, type Shape } from "./drawing";
+import { type Box, getCenter, moveInto, overlaps, type Point } from "./geometry";
 import type { NetworkPicture } from "./network_layout";
-import { type Box, movedInto, overlaps, type Piece, type Point, type Sheet, towards } from "./sheet";
+import { type Piece, TEXT_LINE_HEIGHT } from "./sheet";
+import { measureText, wrapText } from "./text_layout";
 
-const [MOST, MOST_WAYS, MOST_LABELS, FIRST, LAST, WIDEST_LABEL] = [300, 24, 4, 0.03, 0.97, 14];
+const MAX_MESSAGES = 300;
+/** With more messages than this, their routes are not drawn. */
+const MAX_VISIBLE_ROUTES = 24;
+const MAX_LABELS = 4;
+const MAX_LABEL_WIDTH = 14;
+const LABEL_GAP = 0.7;
+/** A message is drawn between these shares of its route, so that it never hides behind a disc. */
+const MIN_SHARE = 0.03;
+const MAX_SHARE = 0.97;
+/** The share of its route that a lost message covers, unless a partition stops it. */
+const LOST_SHARE = 0.6;
+const TRIANGLE_SIZE = { tipDistance: 0.7, sideLength: 1.3 };
 
-/** Return what draws some messages at any time. One whose fate the story does not know gets as far as a lost one. */
-export function trafficOf(picture: NetworkPicture, token: Piece["shapes"], { rows, pills }: Story, arrows: Arrow[]): (time: number) => Piece[] {
-  const journeys = arrows.filter(({ destination }) => picture.centers[destination]).slice(0, MOST)
-    .map((arrow) => [arrow, ...picture.links.course(arrow.source, arrow.destination)] as const);
-  return (time) => {
-    const spots = new Map<string, [Point, string]>();
-    const pieces = journeys.flatMap(([{ source, start, end, fate }, way, reach]): Piece[] => {
-      const [sent, arrives, ink] = [rows[start]!.time, rows[end ?? rows.length - 1]!.time, `device ${source}`];
-      const share = Math.max(FIRST, Math.min(LAST, (time - sent) / Math.max(1, arrives - sent)) * (fate === "received" ? 1 : reach));
-      const spot = along(way, share), head = arrowHead(towards(spot, along(way, share + 0.02), 0.7), spot, 1.3).flat();
-      if (share < LAST) spots.set(wrapped(rows[start]!.text, WIDEST_LABEL, 1)[0] ?? "", [spot, ink]);
-      return [{ shapes: journeys.length > MOST_WAYS ? [] : [{ kind: "curve", at: way.flat(), ink, width: 0.09, opacity: 0.3 }] },
-        pills[start]?.holds ? { shapes: token, at: spot } : { shapes: [{ kind: "polygon", at: head, ink: "surface", fill: ink, width: 0.06 }] }];
-    });
-    return [...labelsOf(spots, picture.sheet), ...pieces];
-  };
+interface Journey {
+  text: string;
+  color: string;
+  carriesToken: boolean;
+  curve: Curve;
+  startTime: number;
+  endTime: number;
+  /** The share of the curve that the message has covered at `endTime`. */
+  finalShare: number;
 }
 
-function labelsOf(spots: Map<string, [Point, string]>, sheet: Sheet): Piece[] {
-  const taken: Box[] = [];
-  return [...spots].slice(0, MOST_LABELS).flatMap(([text, [[x, y], ink]]): Piece[] => {
-    const width = textWidth(text) + 0.5, box = movedInto([x - width - 0.7, y - 0.7, width, 1.4], sheet.frame);
-    if (!text || !sheet.isFree(box) || taken.some((other) => overlaps(box, other))) return [];
-    taken.push(box);
-    return [{ shapes: [{ kind: "box", at: [...box, 0.4], ink, fill: "surface", width: 0.07, opacity: 0.9 },
-      { kind: "text", at: [box[0] + width / 2, box[1] + 0.7], ink, text, anchor: "middle" }] }];
-  });
+interface LabelAnchor {
+  position: Point;
+  color: string;
+}
+
+export class Traffic {
+  private readonly journeys: Journey[];
+
+  /** The `picture` must have no messages of its own. */
+  constructor(
+    private readonly picture: NetworkPicture,
+    private readonly tokenShapes: Shape[],
+    story: Story,
+    arrows: Arrow[],
+  ) {
+    const deliverableArrows = arrows.filter(({ destination }) => picture.router.hasDevice(destination));
+    this.journeys = deliverableArrows.slice(0, MAX_MESSAGES).map((arrow) => this.planJourney(story, arrow));
+  }
+
+  /** A message whose fate the story does not know gets as far as a lost one, by the story's last event. */
+  private planJourney({ rows, pills }: Story, { source, destination, start, end, fate }: Arrow): Journey {
+    const { router } = this.picture;
+    const firstEvent = rows[start]!;
+    const lastEvent = end === null ? rows.at(-1)! : rows[end]!;
+    return {
+      text: wrapText(firstEvent.text, MAX_LABEL_WIDTH, 1).join(""),
+      color: getDeviceColor(source),
+      carriesToken: pills[start]?.holds ?? false,
+      curve: router.findRoute(source, destination),
+      startTime: firstEvent.time,
+      endTime: lastEvent.time,
+      finalShare: fate === "received" ? 1 : router.findPartitionBorder(source, destination) ?? LOST_SHARE,
+    };
+  }
+
+  /** Draw all messages at a time, with one label for those that have the same text. */
+  drawAt(time: number): Piece[] {
+    const pieces: Piece[] = [];
+    const anchorsByText = new Map<string, LabelAnchor>();
+    for (const journey of this.journeys) {
+      const { text, color, curve } = journey;
+      const share = computeShare(journey, time);
+      if (this.journeys.length <= MAX_VISIBLE_ROUTES) {
+        pieces.push({ shapes: [{ kind: "curve", at: flattenCurve(curve), ink: color, width: 0.09, opacity: 0.3 }] });
+      }
+      pieces.push(this.drawMessage(journey, share));
+      if (share < MAX_SHARE) anchorsByText.set(text, { position: getPointOnCurve(curve, share), color });
+    }
+    return [...this.drawLabels(anchorsByText), ...pieces];
+  }
+
+  private drawMessage({ carriesToken, curve, color }: Journey, share: number): Piece {
+    if (carriesToken) return { shapes: this.tokenShapes, at: getPointOnCurve(curve, share) };
+    const corners = computeTravelingTriangle(curve, share, 0, TRIANGLE_SIZE);
+    return { shapes: [{ kind: "polygon", at: corners, ink: "surface", fill: color, width: 0.06 }] };
+  }
+
+  /** Draw the first few texts to the left of their messages, where there is space. */
+  private drawLabels(anchorsByText: Map<string, LabelAnchor>): Piece[] {
+    const { sheet } = this.picture;
+    const labelBoxes: Box[] = [];
+    const labels: Piece[] = [];
+    for (const [text, { position: [x, y], color }] of [...anchorsByText].slice(0, MAX_LABELS)) {
+      const width = measureText(text) + 0.5;
+      const box = moveInto([x - width - LABEL_GAP, y - TEXT_LINE_HEIGHT / 2, width, TEXT_LINE_HEIGHT], sheet.frame);
+      if (!text || !sheet.isFree(box) || labelBoxes.some((other) => overlaps(box, other))) continue;
+      labelBoxes.push(box);
+      labels.push({
+        shapes: [
+          { kind: "box", at: [...box, 0.4], ink: color, fill: "surface", width: 0.07, opacity: 0.9 },
+          { kind: "text", at: getCenter(box), ink: color, text, anchor: "middle" },
+        ],
+      });
+    }
+    return labels;
+  }
+}
+
+/** Return the share of its route that a message has covered at a time. */
+function computeShare({ startTime, endTime, finalShare }: Journey, time: number): number {
+  const progress = (time - startTime) / Math.max(1, endTime - startTime);
+  return Math.max(MIN_SHARE, Math.min(MAX_SHARE, progress) * finalShare);
 }

@@ -1,40 +1,83 @@
-/** The answer to the question why. `emulators/explanation/answer.py` explains each field. No DOM here. */
+/** The explanation that answers a "why" question. `emulators/explanation/answer.py` defines the format. */
 
-/** Earlier releases stored no `lines` and nothing `printed`. */
+/** A step that matters for the answer. */
 export interface WhyStep {
-  text: string; effect: string; step: number; device: number | null; message: number; is_fault: boolean;
-  lines?: number[]; printed?: string[];
+  /** What happens, and what comes of it. */
+  text: string;
+  effect: string;
+  /** The number of the step. */
+  step: number;
+  device: number | null;
+  /** The serial number of the message that it handles, or 0. */
+  message: number;
+  is_fault: boolean;
+  /** Indices into `Why.lines`. Earlier releases did not store these, nor the output. */
+  lines?: number[];
+  printed?: string[];
 }
 
+/** A line of the program that matters for the answer. */
 export interface WhyLine {
-  file: string; line: number; function: string; code: string; values: string; is_marked: boolean; device: number | null; step: number;
+  file: string;
+  line: number;
+  function: string;
+  code: string;
+  /** What happened when it ran. */
+  values: string;
+  /** Whether the answer singles this line out. */
+  is_marked: boolean;
+  /** The device that ran it, and the number of the step in which it did. */
+  device: number | null;
+  step: number;
 }
 
-export interface Why { sentence: string; steps: WhyStep[]; lines: WhyLine[]; notes: string[]; step: number | null; message: number; problem: string }
-
-/** Return an answer that only says why there is none. */
-export const createEmptyAnswer = (problem: string): Why => ({ sentence: "", steps: [], lines: [], notes: [], step: null, message: 0, problem });
-
-export const isEmpty = ({ sentence, steps, lines, notes }: Why): boolean => !(sentence || steps.length || lines.length || notes.length);
-
-/** A step with its lines, or lines that belong to no step. */
-export interface TimelineEntry { step: WhyStep | null; lines: WhyLine[] }
-
-/** Return each step with its lines, in the order to show. The twin of `Why.timeline`. */
-export function timelineOf({ steps, lines }: Why): TimelineEntry[] {
-  const entries = steps.map((step) => ({ step, lines: (step.lines ?? []).flatMap((index) => lines[index] ?? []) }));
-  const claimed = new Set(steps.flatMap((step) => step.lines ?? []));
-  const loose = { step: null, lines: lines.filter((_, index) => !claimed.has(index)) };
-  if (!loose.lines.length) return entries;
-  // Earlier releases showed all code after the steps.
-  return claimed.size ? [loose, ...entries] : [...entries, loose];
+export interface Why {
+  /** The answer in one sentence. It is empty for a failure, which has its own. */
+  sentence: string;
+  steps: WhyStep[];
+  lines: WhyLine[];
+  notes: string[];
+  /** The number of the step that is the cause. */
+  step: number | null;
+  /** The serial number of the message to ask about next, or 0. */
+  message: number;
+  /** Why the run could not be traced, if it could not. */
+  problem: string;
 }
 
-/** Return the indentation of each line, relative to the other lines of its function. */
-export function indentsOf(lines: WhyLine[]): number[] {
-  const indentOf = ({ code }: WhyLine) => Math.max(0, code.search(/\S/));
-  return lines.map((line) => {
-    const ofFunction = lines.filter((other) => other.file === line.file && other.function === line.function);
-    return indentOf(line) - Math.min(...ofFunction.map(indentOf));
+/** A step with its lines, or the lines that belong to no step. */
+export interface TimelineEntry {
+  step: WhyStep | null;
+  lines: WhyLine[];
+}
+
+/** Return an answer that only says why there is no explanation. */
+export function createEmptyAnswer(problem: string): Why {
+  return { sentence: "", steps: [], lines: [], notes: [], step: null, message: 0, problem };
+}
+
+/** Return whether an answer explains nothing. It may still name a problem. */
+export function isEmptyAnswer({ sentence, steps, lines, notes }: Why): boolean {
+  return sentence === "" && steps.length === 0 && lines.length === 0 && notes.length === 0;
+}
+
+/** Return each step with its lines, in the order in which to show them, as `Why.timeline` does in Python. */
+export function buildTimeline({ steps, lines }: Why): TimelineEntry[] {
+  const entries = steps.map((step) => {
+    const validIndices = (step.lines ?? []).filter((index) => index in lines);
+    return { step, lines: validIndices.map((index) => lines[index]!) };
   });
+  const claimedIndices = new Set(steps.flatMap((step) => step.lines ?? []));
+  const unclaimedLines = lines.filter((_, index) => !claimedIndices.has(index));
+  if (unclaimedLines.length === 0) return entries;
+  const extraEntry = { step: null, lines: unclaimedLines };
+  // In an answer of an earlier release, no step has lines, and all the code follows the steps.
+  return claimedIndices.size > 0 ? [extraEntry, ...entries] : [...entries, extraEntry];
+}
+
+/** Return the indentation of a line, relative to the least indented of those `lines` that are in the same function. */
+export function measureRelativeIndent(line: WhyLine, lines: WhyLine[]): number {
+  const measureIndent = ({ code }: WhyLine) => Math.max(0, code.search(/\S/));
+  const linesOfFunction = lines.filter((other) => other.file === line.file && other.function === line.function);
+  return measureIndent(line) - Math.min(...linesOfFunction.map(measureIndent));
 }

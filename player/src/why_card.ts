@@ -1,157 +1,221 @@
-/** The card "Why": the steps that have led to a failure or a value, each with its lines and its output. A row leads to its step. */
+/** The Why card. It lists the steps that led to a failure or a value, with their code and output, and links to them. */
 
-import { breakable } from "./code_breaks";
-import { button, find, make } from "./elements";
+import { insertBreakOpportunities } from "./code_breaks";
+import { type Content, createButton, createElement, getElement, setAriaState } from "./elements";
 import type { Run } from "./run";
-import { lastVisibleStep } from "./spoilers";
-import { indentsOf, isEmpty, timelineOf, type Why, type WhyLine, type WhyStep } from "./why";
+import { getLastRevealedStep } from "./spoilers";
+import { buildTimeline, isEmptyAnswer, measureRelativeIndent, type Why, type WhyLine, type WhyStep } from "./why";
 
-/** An answer with its question. It is about the step with the number `home`, at which it was asked. */
-export interface Answer { question: string; why: Why; home: number }
+const INSTRUCTIONS = "Click an annotation, a message or a value in a device's state to see what caused it.";
 
-export interface WhyClicks {
-  goToStep(number: number): void;
+export interface Answer {
+  question: string;
+  why: Why;
+  /** The number of the step at which the question was asked. */
+  askedAt: number;
+}
+
+export interface WhyListener {
+  goToStep(stepNumber: number): void;
   goToLine(line: WhyLine): void;
-  /** Return the button that asks why a message was sent, or none where nobody can answer. */
-  askAgain(message: number, words?: string): HTMLElement[];
+  /** Return a button that asks why a message was sent, or null if the page cannot answer questions. */
+  createFollowUpButton(message: number, label: string): HTMLElement | null;
 }
 
 export class WhyCard {
   isOpen = false;
-  /** The answers that have led to the one at hand, which is the last. */
+  /** The answers so far. The last one is shown, and Back returns to the one before. */
   private readonly answers: Answer[] = [];
-  private isWritten = false;
-  private readonly card = find("#why");
-  private readonly body = find("#answer");
+  /** The explanation of the failure comes with the page, and is never removed. */
+  private readonly permanentAnswerCount: number;
+  private needsRendering = true;
+  private readonly card = getElement("#why");
+  private readonly body = getElement("#answer");
 
-  /** `ofFailure` is what the page carries. */
-  constructor(private readonly run: Run, private readonly clicks: WhyClicks, private readonly ofFailure: Why | null) {
-    const { start } = run.story;
-    if (ofFailure) this.answers.push({ question: "Why does the run fail?", why: ofFailure, home: start });
-    this.isOpen = ofFailure !== null && (!isEmpty(ofFailure) || ofFailure.problem !== "");
+  constructor(private readonly run: Run, private readonly listener: WhyListener, failureExplanation: Why | null) {
+    if (failureExplanation) {
+      this.answers.push({ question: "Why does the run fail?", why: failureExplanation, askedAt: run.story.start });
+      this.isOpen = !isEmptyAnswer(failureExplanation) || failureExplanation.problem !== "";
+    }
+    this.permanentAnswerCount = this.answers.length;
   }
 
-  get answer(): Answer | undefined {
+  get currentAnswer(): Answer | undefined {
     return this.answers.at(-1);
   }
 
-  get canGoBack(): boolean {
-    return this.answers.length > Number(this.ofFailure !== null);
+  private get canGoBack(): boolean {
+    return this.answers.length > this.permanentAnswerCount;
   }
 
-  /** Show a further answer to a question that was asked at the step `home`. The run stays where it is. */
-  add(question: string, why: Why, home: number, position: number): void {
-    this.answers.push({ question, why, home });
-    this.turnTo(position);
+  /**
+   * Return the message that the open answer points to, if a step is that of its question or its cause.
+   * Else return null.
+   */
+  findFollowUpMessage(stepNumber: number): number | null {
+    if (!this.isOpen || !this.currentAnswer?.why.message) return null;
+    const { why, askedAt } = this.currentAnswer;
+    return stepNumber === askedAt || stepNumber === why.step ? why.message : null;
   }
 
-  /** Go back to the answer before, and to the step at which the last one was asked. */
-  back(): void {
-    if (this.canGoBack) this.turnTo(this.answers.pop()!.home);
+  /** Show a new answer. The player stays at the step that it is at. */
+  addAnswer(answer: Answer, currentStepNumber: number): void {
+    this.answers.push(answer);
+    this.openAt(currentStepNumber);
   }
 
-  private turnTo(step: number): void {
-    [this.isOpen, this.isWritten] = [true, false];
-    this.clicks.goToStep(step);
+  /** Discard the current answer, and return to the step at which it was asked for. */
+  goBack(): void {
+    if (!this.canGoBack) return;
+    const discardedAnswer = this.answers.pop()!;
+    this.openAt(discardedAnswer.askedAt);
+  }
+
+  /** Open the card with the current answer, and move the player to a step. That makes the player call `show`. */
+  private openAt(stepNumber: number): void {
+    this.isOpen = true;
+    this.needsRendering = true;
+    this.listener.goToStep(stepNumber);
     this.body.scrollTop = 0;
     if (document.hasFocus()) this.body.focus({ preventScroll: true });
   }
 
-  /** Show or hide the card, with what belongs to the step at hand lit. */
-  show(step: number): void {
-    if (!this.isWritten) this.write();
-    const home = this.answer?.home ?? step;
-    const isSpoiler = home > lastVisibleStep(this.run.story, step);
+  /**
+   * Update the card for the step that the player is at. It is hidden while it would spoil a question of the captions.
+   */
+  show(stepNumber: number): void {
+    if (this.needsRendering) this.renderCurrentAnswer();
+    const askedAt = this.currentAnswer?.askedAt ?? stepNumber;
+    const isSpoiler = askedAt > getLastRevealedStep(this.run.story, stepNumber);
     this.card.hidden = !this.isOpen || isSpoiler;
-    find("#show-why").style.visibility = isSpoiler ? "hidden" : "";
-    this.offerReturn(home, step);
-    find("#show-why").setAttribute("aria-expanded", String(this.isOpen));
-    for (const row of this.body.querySelectorAll<HTMLElement>("ol > li > [data-step]"))
-      if (row.dataset.step === String(step)) row.setAttribute("aria-current", "step");
+    const toggleButton = getElement("#show-why");
+    toggleButton.style.visibility = isSpoiler ? "hidden" : "";
+    setAriaState(toggleButton, "aria-expanded", this.isOpen);
+    this.showReturnButton(askedAt, stepNumber);
+    for (const row of this.body.querySelectorAll<HTMLElement>("ol > li > [data-step]")) {
+      if (row.dataset.step === String(stepNumber)) row.setAttribute("aria-current", "step");
       else row.removeAttribute("aria-current");
+    }
   }
 
-  /** Offer the way back to the step of a question, once the reader has left it. */
-  private offerReturn(home: number, step: number): void {
-    const offer = find("#why-return");
-    const hadFocus = document.activeElement === offer;
-    offer.hidden = home === step || !this.canGoBack;
-    offer.textContent = `↩ ${this.run.nameOfStep(home)}`;
-    offer.title = offer.ariaLabel = `Return to ${this.run.nameOfStep(home)}, where you asked`;
-    offer.onclick = () => this.clicks.goToStep(home);
-    if (hadFocus && offer.hidden) this.body.focus({ preventScroll: true });
+  /** Offer the way back to the step of the user's question, once the player has left that step. */
+  private showReturnButton(askedAt: number, currentStepNumber: number): void {
+    const button = getElement("#why-return");
+    const hadFocus = document.activeElement === button;
+    const stepName = this.run.formatStepName(askedAt);
+    button.hidden = askedAt === currentStepNumber || !this.canGoBack;
+    button.textContent = `↩ ${stepName}`;
+    button.title = `Return to ${stepName}, where you asked`;
+    button.ariaLabel = button.title;
+    button.onclick = () => this.listener.goToStep(askedAt);
+    if (hadFocus && button.hidden) this.body.focus({ preventScroll: true });
   }
 
-  /** Return a button that leads to the step that has made it so, unless a row of the answer leads there. */
-  private linkToCause({ why, home }: Answer): HTMLElement[] {
-    const { step } = why;
-    if (step === null || step === home || !this.run.has(step) || why.steps.some((listed) => listed.step === step)) return [];
-    return [button("ask", `Go to ${this.run.nameOfStep(step)}`, () => this.clicks.goToStep(step))];
+  private renderCurrentAnswer(): void {
+    const { body, currentAnswer } = this;
+    this.needsRendering = false;
+    getElement("#question").textContent = currentAnswer?.question ?? "Why?";
+    getElement("#why-back").hidden = !this.canGoBack;
+    body.replaceChildren();
+    if (!currentAnswer) {
+      body.append(createElement("p", "soft", INSTRUCTIONS));
+      return;
+    }
+    const { why } = currentAnswer;
+    if (why.sentence) body.append(createElement("p", "said", why.sentence));
+    body.append(...this.renderTimeline(why));
+    for (const note of why.notes) body.append(createElement("p", "", note));
+    if (why.problem) body.append(createElement("p", "open", why.problem));
+    else if (isEmptyAnswer(why)) body.append(createElement("p", "soft", "No step or line was found for this."));
+    this.appendLinkToCause(currentAnswer);
+    const isMessageListed = why.steps.some((step) => step.message === why.message);
+    if (!isMessageListed) this.appendFollowUpButton(body, why.message, "Why was its message sent?");
   }
 
-  private write(): void {
-    const { answer } = this;
-    this.isWritten = true;
-    find("#question").textContent = answer?.question ?? "Why?";
-    find("#why-back").hidden = !this.canGoBack;
-    if (!answer) return this.body.replaceChildren(make("p", "soft", "Click an annotation, a message or a value in a device's state to see what caused it."));
-    const { sentence, steps, notes, message, problem } = answer.why;
-    this.body.replaceChildren(
-      ...sentence ? [make("p", "said", sentence)] : [],
-      ...this.timeline(answer.why),
-      ...notes.map((note) => make("p", "", note)),
-      ...problem ? [make("p", "open", problem)] : isEmpty(answer.why) ? [make("p", "soft", "No step or line was found for this.")] : [],
-      ...this.linkToCause(answer),
-      ...message && !steps.some((step) => step.message === message) ? this.clicks.askAgain(message, "Why was its message sent?") : []);
+  /** Add a button that leads to the step that is the cause, unless a row of the answer already leads there. */
+  private appendLinkToCause({ why, askedAt }: Answer): void {
+    const causeStep = why.step;
+    if (causeStep === null || causeStep === askedAt || !this.run.hasStep(causeStep)) return;
+    if (why.steps.some(({ step }) => step === causeStep)) return;
+    const label = `Go to ${this.run.formatStepName(causeStep)}`;
+    this.body.append(createButton("ask", label, () => this.listener.goToStep(causeStep)));
   }
 
-  private timeline(why: Why): HTMLElement[] {
-    const namesFiles = new Set(why.lines.map(({ file }) => file)).size > 1;
-    const list = make("ol");
-    const parts: HTMLElement[] = [];
-    for (const { step, lines } of timelineOf(why)) {
+  /** Add a button that asks why a message was sent, if there is a message (not 0) and the page can answer. */
+  private appendFollowUpButton(parent: HTMLElement, message: number, label: string): void {
+    if (!message) return;
+    const button = this.listener.createFollowUpButton(message, label);
+    if (button) parent.append(button);
+  }
+
+  /** Return the numbered list of steps, and before or after it the code that belongs to no step. */
+  private renderTimeline(why: Why): HTMLElement[] {
+    const showsFileNames = new Set(why.lines.map(({ file }) => file)).size > 1;
+    const stepList = createElement("ol");
+    const blocks: HTMLElement[] = [];
+    for (const { step, lines } of buildTimeline(why)) {
+      const code = this.renderCode(lines, step?.printed ?? [], showsFileNames);
       if (!step) {
-        parts.push(this.codeOf(lines, [], namesFiles));
+        blocks.push(code);
         continue;
       }
-      if (!list.children.length) parts.push(list);
-      const item = this.stepOf(step, list.children.length + 1);
-      if (lines.length || step.printed?.length) item.append(this.codeOf(lines, step.printed ?? [], namesFiles));
-      list.append(item);
+      if (!blocks.includes(stepList)) blocks.push(stepList);
+      const item = this.renderStep(step, stepList.children.length + 1);
+      if (code.hasChildNodes()) item.append(code);
+      stepList.append(item);
     }
-    return parts;
+    return blocks;
   }
 
-  private stepOf({ text, effect, step, message, is_fault }: WhyStep, number: number): HTMLElement {
-    const row = this.rowOf(step, () => this.clicks.goToStep(step), make("span", "number", `${number}.`),
-      make("span", "", make("span", is_fault ? "bad" : "", text), " ", make("small", "soft", this.run.nameOfStep(step)),
-        ...effect ? [" ", make("span", "values", effect)] : []));
-    return make("li", "", row, ...message ? this.clicks.askAgain(message) : []);
+  /** Return the list item of a step. `ordinal` is its position in the list, counted from 1. */
+  private renderStep({ text, effect, step, message, is_fault: isFault }: WhyStep, ordinal: number): HTMLElement {
+    const summary = createElement("span", isFault ? "bad" : "", text);
+    const stepName = createElement("small", "soft", this.run.formatStepName(step));
+    const content = createElement("span", "", summary, " ", stepName);
+    if (effect) content.append(" ", createElement("span", "values", effect));
+    const row = this.renderRow(step, `${ordinal}.`, content, () => this.listener.goToStep(step));
+    const item = createElement("li", "", row);
+    this.appendFollowUpButton(item, message, "Why?");
+    return item;
   }
 
-  private codeOf(lines: WhyLine[], printed: string[], namesFiles: boolean): HTMLElement {
-    const indents = indentsOf(lines);
-    const code = lines.map((line, index) => this.lineOf(line, indents[index]!, namesFiles));
-    const output = printed.map((text) => make("li", "printed", make("span", "soft", "prints: "), make("samp", "", text)));
-    return make("ul", "", ...code, ...output);
+  /** Return a list of lines of code, followed by what the program printed. */
+  private renderCode(lines: WhyLine[], printedTexts: string[], showsFileNames: boolean): HTMLElement {
+    const list = createElement("ul");
+    for (const line of lines) list.append(this.renderLine(line, measureRelativeIndent(line, lines), showsFileNames));
+    for (const text of printedTexts) {
+      const label = createElement("span", "soft", "prints: ");
+      list.append(createElement("li", "printed", label, createElement("samp", "", text)));
+    }
+    return list;
   }
 
-  private lineOf(line: WhyLine, indent: number, namesFile: boolean): HTMLElement {
-    const words = make("span", "", make("code", "", ...breakable(line.code.trim())));
-    if (namesFile) words.prepend(make("small", "soft", line.file.split("/").pop()!), " ");
-    if (line.values) words.append(" ", make("span", "values", ...breakable(line.values)));
-    words.style.marginLeft = `min(${indent / 2}ch, 25%)`;
-    const number = make("span", "number", `${line.is_marked ? "▸" : ""}${line.line}`);
-    return make("li", line.is_marked ? "marked" : "", this.rowOf(line.step, () => this.clicks.goToLine(line), number, words));
+  private renderLine(line: WhyLine, indent: number, showsFileName: boolean): HTMLElement {
+    const content = createElement("span");
+    if (showsFileName) {
+      const fileName = line.file.split("/").at(-1)!;
+      content.append(createElement("small", "soft", fileName), " ");
+    }
+    content.append(createElement("code", "", ...insertBreakOpportunities(line.code.trim())));
+    if (line.values) content.append(" ", createElement("span", "values", ...insertBreakOpportunities(line.values)));
+    content.style.marginLeft = `min(${indent / 2}ch, 25%)`;
+    const label = line.is_marked ? `▸${line.line}` : String(line.line);
+    const row = this.renderRow(line.step, label, content, () => this.listener.goToLine(line));
+    return createElement("li", line.is_marked ? "marked" : "", row);
   }
 
-  /** Return a row that leads to a step. One that the page leaves out, as at the beginning of a long run, is only text. */
-  private rowOf(step: number, go: () => void, ...parts: HTMLElement[]): HTMLElement {
-    if (!this.run.has(step)) return Object.assign(make("div", "row", ...parts), { title: `The picture leaves out step ${step} of this long run` });
-    const row = button("row", "", go);
-    row.append(parts[0]!, " ", ...parts.slice(1));
-    row.title = `Go there: ${this.run.nameOfStep(step)}`;
-    row.dataset.step = String(step);
-    return row;
+  /** Return a labeled row that leads to a step. If the page lacks that step of a long run, the row is plain text. */
+  private renderRow(stepNumber: number, label: string, content: Content, onClick: () => void): HTMLElement {
+    const labelElement = createElement("span", "number", label);
+    if (!this.run.hasStep(stepNumber)) {
+      const row = createElement("div", "row", labelElement, content);
+      row.title = `The picture leaves out step ${stepNumber} of this long run`;
+      return row;
+    }
+    const button = createElement("button", "row", labelElement, " ", content);
+    button.title = `Go there: ${this.run.formatStepName(stepNumber)}`;
+    button.dataset.step = String(stepNumber);
+    button.onclick = onClick;
+    return button;
   }
 }
