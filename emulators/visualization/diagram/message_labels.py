@@ -1,7 +1,7 @@
 """Chooses which messages of the space-time diagram get a label, and what it says.
 
 The messages that stand out are labeled first. Broadcasts and single messages follow as far as there
-is room. player/src/diagram_annotations.ts does the same for the HTML page.
+is room. player/src/diagram_message_labels.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Positions the devices in a frame when there is no table, and ranks the sides for their cards.
 
 Both depend only on the stage and the frame, so nothing jumps from step to step.
-player/src/placing.ts does the same for a page.
+player/src/placement.ts does the same for a page.
 """
 
 from __future__ import annotations
