@@ -1,4 +1,4 @@
-"""Key moments of lecture 8: a record is confirmed or stored again, and the primary changes."""
+"""The key moments of lecture 8: a record is confirmed or stored again, and the primary changes."""
 
 from __future__ import annotations
 
@@ -9,26 +9,35 @@ from typing import Any, NamedTuple
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
 
-def first_chunk(owner: object, name: str) -> Any:
-    """Return what a dictionary of an object says about the first chunk, or None."""
-    return next(iter((peek.attribute(owner, name, dict) or {}).values()), None)
+def peek_first_chunk(device: object, name: str) -> Any:
+    """Return the first value in a device's dictionary `name`, which has an entry per chunk.
+
+    Returns None if the device has no such dictionary, or if it is empty.
+    """
+    entries = peek.attribute(device, name, dict)
+    if not entries:
+        return None
+    return next(iter(entries.values()))
 
 
-def as_servers(value: object) -> list[int]:
-    """Return a value if it is a list of indices, and otherwise an empty list."""
-    return value if isinstance(value, list) and None not in map(peek.whole, value) else []
+def parse_servers(value: object) -> list[int]:
+    """Return a value if it is a list of device indices, and otherwise an empty list."""
+    if isinstance(value, list) and all(peek.whole(item) is not None for item in value):
+        return value
+    return []
 
 
-def record_name(data: object) -> str:
-    """Return a record without the brackets that separate it from others in a chunk."""
-    return str(data).removeprefix("[").removesuffix("]")
+def strip_brackets(value: object) -> str:
+    """Return a value as text without its outer brackets, so that "[6.2]" becomes "6.2"."""
+    return str(value).removeprefix("[").removesuffix("]")
 
 
-class _Replica(NamedTuple):
-    """What a chunk server has of the first chunk. The primary is the first of the `servers`."""
+class _ReplicaState(NamedTuple):
+    """What a chunk server knows about the first chunk."""
 
     content: str
     servers: tuple[int, ...]
+    """The replicas of the chunk, starting with the primary."""
 
 
 class GfsMoments(KeyMoments):
@@ -36,63 +45,84 @@ class GfsMoments(KeyMoments):
 
     def __init__(self) -> None:
         self._attempts: Counter[tuple[int, str]] = Counter()  # by client and record
-        self._unanswered: defaultdict[int, list[str]] = defaultdict(list)  # records, by client
+        self._unanswered_records: defaultdict[int, list[str]] = defaultdict(list)  # by client
 
-    def read(self, device: Any) -> _Replica:
+    def read(self, device: Any) -> _ReplicaState:
         """Return a device's copy of the chunk, and the servers that it believes to have one."""
-        content = first_chunk(device, "localchunks")
-        servers = as_servers(first_chunk(device, "chunkservers"))
-        return _Replica(content if isinstance(content, str) else "", tuple(servers))
+        content = peek_first_chunk(device, "localchunks")
+        if not isinstance(content, str):
+            content = ""
+        servers = parse_servers(peek_first_chunk(device, "chunkservers"))
+        return _ReplicaState(content, tuple(servers))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Note the records that a client sends, and report what a chunk server does with them."""
-        if not peek.has(turn.device, "localchunks"):
-            for event in turn.sent("RecordAppendReqMessage"):
-                if isinstance(record := event.envelope.field("data"), str):
-                    self._attempts[turn.actor, record] += 1
-                    self._unanswered[turn.actor].append(record)
+        """Yield captions for the turn of a chunk server. For other devices, only note requests."""
+        is_chunk_server = peek.has(turn.device, "localchunks")
+        if not is_chunk_server:
+            self._note_requests(turn)
             return
-        yield from _takeover(turn)
-        yield from self._repeated_records(turn)
-        for event in turn.sent("RecordAppendRspMessage"):
-            record = self._answered_record(event)
-            if record and event.envelope.field("result") == "ok" and turn.after.servers:
-                yield event, self._explain_confirmation(turn, record)
+        yield from _describe_takeover(turn)
+        yield from self._describe_duplicates(turn)
+        for answer in turn.sent("RecordAppendRspMessage"):
+            record = self._pop_answered_record(answer)
+            if record and answer.envelope.field("result") == "ok" and turn.after.servers:
+                yield answer, self._describe_confirmation(turn, record)
 
-    def _repeated_records(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        for event in turn.received("RecordAppendReqMessage"):
-            client = event.envelope.sender
-            record = event.envelope.field("data")
-            if not isinstance(record, str) or self._attempts[client, record] < 2:
+    def _note_requests(self, turn: Turn) -> None:
+        """Remember the records that a client asks to append in its turn."""
+        client = turn.actor
+        for request in turn.sent("RecordAppendReqMessage"):
+            record = request.envelope.field("data")
+            if isinstance(record, str):
+                self._attempts[client, record] += 1
+                self._unanswered_records[client].append(record)
+
+    def _describe_duplicates(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+        """Yield a caption for each retried request that makes a server store its record again."""
+        for request in turn.received("RecordAppendReqMessage"):
+            client = request.envelope.sender
+            record = request.envelope.field("data")
+            is_retry = isinstance(record, str) and self._attempts[client, record] > 1
+            if not is_retry:
                 continue
-            if 0 < turn.before.content.count(record) < turn.after.content.count(record):
-                stores = f"device {turn.actor} stores {record_name(record)} again"
-                yield event, f"{stores}, because device {client} has sent it again"
+            count_before = turn.before.content.count(record)
+            count_after = turn.after.content.count(record)
+            if 0 < count_before < count_after:
+                action = f"device {turn.actor} stores {strip_brackets(record)} again"
+                yield request, f"{action}, because device {client} has sent it again"
 
-    def _answered_record(self, answer: Event) -> str:
-        """Return the record that an answer is about, or an empty string if that is not certain."""
-        unanswered = self._unanswered[answer.envelope.destination]
+    def _pop_answered_record(self, answer: Event) -> str:
+        """Mark the record that an answer refers to as answered, and return it.
+
+        The provided answer does not name its record. So the result is an empty string unless the
+        program has added the record, or the client is waiting for only one.
+        """
+        candidates = self._unanswered_records[answer.envelope.destination]
         record = answer.envelope.field("data")
-        if record not in unanswered:
-            if len(set(unanswered)) != 1:
+        if record not in candidates:
+            if len(set(candidates)) != 1:
                 return ""
-            record = unanswered[0]
-        unanswered.remove(record)
+            record = candidates[0]
+        candidates.remove(record)
         return str(record)
 
-    def _explain_confirmation(self, turn: Turn, record: str) -> str:
-        servers = [index for index in turn.after.servers if index < len(turn.devices)]
-        copies = sum(record in self.read(turn.devices[index]).content for index in servers)
-        confirms = f"device {turn.actor} confirms {record_name(record)}"
-        if copies == len(servers):
-            return f"{confirms}, now that every replica has stored it"
-        return f"{confirms}, although it is on only {copies} of {len(servers)} replicas"
+    def _describe_confirmation(self, turn: Turn, record: str) -> str:
+        """Return the caption for an "ok", which says whether every replica has the record."""
+        replicas = [
+            turn.devices[index] for index in turn.after.servers if index < len(turn.devices)
+        ]
+        holders = [replica for replica in replicas if record in self.read(replica).content]
+        action = f"device {turn.actor} confirms {strip_brackets(record)}"
+        if len(holders) == len(replicas):
+            return f"{action}, now that every replica has stored it"
+        return f"{action}, although it is on only {len(holders)} of {len(replicas)} replicas"
 
 
-def _takeover(turn: Turn) -> Iterator[tuple[Event, str]]:
-    if not (turn.before.servers and turn.after.servers):
+def _describe_takeover(turn: Turn) -> Iterator[tuple[Event, str]]:
+    """Yield a caption if a chunk server replaces another one as the primary in its turn."""
+    if not turn.before.servers or not turn.after.servers:
         return
-    former = turn.before.servers[0]
-    primary = turn.after.servers[0]
-    if former != primary == turn.actor:
-        yield turn.last, f"device {primary} takes over from device {former} as the primary"
+    old_primary = turn.before.servers[0]
+    new_primary = turn.after.servers[0]
+    if new_primary == turn.actor and new_primary != old_primary:
+        yield turn.last, f"device {new_primary} takes over from device {old_primary} as the primary"

@@ -1,4 +1,4 @@
-"""The picture of GFS: where the first chunk lies, its records on each replica, and the clients."""
+"""How a run of GFS is drawn: where the first chunk is, and which records each replica holds."""
 
 from __future__ import annotations
 
@@ -6,88 +6,112 @@ import re
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Picture, peek
-from lectures.lecture08_gfs.key_moments import GfsMoments, as_servers, first_chunk, record_name
+from emulators.api.lectures import Picture, peek, words
+from lectures.lecture08_gfs.key_moments import (
+    GfsMoments,
+    parse_servers,
+    peek_first_chunk,
+    strip_brackets,
+)
 
 if TYPE_CHECKING:
     from emulators.api.students import Device
 
 Marks = dict[str, Any]
+"""The annotations of a device, by their kind."""
 
-
-def _master(device: object) -> Marks:
-    chunk = first_chunk(device, "metadata")
-    servers = as_servers(chunk[-1]) if chunk and type(chunk) is tuple else []
-    return {"values": {"locations": ", ".join(map(str, servers))}} if servers else {}
-
-
-def _chunk_server(device: object) -> Marks:
-    content = first_chunk(device, "localchunks")
-    servers = as_servers(first_chunk(device, "chunkservers"))
-    is_primary = servers[:1] == [peek.index(device)]
-    role = ""
-    if peek.index(device) in servers:
-        role = "primary" if is_primary else "replica"
-    marks: Marks = {"role": role, "bold": is_primary}
-    if isinstance(content, str) and re.fullmatch(r"(\[[^][]+\])*", content):
-        marks["cells"] = {"records": re.findall(r"[^][]+", content)}
-    elif isinstance(content, (str, list)):
-        marks["values"] = {"length": len(content)}
-    return marks
-
-
-def _client(device: object) -> Marks:
-    stored = peek.whole(peek.attribute(device, "records_stored"))
-    if not stored:
-        return {}
-    return {"values": {"stored": "1 record" if stored == 1 else f"{stored} records"}}
-
-
-def _marks(device: object) -> Marks:
-    # Names are declared, because those of subclasses would give "readable chunkserver 2".
-    index = peek.index(device)
-    if peek.has(device, "localchunks"):
-        return {"name": f"chunkserver {index}", **_chunk_server(device)}
-    if peek.has(device, "metadata"):
-        return {"name": "master 0" if index == 0 else "", **_master(device)}
-    if peek.has(device, "records_stored"):
-        return {"name": f"client {index}", **_client(device)}
-    return {}
-
-
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    from emulators.api.lectures import layout
-
-    return layout.column(devices) if len(devices) <= 12 else ()
-
-
-# -- labels
-
+_BRACKETED_RECORDS = re.compile(r"(\[[^][]+\])*")  # such as [5.1][6.1]
+_TEXT_BETWEEN_BRACKETS = re.compile(r"[^][]+")
+_MAX_DEVICES_IN_COLUMN = 12
 
 _UNLABELED_FIELDS = ("chunkhandle", "createIfNotExists")
 """The exercise has one chunk, which is always created, so these fields would only be noise."""
 
 
-def _label(template: str) -> Callable[[Any], str]:
-    """Return a label that fills in a template, and appends the fields that a student has added."""
+def _annotate_device(device: object) -> Marks:
+    """Return the name and the annotations of a master, a chunk server or a client."""
+    # The default name comes from the class, which would give "readable chunkserver 2".
+    index = peek.index(device)
+    if peek.has(device, "localchunks"):
+        return {"name": f"chunkserver {index}", **_annotate_chunk_server(device)}
+    if peek.has(device, "metadata"):
+        name = "master 0" if index == 0 else ""  # A shadow master keeps its default name.
+        return {"name": name, **_annotate_master(device)}
+    if peek.has(device, "records_stored"):
+        return {"name": f"client {index}", **_annotate_client(device)}
+    return {}
+
+
+def _annotate_master(device: object) -> Marks:
+    """Show the servers that have allocated the first chunk."""
+    entry = peek_first_chunk(device, "metadata")
+    if not entry or type(entry) is not tuple:
+        return {}
+    servers = parse_servers(entry[-1])  # The entry is the chunk's handle, then its servers.
+    if not servers:
+        return {}
+    return {"values": {"locations": ", ".join(map(str, servers))}}
+
+
+def _annotate_chunk_server(device: object) -> Marks:
+    """Show a server's role and the records in its copy, or only the length of an unusual copy."""
+    role = _find_role(device)
+    marks: Marks = {"role": role, "bold": role == "primary"}
+    content = peek_first_chunk(device, "localchunks")
+    if isinstance(content, str) and _BRACKETED_RECORDS.fullmatch(content):
+        marks["cells"] = {"records": _TEXT_BETWEEN_BRACKETS.findall(content)}
+    elif isinstance(content, (str, list)):
+        marks["values"] = {"length": len(content)}
+    return marks
+
+
+def _find_role(server: object) -> str:
+    """Return the role of a server for the first chunk, or an empty string if it has no copy."""
+    replicas = parse_servers(peek_first_chunk(server, "chunkservers"))
+    index = peek.index(server)
+    if index not in replicas:
+        return ""
+    return "primary" if index == replicas[0] else "replica"
+
+
+def _annotate_client(device: object) -> Marks:
+    """Show how many of a client's records have been stored."""
+    record_count = peek.whole(peek.attribute(device, "records_stored"))
+    if not record_count:
+        return {}
+    return {"values": {"stored": words.plural(record_count, "record")}}
+
+
+def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    """Return the positions of the devices, or none to give a large network the default layout."""
+    from emulators.api.lectures import layout
+
+    return layout.column(devices) if len(devices) <= _MAX_DEVICES_IN_COLUMN else ()
+
+
+def _create_label(template: str) -> Callable[[Any], str]:
+    """Return a function that labels a message by filling its fields into `template`.
+
+    Any fields that a student has added to the message are appended.
+    """
 
     def format_message(message: Any) -> str:
         fields = {name: message[name] for name in message}
         # Records and lists of servers read better without their brackets.
-        text = template.format_map({name: record_name(value) for name, value in fields.items()})
-        added = [
-            f"{name}={value!r}"
-            for name, value in fields.items()
-            if name not in _UNLABELED_FIELDS and f"{{{name}}}" not in template
-        ]
-        return ", ".join([text, *added])
+        field_texts = {name: strip_brackets(value) for name, value in fields.items()}
+        parts = [template.format_map(field_texts)]
+        for name, value in fields.items():
+            placeholder = "{" + name + "}"
+            if placeholder not in template and name not in _UNLABELED_FIELDS:
+                parts.append(f"{name}={value!r}")
+        return ", ".join(parts)
 
     return format_message
 
 
 PICTURE = Picture(
-    places=_places,
-    marks=_marks,
+    places=_place_devices,
+    marks=_annotate_device,
     sentences={
         "records": "{device} stores record {value}",
         "primary": "{device} becomes the primary of the chunk",
@@ -97,19 +121,19 @@ PICTURE = Picture(
     },
     key_moments=GfsMoments,
     labels={
-        "File2ChunkReqMessage": _label("Find chunk {chunkindex} of {filename}"),
-        "File2ChunkRspMessage": _label("Locations {locations}"),
-        "AllocateChunkReqMessage": _label("Allocate on {chunkservers}"),
-        "AllocateChunkRspMessage": _label("Allocation {result}"),
-        "RecordAppendReqMessage": _label("Append {data}"),
-        "RecordAppendRspMessage": _label("Append {result}"),
-        "ReplicateMessage": _label("Replicate {data} as #{serial}"),
-        "ReplicatedMessage": _label("Replicated #{serial}"),
-        "StoredMessage": _label("Append {data} {result}"),
-        "ForwardedAppendMessage": _label("Append {data} of client {client}"),
+        "File2ChunkReqMessage": _create_label("Find chunk {chunkindex} of {filename}"),
+        "File2ChunkRspMessage": _create_label("Locations {locations}"),
+        "AllocateChunkReqMessage": _create_label("Allocate on {chunkservers}"),
+        "AllocateChunkRspMessage": _create_label("Allocation {result}"),
+        "RecordAppendReqMessage": _create_label("Append {data}"),
+        "RecordAppendRspMessage": _create_label("Append {result}"),
+        "ReplicateMessage": _create_label("Replicate {data} as #{serial}"),
+        "ReplicatedMessage": _create_label("Replicated #{serial}"),
+        "StoredMessage": _create_label("Append {data} {result}"),
+        "ForwardedAppendMessage": _create_label("Append {data} of client {client}"),
         "CopyMessage": lambda copy: f"Copy up to #{copy.serial}",
         "MetadataMessage": lambda message: "Metadata",
-        "ReadReqMessage": _label("Read"),
+        "ReadReqMessage": _create_label("Read"),
         "ReadRspMessage": lambda message: f"Chunk of {len(message.content)} bytes",
         "HeartbeatMessage": "Heartbeat",
         "QuitMessage": "Quit",

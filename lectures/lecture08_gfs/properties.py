@@ -1,77 +1,43 @@
-"""Properties of replicated chunks: all replicas have the same records in the same order.
+"""The property that all replicas of a chunk have the same records in the same order.
 
-After Ghemawat, Gobioff and Leung, "The Google File System", SOSP 2003, sections 3.1 and 3.3. The
-replicas of a chunk are those that the master names when it asks for space, and their copies are in
-``localchunks``.
+It follows Ghemawat, Gobioff and Leung, "The Google File System", SOSP 2003, sections 3.1 and 3.3.
+The replicas of a chunk are the servers that the master names when it allocates the chunk, and each
+has its copy in ``localchunks``. The properties in `rules` share the base class `Replicas`.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import combinations, pairwise, product
-from typing import TYPE_CHECKING, Any
+from itertools import combinations, product
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.api.lectures import ROUND, Event, Property, about, attribute, index_of, parts, table
+from emulators.api.lectures import ROUND, Event, Property, about, attribute, index_of, table, words
+from lectures.lecture08_gfs.records import (
+    ChunkContent,
+    format_content,
+    format_record,
+    locate_copy,
+    parse_content,
+)
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
-_QUIET = 50
-"""Rounds without an event after which nothing is expected any more."""
+_QUIET_ROUNDS = 50
+"""Replicas that have had nothing to do for this many rounds are assumed to be finished."""
+_EXCERPT_LENGTH = 24
+"""How many characters or records of a copy a report quotes."""
+_EXCERPT_CONTEXT = 8
+"""How many of them come before the first difference."""
 
 
-Content = Sequence[Any]
-"""What a chunk holds: a text, as published, or the texts of its records."""
-Request = tuple[int, str, Any]
-"""A client, its record, and the handle of the chunk."""
+class AppendRequest(NamedTuple):
+    """A client's request to append a record to a chunk. A retry is equal to the first attempt."""
 
-
-def content(found: Any) -> Content:
-    """Return the content of a chunk as a list of records, whatever type the exercise uses."""
-    if isinstance(found, str):
-        return found
-    if isinstance(found, (bytes, bytearray)):
-        return found.decode(errors="replace")
-    if isinstance(found, dict):
-        numbered = all(isinstance(key, int) for key in found)
-        found = [found[key] for key in sorted(found)] if numbered else found
-    return [part for part in parts(found) if isinstance(part, str)]
-
-
-def as_text(copy: Content) -> str:
-    """Return the content of a chunk as one text."""
-    return copy if isinstance(copy, str) else "\n".join(copy)
-
-
-def in_one_line(record: Any) -> str:
-    """Return a record as a sentence can name it."""
-    return " ".join(str(record).split())
-
-
-def wording(result: Any) -> str:
-    """Return an answer without its numbers."""
-    return re.sub(r"\d+", "", result) if isinstance(result, str) else repr(result)
-
-
-def silent_servers(heartbeats: Mapping[int, Sequence[int]], now: int) -> set[int]:
-    """Return the devices whose heartbeats have stopped: for twice the longest pause so far.
-
-    `heartbeats` are the times at which each device has sent one.
-    """
-    pauses = [after - before for times in heartbeats.values() for before, after in pairwise(times)]
-    longest = max(pauses, default=now)
-    return {server for server, times in heartbeats.items() if now - times[-1] > 2 * longest}
-
-
-def copy_at(server: int, handle: Any) -> about.Subject:
-    """Return the copy of a chunk at a server, as the subject of a violation."""
-    return about.value(server, "localchunks", handle)
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}{'s' * (number != 1)}"
+    client: int
+    record: str
+    handle: Any
 
 
 class Replicas(Property):
@@ -81,65 +47,71 @@ class Replicas(Property):
 
     def __init__(self) -> None:
         super().__init__()
-        self.servers: dict[Any, tuple[int, ...]] = {}  # handle -> replicas, the primary first
+        self.replicas_by_handle: dict[Any, tuple[int, ...]] = {}  # The primary comes first.
         self.replicas: set[int] = set()  # of any chunk, at any time
         self.crashed: set[int] = set()
-        self._asked: dict[Request, Event] = {}
-
-    def asks(self, request: Request) -> None:
-        """Note that a client asks for a record to be appended. Subclasses override this."""
-
-    def failed(self) -> Mapping[int, str]:
-        """Return the devices that have failed, each with the reason to say so."""
-        return dict.fromkeys(self.crashed, "it has crashed")
-
-    def chunks_of(self, server: Any) -> dict[Any, Any]:
-        """Return the chunks of a server by their handles. Raises `Missing`."""
-        return table(server, "localchunks")
-
-    def exempt(self) -> Mapping[int, str]:
-        """Return the replicas that have failed."""
-        return {server: why for server, why in self.failed().items() if server in self.replicas}
-
-    def copies(self, run: RunView) -> Iterator[tuple[Any, dict[int, Content]]]:
-        """Return each chunk with the copies of the replicas that are left, in their order."""
-        failed = self.failed()
-        left = {
-            index_of(device): device for device in run.devices if index_of(device) not in failed
-        }
-        for handle, servers in self.servers.items():
-            held = {server: self.chunks_of(left[server]) for server in servers if server in left}
-            yield handle, {server: content(held[server].get(handle, "")) for server in held}
-
-    def violated_in_the_end(
-        self, reason: str, *events: Event, hint: str = "", about: Sequence[about.Subject] = ()
-    ) -> None:
-        """Store a violation that only the end shows: a device that has raised may be its cause."""
-        is_first = self.violation is None
-        self.violated(reason, *events, hint=hint, about=about)
-        if is_first and self.violation is not None:
-            self.violation = replace(self.violation, at_end=True)
+        self._request_events: dict[AppendRequest, Event] = {}  # the first attempt of each
 
     def on_send(self, event: Event) -> None:
         """Note the replicas of a chunk, or the request of a client."""
-        device, envelope = event.device, event.envelope
+        envelope = event.envelope
         if envelope.is_a("AllocateChunkReqMessage"):
             servers = tuple(envelope.required("chunkservers") or ())
-            self.servers[envelope.required("chunkhandle")] = servers
+            self.replicas_by_handle[envelope.required("chunkhandle")] = servers
             self.replicas.update(servers)
-        elif device not in self.replicas and envelope.is_a("RecordAppendReqMessage"):
+        elif event.device not in self.replicas and envelope.is_a("RecordAppendReqMessage"):
             record = str(envelope.required("data")).strip()
-            request = (device, record, envelope.required("chunkhandle"))
-            self.asks(request)
-            self._asked.setdefault(request, event)
+            request = AppendRequest(event.device, record, envelope.required("chunkhandle"))
+            self.note_request(request)
+            self._request_events.setdefault(request, event)
 
     def on_crash(self, event: Event) -> None:
         """Note that a device has crashed."""
         self.crashed.add(event.device)
 
     def on_restart(self, event: Event) -> None:
-        """Note that a device is back."""
+        """Note that a device is running again."""
         self.crashed.discard(event.device)
+
+    def note_request(self, request: AppendRequest) -> None:
+        """Called each time that a client sends a request. Subclasses may override this."""
+
+    def find_failed_devices(self) -> Mapping[int, str]:
+        """Return the devices that have failed, each with the reason."""
+        return dict.fromkeys(self.crashed, "it has crashed")
+
+    def get_chunks(self, server: Any) -> dict[Any, Any]:
+        """Return the chunks of a server by their handles. Raises `Missing` if it has no table."""
+        return table(server, "localchunks")
+
+    def exempt(self) -> Mapping[int, str]:
+        """Return the replicas that have failed, each with the reason."""
+        failures = self.find_failed_devices()
+        return {device: reason for device, reason in failures.items() if device in self.replicas}
+
+    def read_copies(self, run: RunView) -> Iterator[tuple[Any, dict[int, ChunkContent]]]:
+        """Yield the handle of each chunk, and its copies by server, except on failed servers."""
+        devices = {index_of(device): device for device in run.devices}
+        failures = self.find_failed_devices()
+        for handle, servers in self.replicas_by_handle.items():
+            copies = {}
+            for server in servers:
+                if server in devices and server not in failures:
+                    chunks = self.get_chunks(devices[server])
+                    copies[server] = parse_content(chunks.get(handle, ""))
+            yield handle, copies
+
+    def report_at_end(
+        self, reason: str, *events: Event, hint: str = "", about: Sequence[about.Subject] = ()
+    ) -> None:
+        """Report a violation as `violated` does, and mark it as showing only at the end of the run.
+
+        If a device has raised an exception, that is then reported first, as the likely cause.
+        """
+        is_first_violation = self.violation is None
+        self.violated(reason, *events, hint=hint, about=about)
+        if is_first_violation and self.violation is not None:
+            self.violation = replace(self.violation, at_end=True)
 
 
 class SameRecords(Replicas):
@@ -157,322 +129,212 @@ class SameRecords(Replicas):
 
     def __init__(self) -> None:
         super().__init__()
-        self.unhandled: dict[tuple[int, int], int] = {}  # from one replica to another
-        self.told_to_quit: set[int] = set()
-        self._last = 0
-        self._compared = 0
-        self._records = 0
-        self._behind = 0
+        # The messages between replicas that are yet to be handled, by sender and destination.
+        self.pending_counts: dict[tuple[int, int], int] = {}
+        self.quit_receivers: set[int] = set()
+        self._last_activity_time = 0
+        self._compared_copy_count = 0
+        self._lagging_copy_count = 0
+        self._replicated_record_count = 0
 
     def on_send(self, event: Event) -> None:
-        """Count a message from one replica to another."""
+        """Count a message from one replica to another as pending."""
         super().on_send(event)
-        self._note(event, 1)
+        self._update_pending_count(event, change=1)
 
     def on_duplicate(self, event: Event) -> None:
-        """Count a second copy of such a message."""
-        self._note(event, 1)
+        """Count the duplicate of a message between replicas as pending, too."""
+        self._update_pending_count(event, change=1)
 
     def on_receive(self, event: Event) -> None:
-        """Count such a message as handled, unless it comes behind the order to quit."""
-        if event.device not in self.replicas or event.device in self.told_to_quit:
+        """Count a message to a replica as handled, unless the replica has been told to quit."""
+        if event.device not in self.replicas or event.device in self.quit_receivers:
             return
-        self._note(event, -1)
+        self._update_pending_count(event, change=-1)
         if event.envelope.is_a("QuitMessage"):
-            self.told_to_quit.add(event.device)
+            self.quit_receivers.add(event.device)
         elif event.envelope.is_a("RecordAppendReqMessage"):
-            self._last = event.time
+            self._last_activity_time = event.time
 
-    def _note(self, event: Event, change: int) -> None:
-        sender, to = channel = event.envelope.sender, event.envelope.destination
-        if sender in self.replicas and isinstance(to, int) and to in self.replicas:
-            self.unhandled[channel] = self.unhandled.get(channel, 0) + change
-            self._last = event.time
+    def _update_pending_count(self, event: Event, change: int) -> None:
+        """Add `change` to the count for the channel of a message, if that links two replicas."""
+        sender = event.envelope.sender
+        destination = event.envelope.destination
+        # A program may use anything as a destination, even a value that cannot be hashed.
+        is_for_replica = isinstance(destination, int) and destination in self.replicas
+        if sender in self.replicas and is_for_replica:
+            channel = (sender, destination)
+            self.pending_counts[channel] = self.pending_counts.get(channel, 0) + change
+            self._last_activity_time = event.time
 
     def has_settled(self, run: RunView, servers: Sequence[int]) -> bool:
-        """Return whether nothing more is to be expected of some replicas."""
-        if any(self.unhandled.get(channel, 0) > 0 for channel in product(servers, servers)):
+        """Return whether some replicas will not change their copies any more.
+
+        They must have handled each other's messages, and have either ended or been idle for long.
+        """
+        channels = product(servers, servers)
+        if any(self.pending_counts.get(channel, 0) > 0 for channel in channels):
             return False
-        is_quiet = run.time - self._last >= _QUIET * ROUND
+        is_quiet = run.time - self._last_activity_time >= _QUIET_ROUNDS * ROUND
         return is_quiet or not any(server in run.standing for server in servers)
 
     def end(self, run: RunView) -> None:
         """Compare the copies of each chunk."""
-        self._compared = self._records = self._behind = 0
-        for handle, copies in self.copies(run):
-            is_whole = len(copies) == len(self.servers[handle]) and not self.exempt()
-            has_settled = self.has_settled(run, [*copies])
-            if len(copies) > 1 and any(copies.values()) and (is_whole or has_settled):
-                self._compare(handle, copies, is_whole and has_settled)
+        self._compared_copy_count = 0
+        self._lagging_copy_count = 0
+        self._replicated_record_count = 0
+        for handle, copies in self.read_copies(run):
+            if len(copies) < 2 or not any(copies.values()):
+                continue
+            has_all_copies = len(copies) == len(self.replicas_by_handle[handle])
+            is_intact = has_all_copies and not self.exempt()
+            has_settled = self.has_settled(run, list(copies))
+            if is_intact or has_settled:
+                self._compare_copies(handle, copies, must_be_equal=is_intact and has_settled)
 
-    def _compare(self, handle: Any, copies: dict[int, Content], is_final: bool) -> None:
-        longest, *_, shortest = sorted(copies, key=lambda server: -len(copies[server]))
-        for pair in combinations(copies.items(), 2):
-            self._compare_order(handle, *pair[0], *pair[1])
-        common = len(copies[shortest])
-        rest = as_text(copies[longest][common:])
-        if rest.strip() and is_final:
-            self._report_lack(handle, longest, shortest, rest)
-        text = as_text(copies[shortest])
-        self._compared += len(copies) if common else 0
-        self._records += sum(chunk == handle and record in text for _, record, chunk in self._asked)
-        self._behind += sum(len(copy) < len(copies[longest]) for copy in copies.values())
-
-    def _compare_order(
-        self, handle: Any, first: int, model: Content, second: int, copy: Content
+    def _compare_copies(
+        self, handle: Any, copies: dict[int, ChunkContent], *, must_be_equal: bool
     ) -> None:
-        differences = (n for n, (a, b) in enumerate(zip(model, copy, strict=False)) if a != b)
-        if self.violation is not None or (place := next(differences, None)) is None:
+        """Report copies that conflict. Unless they `must_be_equal`, some may lag behind others."""
+        for first_server, second_server in combinations(copies, 2):
+            self._check_order(handle, copies, first_server, second_server)
+
+        servers_by_length = sorted(copies, key=lambda server: len(copies[server]), reverse=True)
+        leader = servers_by_length[0]
+        laggard = servers_by_length[-1]
+        longest_copy = copies[leader]
+        shortest_copy = copies[laggard]
+        missing_text = format_content(longest_copy[len(shortest_copy) :])
+        if must_be_equal and missing_text.strip():
+            self._report_missing_record(handle, laggard, leader, missing_text)
+
+        if shortest_copy:
+            self._compared_copy_count += len(copies)
+        lagging_copies = [copy for copy in copies.values() if len(copy) < len(longest_copy)]
+        self._lagging_copy_count += len(lagging_copies)
+        replicated_requests = self._list_requests_in(handle, format_content(shortest_copy))
+        self._replicated_record_count += len(replicated_requests)
+
+    def _check_order(
+        self, handle: Any, copies: dict[int, ChunkContent], first_server: int, second_server: int
+    ) -> None:
+        """Report the copies of two servers unless one of them is a prefix of the other."""
+        first_copy = copies[first_server]
+        second_copy = copies[second_server]
+        position = _find_first_difference(first_copy, second_copy)
+        if position is None or self.violation is not None:
             return
-        start = max(0, place - 8)
-        unit = "character" if isinstance(model, str) else "record"
-        self.violated_in_the_end(
-            f"chunk {handle} differs from {unit} {place + 1} onward: "
-            f"{self._named(handle, first)} holds …{model[start : start + 24]!r}, device "
-            f"{second} holds …{copy[start : start + 24]!r}",
-            *self._requests_at(handle, place, model, copy),
+        start = max(0, position - _EXCERPT_CONTEXT)
+        excerpt = slice(start, start + _EXCERPT_LENGTH)
+        unit = "character" if isinstance(first_copy, str) else "record"
+        self.report_at_end(
+            f"chunk {handle} differs from {unit} {position + 1} onward: "
+            f"{self._format_server(handle, first_server)} holds …{first_copy[excerpt]!r}, device "
+            f"{second_server} holds …{second_copy[excerpt]!r}",
+            *self._list_request_events_at(handle, position, [first_copy, second_copy]),
             hint="rule 4: the primary decides the order, so a replica waits for earlier records",
-            about=[copy_at(second, handle), copy_at(first, handle)],
+            about=[locate_copy(second_server, handle), locate_copy(first_server, handle)],
         )
 
-    def _requests_at(self, handle: Any, place: int, *copies: Content) -> list[Event]:
-        """Return the requests for the records that some copies have at a place."""
+    def _list_request_events_at(
+        self, handle: Any, position: int, copies: Sequence[ChunkContent]
+    ) -> list[Event]:
+        """Return the events that requested the records which some copies have at a position."""
+        events = []
+        for request, event in self._request_events.items():
+            if request.handle != handle:
+                continue
+            if any(_has_record_at(copy, request.record, position) for copy in copies):
+                events.append(event)
+        return events
 
-        def is_there(record: str, copy: Content) -> bool:
-            if isinstance(copy, str):
-                return record in copy[max(0, place - len(record) + 1) : place + len(record)]
-            return record in copy[place]
-
+    def _list_requests_in(self, handle: Any, text: str) -> list[AppendRequest]:
+        """Return the requests for a chunk whose records occur in a text."""
         return [
-            event
-            for (_, record, chunk), event in self._asked.items()
-            if chunk == handle and any(is_there(record, copy) for copy in copies)
+            request
+            for request in self._request_events
+            if request.handle == handle and request.record in text
         ]
 
-    def _report_lack(self, handle: Any, holder: int, server: int, rest: str) -> None:
-        lacking = [
-            request for request in self._asked if request[2] == handle and request[1] in rest
-        ]
-        first = min(lacking, key=lambda request: rest.index(request[1]), default=None)
-        record = in_one_line(first[1]) if first else repr(rest[:24])
-        was_told = any(to == server for _, to in self.unhandled)
-        self.violated_in_the_end(
+    def _report_missing_record(
+        self, handle: Any, server: int, holder: int, missing_text: str
+    ) -> None:
+        """Report the first record in `missing_text`, which `holder` has but `server` lacks."""
+        if requests := self._list_requests_in(handle, missing_text):
+            first_request = min(requests, key=lambda request: missing_text.index(request.record))
+            record = format_record(first_request.record)
+            events = [self._request_events[first_request]]
+        else:
+            record = repr(missing_text[:_EXCERPT_LENGTH])
+            events = []
+        self.report_at_end(
             f"device {server} lacks {record} in chunk {handle}, "
-            f"which {self._named(handle, holder)} holds",
-            *([self._asked[first]] if first else []),
-            hint=f"follow the record: everything that other replicas sent to device {server} "
-            "has arrived"
-            if was_told
-            else f"forward the record: no other replica has sent anything to device {server}",
-            about=[copy_at(server, handle), copy_at(holder, handle)],
+            f"which {self._format_server(handle, holder)} holds",
+            *events,
+            hint=self._suggest_why_missing(server),
+            about=[locate_copy(server, handle), locate_copy(holder, handle)],
         )
 
-    def _named(self, handle: Any, server: int) -> str:
-        return f"{'the primary' if server == self.servers[handle][0] else 'device'} {server}"
+    def _suggest_why_missing(self, server: int) -> str:
+        """Return a hint for a server that lacks a record although no message is pending."""
+        if any(destination == server for _, destination in self.pending_counts):
+            return (
+                f"follow the record: everything that other replicas sent to device {server} "
+                "has arrived"
+            )
+        return f"forward the record: no other replica has sent anything to device {server}"
+
+    def _format_server(self, handle: Any, server: int) -> str:
+        """Return "the primary 2" or "device 2", depending on the server's role for a chunk."""
+        primary = self.replicas_by_handle[handle][0]
+        noun = "the primary" if server == primary else "device"
+        return f"{noun} {server}"
 
     def not_judged(self) -> str:
-        """Return why no copies were compared."""
-        if not self.servers:
+        """Return why no copies were compared, or an empty string if some were."""
+        if not self.replicas_by_handle:
             return "no chunk was created"
-        return "" if self._compared else "no two replicas had records to compare"
+        if not self._compared_copy_count:
+            return "no two replicas had records to compare"
+        return ""
 
     def looked_at(self) -> str:
         """Return how many copies were compared, and how many records are in all of them."""
-        behind = f"; {self._behind} had not caught up yet" if self._behind else ""
-        return (
-            f"{self._records} of {_count(len(self._asked), 'record')} "
-            f"on all {self._compared} replicas{behind}"
+        all_records = words.plural(len(self._request_events), "record")
+        summary = (
+            f"{self._replicated_record_count} of {all_records} "
+            f"on all {self._compared_copy_count} replicas"
         )
+        if self._lagging_copy_count:
+            summary += f"; {self._lagging_copy_count} had not caught up yet"
+        return summary
 
 
-class Acknowledged(Replicas):
-    """Property that a record is on all replicas when its client receives ``ok``.
-
-    At that moment a chain of messages must lead from the request through each replica to the server
-    that answers. Vector clocks tell whether it does, so it does not matter how these messages spell
-    the record. In the end the record must be in every replica. An ``ok`` that names no record
-    answers a request of its client that is stored, if there is one, or else the oldest. A server
-    that has failed is no replica any more.
-
-    An answer that is neither ``ok`` nor ``fail`` means ok if no client asks again after it, or if
-    its `wording` is in `also_ok`.
-    """
-
-    name = "acknowledged_stored"
-    sentence = "A client is told ok only when every replica has its record."
-    safety = True
-
-    def __init__(self, also_ok: Sequence[str] = ()) -> None:
-        super().__init__()
-        self._ok = {"ok", *also_ok}
-        self.open: dict[int, list[Request]] = {}
-        # A client counts its records, and a replica counts the messages that it receives.
-        self.clocks: dict[int, dict[int, int]] = {}
-        self.numbers: dict[Request, int] = {}  # the client's count when it first asked
-        self.reached: dict[int, dict[Request, int]] = {}  # a replica's count when it could know
-        self.stamps: dict[int, dict[int, int]] = {}
-        self.answers: dict[tuple[Request, str], str] = {}  # with its wording -> what is in doubt
-        self.last_heard: dict[int, str] = {}
-        self.refusals = {"fail"}
-        self._told: dict[tuple[Request, str], Event] = {}
-
-    def asks(self, request: Request) -> None:
-        """Note an open request; who asks again took the last answer for a refusal."""
-        client = request[0]
-        heard = self.last_heard.pop(client, "ok")
-        if request in self._asked and heard not in self._ok:
-            self.refusals.add(heard)
-        if request not in self.numbers:
-            self.numbers[request] = self._tick(client)
-        self.open.setdefault(client, []).append(request)
-
-    def _tick(self, device: int) -> int:
-        clock = self.clocks.setdefault(device, {})
-        clock[device] = clock.get(device, 0) + 1
-        return clock[device]
-
-    def heard_from(self, device: int, other: int) -> int:
-        """Return the latest count of another device that a device can know of."""
-        return self.clocks.get(device, {}).get(other, 0)
-
-    def on_send(self, event: Event) -> None:
-        """Stamp a message with what its sender knows, and check an answer to a client."""
-        super().on_send(event)
-        if clock := self.clocks.get(event.device):
-            self.stamps[event.envelope.serial] = dict(clock)
-        if event.envelope.is_a("RecordAppendRspMessage"):
-            self._answer(event)
-
-    def on_duplicate(self, event: Event) -> None:
-        """Give a second copy the stamp of its message."""
-        copy = event.envelope
-        if stamp := self.stamps.get(copy.original):
-            self.stamps[copy.serial] = stamp
-
-    def on_receive(self, event: Event) -> None:
-        """Note which requests can have reached a replica, and who knows that."""
-        device, envelope = event.device, event.envelope
-        clock = self.clocks.setdefault(device, {})
-        for other, count in self.stamps.pop(envelope.serial, {}).items():
-            clock[other] = max(count, clock.get(other, 0))
-        if device in self.replicas:
-            count = self._tick(device)
-            reached = self.reached.setdefault(device, {})
-            for request, number in self.numbers.items():
-                if clock.get(request[0], 0) >= number:
-                    reached.setdefault(request, count)
-        elif envelope.is_a("RecordAppendRspMessage"):
-            self.last_heard[device] = wording(envelope.field("result"))
-
-    def _answer(self, event: Event) -> None:
-        server, envelope = event.device, event.envelope
-        words = wording(envelope.field("result"))
-        waiting = self.open.get(envelope.destination, [])
-        named = str(envelope.field("data")).strip()
-        possible = waiting
-        if any(named == record for _, record, _ in self.numbers):
-            possible = [request for request in waiting if request[1] == named]
-        if not possible or words == "fail":
-            return
-        request = next((asked for asked in possible if not self.doubt(server, asked)), possible[0])
-        waiting.remove(request)
-        answer = (request, words)
-        if not self.answers.get(answer):
-            self.answers[answer] = self.doubt(server, request)
-            self._told[answer] = event
-        if words in self._ok:
-            self._check_moment(answer)
-
-    def doubt(self, server: int, request: Request) -> str:
-        """Return why a server cannot know that all replicas have a record, or an empty text."""
-        for replica in self.replicas_for(request):
-            count = self.reached.get(replica, {}).get(request)
-            if count is None:
-                return f"device {replica} has not received it"
-            if self.heard_from(server, replica) < count:
-                return f"it has not heard that device {replica} has it"
-        return ""
-
-    def replicas_for(self, request: Request) -> list[int]:
-        """Return the replicas that have to store a record."""
-        failed = self.failed()
-        return [replica for replica in self.servers.get(request[2], ()) if replica not in failed]
-
-    def _check_moment(self, answer: tuple[Request, str]) -> None:
-        if doubt := self.answers[answer]:
-            client, record, _ = request = answer[0]
-            event = self._told[answer]
-            self.violated(
-                f"device {event.device} tells client {client} ok for "
-                f"{in_one_line(record)}; {doubt}",
-                self._asked[request],
-                event,
-                hint="rule 4: reply ok only after every other replica has acknowledged the record",
-                about=about.message(event),
-                notes=["asks", "says ok"],
-            )
-
-    def _promises(self) -> list[tuple[Request, str]]:
-        """Return the answers that mean ok."""
-        return [answer for answer in self.answers if answer[1] not in self.refusals]
-
-    def end(self, run: RunView) -> None:
-        """Report an acknowledged record that is missing in a replica."""
-        promises = self._promises()
-        for answer in promises:
-            self._check_moment(answer)
-        if not promises or self.violation is not None:
-            return
-        for handle, copies in self.copies(run):
-            for server, copy in copies.items():
-                text = as_text(copy)
-                for answer in promises:
-                    client, record, chunk = answer[0]
-                    is_missing = chunk == handle and record not in text
-                    if is_missing and not self._may_mean_another(client, copies):
-                        self.violated_in_the_end(
-                            f"client {client} was told ok for {in_one_line(record)}, "
-                            f"but device {server} does not hold it in chunk {handle}",
-                            self._asked[answer[0]],
-                            self._told[answer],
-                            about=[copy_at(server, handle), about.message(self._told[answer])],
-                        )
-
-    def _may_mean_another(self, client: int, copies: dict[int, Content]) -> bool:
-        """Return whether all copies have a record that seems to be unanswered.
-
-        If a client has several requests open, an ok that names none may be for any of them.
-        """
-        answered = {request for request, _ in self.answers}
-        return any(
-            all(request[1] in as_text(copy) for copy in copies.values())
-            for request in self.open.get(client, ())
-            if request not in answered
-        )
-
-    def not_judged(self) -> str:
-        """Return why no answer was judged."""
-        handles = {request[2] for request, _ in self._promises()}
-        if not handles:
-            return "no client was told ok"
-        failed = self.failed().keys()
-        is_left = any({*self.servers.get(handle, ())} - failed for handle in handles)
-        return "" if is_left else "all replicas of the chunk have failed"
-
-    def looked_at(self) -> str:
-        """Return for how many records a client was told ok."""
-        told = {request for request, _ in self._promises()}
-        return f"ok for {len(told)} of {_count(len(self._asked), 'record')}"
+def _find_first_difference(first_copy: ChunkContent, second_copy: ChunkContent) -> int | None:
+    """Return the first position at which two copies differ, or None if one extends the other."""
+    for position in range(min(len(first_copy), len(second_copy))):
+        if first_copy[position] != second_copy[position]:
+            return position
+    return None
 
 
-# -- for the suites of releases
+def _has_record_at(copy: ChunkContent, record: str, position: int) -> bool:
+    """Return whether a record covers a position in a copy, which is a string or a list."""
+    if not isinstance(copy, str):
+        return record in copy[position]
+    earliest_start = max(0, position - len(record) + 1)
+    latest_end = position + len(record)
+    return record in copy[earliest_start:latest_end]
 
 
-def chunks(server: Any) -> dict[Any, Any]:
-    """Return the chunks of a device by their handles; none if it is no chunk server."""
+# -- only for the suites of earlier releases
+
+
+def get_local_chunks(server: Any) -> dict[Any, Any]:
+    """Return the chunks of a device by their handles, or none if it is not a chunk server."""
     return attribute(server, "localchunks") or {}
 
 
 def is_heartbeat(event: Event) -> bool:
-    """Return whether a message is the heartbeat of the template."""
+    """Return whether the message of an event is the template's heartbeat."""
     return event.envelope.is_a("HeartbeatMessage")

@@ -1,4 +1,4 @@
-"""Declaration of lecture 9, MapReduce."""
+"""The declaration of lecture 9, MapReduce: mappers and reducers count the words in some books."""
 
 from __future__ import annotations
 
@@ -14,31 +14,39 @@ if TYPE_CHECKING:
 
     from emulators.api.lectures import Declared, Workload
 
+_MIN_WORKERS = 4
+_NON_WORKER_COUNT = 2  # the client and the master
 
-def _properties() -> Sequence[Declared]:
-    from lectures.lecture09_mapreduce.properties import WordCounts, with_folders
+
+def _load_properties() -> Sequence[Declared]:
+    """Return the lecture's properties. They are imported late, since many commands need none."""
+    from lectures.lecture09_mapreduce.properties import WordCounts, create_factory
     from lectures.lecture09_mapreduce.rules import ReduceRule
 
-    return with_folders(WordCounts), ReduceRule
+    return create_factory(WordCounts), ReduceRule
 
 
-def _workload() -> Workload:
-    from lectures.lecture09_mapreduce.workload import OF_CLIENT
+def _load_workload() -> Workload:
+    """Return the requests that a user can give to the client. Most commands do not need them."""
+    from lectures.lecture09_mapreduce.workload import WORKLOAD
 
-    return OF_CLIENT
+    return WORKLOAD
 
 
-def _requires(devices: int, module: ModuleType) -> str:
+def _check_device_count(devices: int, module: ModuleType) -> str:
+    """Return why the program in `module` needs more devices, or an empty string if it does not."""
     partitions = getattr(module, "NUMBER_OF_PARTITIONS", 1)
     if partitions < 1:
         raise UsageError(f"NUMBER_OF_PARTITIONS must be at least 1, not {partitions}")
-    workers = max(4, partitions + 1)
-    if devices >= workers + 2:
+    workers = max(_MIN_WORKERS, partitions + 1)  # a reducer for each partition, and a mapper
+    minimum = workers + _NON_WORKER_COUNT
+    if devices >= minimum:
         return ""
-    return f"needs at least {workers + 2} devices: a client, a master and {workers} workers"
+    return f"needs at least {minimum} devices: a client, a master and {workers} workers"
 
 
 def _unpack_books(folder: Path, settings: Mapping[str, Any]) -> None:
+    """Make sure that the books are in `folder`, unless the settings name other books."""
     import shutil
     from contextlib import suppress
 
@@ -46,12 +54,13 @@ def _unpack_books(folder: Path, settings: Mapping[str, Any]) -> None:
 
     if "BOOKS_FOLDER" in settings:
         return
-    books = folder / "ex9data" / "books"
-    if not books.exists():
-        with suppress(BooksError, OSError):  # an instructor may have added some
-            shutil.copytree(ensure_books(), books)
+    books_folder = folder / "ex9data" / "books"
+    if not books_folder.exists():
+        # Prefer a copy of the project's books, because an instructor may have added some.
+        with suppress(BooksError, OSError):
+            shutil.copytree(ensure_books(), books_folder)
     try:
-        ensure_books(books)
+        ensure_books(books_folder)
     except BooksError as error:
         raise UsageError(str(error)) from None
 
@@ -71,7 +80,8 @@ LECTURE = Lecture(
     "MapReduce",
     algorithms={
         "MapReduceNetwork": Algorithm(
-            roles=("MapReduceMaster", "MapReduceWorker", "MapReduceClient"), requires=_requires
+            roles=("MapReduceMaster", "MapReduceWorker", "MapReduceClient"),
+            requires=_check_device_count,
         ),
         "BackupMapReduceNetwork": Algorithm(devices=_SMALL_JOBS.devices, assumes=_SLOW_MAPPERS),
     },
@@ -79,16 +89,23 @@ LECTURE = Lecture(
     survives=("delay",),
     assumes=_SMALL_JOBS._replace(corners=_ONE_BOOK),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
-    properties=_properties,
+    properties=_load_properties,
     harness=("MapReduceClient",),
     editable=("MapReduceMaster", "MapReduceNetwork", "NUMBER_OF_PARTITIONS"),
     reads=(
-        *("result_files", "M_stored_results"),
-        *("NUMBER_OF_PARTITIONS", "NUMBER_OF_BOOKS", "BOOKS_FOLDER", "RESULTS_FOLDER"),
-        *("ClientJobStartMessage", "MapTaskMessage", "ReduceTaskMessage", "ReducingDoneMessage"),
+        "result_files",
+        "M_stored_results",
+        "NUMBER_OF_PARTITIONS",
+        "NUMBER_OF_BOOKS",
+        "BOOKS_FOLDER",
+        "RESULTS_FOLDER",
+        "ClientJobStartMessage",
+        "MapTaskMessage",
+        "ReduceTaskMessage",
+        "ReducingDoneMessage",
     ),
     data=("ex9data/*", "tests/lectures/books/**/*"),
     prepare=_unpack_books,
-    workload=_workload,
+    workload=_load_workload,
     picture=PICTURE,
 )

@@ -1,4 +1,4 @@
-"""Key moments of lecture 9: a reducer has all that it needs, and a backup task starts."""
+"""The key moments of lecture 9: a reducer reports its result, and a backup task starts."""
 
 from __future__ import annotations
 
@@ -9,50 +9,62 @@ from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
 
 class MapReduceMoments(KeyMoments):
-    """Remembers which mapper has which books, and from which mappers each reducer has heard."""
+    """Remembers which mapper has which books, and which mappers have answered each reducer."""
 
     def __init__(self) -> None:
         self._mappers: set[int] = set()
-        self._unfinished: dict[str, int] = {}  # the first mapper of each book, until it reports
-        self._answers: defaultdict[int, Counter[int]] = defaultdict(Counter)
+        self._mapper_by_open_book: dict[str, int] = {}  # the first mapper, until it reports
+        # The number of messages, by reducer and mapper.
+        self._answer_counts: defaultdict[int, Counter[int]] = defaultdict(Counter)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report a reducer's result, and a map task for books that another mapper has."""
-        for event in turn.received():
-            sender = event.envelope.sender
-            if event.envelope.is_a("MappingDoneMessage"):
-                books = self._unfinished.items()
-                self._unfinished = {book: mapper for book, mapper in books if mapper != sender}
+        """Yield captions for a reducer's report, and for a map task that backs up another one."""
+        for receipt in turn.received():
+            sender = receipt.envelope.sender
+            if receipt.envelope.is_a("MappingDoneMessage"):
+                self._close_books(sender)
             elif sender in self._mappers:
-                self._answers[turn.actor][sender] += 1
-        for event in turn.sent("MapTaskMessage"):
-            if sentence := self._assign(event):
-                yield event, sentence
-        for event in turn.sent("ReducingDoneMessage"):
-            if sentence := self._explain_result(turn):
-                yield event, sentence
+                self._answer_counts[turn.actor][sender] += 1
+        for task in turn.sent("MapTaskMessage"):
+            mapper = task.envelope.destination
+            late_mapper = self._assign_books(mapper, task.envelope.field("filenames"))
+            if late_mapper is not None:
+                cause = f"device {late_mapper} has not reported"
+                yield task, f"{cause}, so device {mapper} gets its books too"
+        for report in turn.sent("ReducingDoneMessage"):
+            if caption := self._describe_report(turn):
+                yield report, caption
 
-    def _assign(self, task: Event) -> str:
-        mapper = task.envelope.destination
-        books = task.envelope.field("filenames")
+    def _close_books(self, finished_mapper: int) -> None:
+        """Forget the books of a mapper that has reported."""
+        self._mapper_by_open_book = {
+            book: mapper
+            for book, mapper in self._mapper_by_open_book.items()
+            if mapper != finished_mapper
+        }
+
+    def _assign_books(self, mapper: int, books: object) -> int | None:
+        """Note a map task. If one other mapper is still working on all its books, return that."""
         self._mappers.add(mapper)
         if not isinstance(books, peek.COLLECTIONS):
-            return ""
-        first_mappers = {self._unfinished.setdefault(str(book), mapper) for book in books}
-        if len(first_mappers) != 1 or mapper in first_mappers:
-            return ""
-        late = first_mappers.pop()
-        return f"device {late} has not reported, so device {mapper} gets its books too"
+            return None
+        first_mappers = set()
+        for book in books:
+            first_mapper = self._mapper_by_open_book.setdefault(str(book), mapper)
+            first_mappers.add(first_mapper)
+        is_backup = len(first_mappers) == 1 and mapper not in first_mappers
+        return first_mappers.pop() if is_backup else None
 
-    def _explain_result(self, turn: Turn) -> str:
+    def _describe_report(self, turn: Turn) -> str:
+        """Return whether a reducer has all answers, in words, or an empty string if unsure."""
         partition = peek.whole(peek.attribute(turn.device, "R_my_partition"))
-        needed = peek.whole(peek.attribute(turn.device, "R_number_mappers"))
-        if partition is None or not needed:
+        mapper_count = peek.whole(peek.attribute(turn.device, "R_number_mappers"))
+        if partition is None or not mapper_count:
             return ""
-        answers = self._answers[turn.actor]
-        reduces = f"device {turn.actor} reduces partition {partition}"
-        if len(answers) >= needed:
-            return f"{reduces}, now that every mapper has answered"
-        if answers.total() < needed:  # after a backup task, one mapper answers for two
-            return f"{reduces} with answers from only {len(answers)} of {needed} mappers"
-        return ""
+        answer_counts = self._answer_counts[turn.actor]
+        action = f"device {turn.actor} reduces partition {partition}"
+        if len(answer_counts) >= mapper_count:
+            return f"{action}, now that every mapper has answered"
+        if answer_counts.total() >= mapper_count:  # After a backup task, a mapper answers twice.
+            return ""
+        return f"{action} with answers from only {len(answer_counts)} of {mapper_count} mappers"

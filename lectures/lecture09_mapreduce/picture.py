@@ -1,94 +1,118 @@
-"""The picture of MapReduce: the task of each worker, how far it has come, and the results."""
+"""How a run of MapReduce is drawn: the task of each worker, its progress, and the results."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence, Sized
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Picture, peek
+from emulators.api.lectures import Picture, peek, words
 from lectures.lecture09_mapreduce.key_moments import MapReduceMoments
 
 if TYPE_CHECKING:
     from emulators.api.students import Device
 
 Marks = dict[str, Any]
+"""The annotations of a device, by their kind."""
+
+_FIRST_WORKER = 2
+_MAX_WORKERS_IN_COLUMN = 3
+# Positions are fractions of the picture's width and height.
+_CLIENT_POSITION = (0.3, 0)
+_MASTER_POSITION = (0.7, 0)
+_COLUMN_TOP = 0.3
+_COLUMN_HEIGHT = 0.7
 
 
-def _mapper(device: object) -> Marks:
-    done = peek.whole(peek.attribute(device, "M_number_files"))
-    left = peek.attribute(device, "M_files_to_process", peek.COLLECTIONS)
-    stored = peek.attribute(device, "M_stored_results", dict) or {}
-    partitions = [words for part, words in stored.items() if peek.whole(part) is not None]
-    sizes = [len(words) for words in partitions if isinstance(words, Sized)]
-    values = {} if done is None or left is None else {"books": f"{done} of {done + len(left)}"}
-    if sizes:
-        values["words"] = f"{sum(sizes):,}"
-    return {"role": "mapper", "values": values}
+def _annotate_device(device: object) -> Marks:
+    """Return the name of a device, and the annotations that show its progress."""
+    return {"name": _format_name(device), **_annotate_progress(device)}
 
 
-def _marks(device: object) -> Marks:
-    return {"name": _name(device), **_progress(device)}
-
-
-def _name(device: object) -> str:
-    """Return the name of a device. That of a subclass would give "backup worker 2"."""
+def _format_name(device: object) -> str:
+    """Return a name such as "worker 2". By default, a subclass would give "backup worker 2"."""
     for kind in ("Client", "Master", "Worker"):
         if peek.is_a(device, f"MapReduce{kind}"):
             return f"{kind.lower()} {peek.index(device)}"
     return ""
 
 
-def _progress(device: object) -> Marks:
+def _annotate_progress(device: object) -> Marks:
+    """Show the task of a worker, or how many results the master or the client has."""
     role = getattr(peek.attribute(device, "role"), "name", "")
     if role == "MAPPER":
-        return _mapper(device)
+        return _annotate_mapper(device)
     if role == "REDUCER":
-        return {
-            "role": "reducer",
-            "values": {"partition": peek.whole(peek.attribute(device, "R_my_partition"))},
-        }
-    finished = peek.whole(peek.attribute(device, "number_finished_reducers"))
-    if finished is not None and (wanted := peek.whole(peek.attribute(device, "number_partitions"))):
-        return {"pips": {"results": (finished, wanted)}}
-    files = peek.attribute(device, "result_files", peek.COLLECTIONS)
-    return {"values": {"result files": len(files)}} if files else {}
+        partition = peek.whole(peek.attribute(device, "R_my_partition"))
+        return {"role": "reducer", "values": {"partition": partition}}
+
+    finished_count = peek.whole(peek.attribute(device, "number_finished_reducers"))
+    partition_count = peek.whole(peek.attribute(device, "number_partitions"))
+    if finished_count is not None and partition_count:  # Only the master has both.
+        return {"pips": {"results": (finished_count, partition_count)}}
+    if files := peek.attribute(device, "result_files", peek.COLLECTIONS):
+        return {"values": {"result files": len(files)}}
+    return {}
 
 
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    """Return places with client and master on top, mappers on the left, reducers on the right."""
-    workers = [at for at, device in enumerate(devices) if peek.has(device, "M_stored_results")]
-    reducers = peek.constant(devices[-1], "mapper_process_file", "NUMBER_OF_PARTITIONS") or 0
-    sides = workers[:-reducers], workers[-reducers:]
-    if workers != list(range(2, len(devices))) or not all(0 < len(side) <= 3 for side in sides):
-        return ()
-    below = [
-        (x, 0.3 + 0.7 * at / max(1, len(side) - 1))
-        for x, side in enumerate(sides)
-        for at in range(len(side))
+def _annotate_mapper(device: object) -> Marks:
+    """Show how many books a mapper has processed, and how many different words it has stored."""
+    values = {}
+    done_count = peek.whole(peek.attribute(device, "M_number_files"))
+    remaining_books = peek.attribute(device, "M_files_to_process", peek.COLLECTIONS)
+    if done_count is not None and remaining_books is not None:
+        values["books"] = f"{done_count} of {done_count + len(remaining_books)}"
+
+    partitions = peek.attribute(device, "M_stored_results", dict) or {}
+    sizes = [
+        len(counts)
+        for partition, counts in partitions.items()
+        if peek.whole(partition) is not None and isinstance(counts, Sized)
     ]
-    return [(0.3, 0), (0.7, 0), *below]
+    if sizes:
+        values["words"] = f"{sum(sizes):,}"
+    return {"role": "mapper", "values": values}
 
 
-# -- labels
+def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    """Put the client and the master on top, the mappers on the left and the reducers on the right.
+
+    For a large or unusual network, return no positions, which selects the default layout.
+    """
+    workers = [
+        index for index, device in enumerate(devices) if peek.has(device, "M_stored_results")
+    ]
+    has_usual_roles = workers == list(range(_FIRST_WORKER, len(devices)))
+    reducer_count = peek.constant(devices[-1], "mapper_process_file", "NUMBER_OF_PARTITIONS")
+    if not has_usual_roles or reducer_count is None:
+        return ()
+    mapper_count = len(workers) - reducer_count
+    if not all(0 < count <= _MAX_WORKERS_IN_COLUMN for count in (mapper_count, reducer_count)):
+        return ()
+    mapper_positions = _place_column(mapper_count, x=0)
+    reducer_positions = _place_column(reducer_count, x=1)
+    return [_CLIENT_POSITION, _MASTER_POSITION, *mapper_positions, *reducer_positions]
 
 
-def _format_count(number: int, noun: str) -> str:
-    return f"1 {noun}" if number == 1 else f"{number:,} {noun}s"
+def _place_column(worker_count: int, x: float) -> list[tuple[float, float]]:
+    """Return evenly spaced positions for a column of workers."""
+    gap_count = max(1, worker_count - 1)
+    return [(x, _COLUMN_TOP + _COLUMN_HEIGHT * row / gap_count) for row in range(worker_count)]
 
 
 def _label_visit(visit: Any) -> str:
-    """Return a message to which students add the fields. Word counts are too long to show."""
-    if set(visit) == {"partition", "counts"}:
+    """Return the label of a `ReducerVisitMapperMessage`, whose fields the student chooses."""
+    has_usual_fields = set(visit) == {"partition", "counts"}
+    if has_usual_fields:
         if visit.counts is None:
             return f"Fetch partition {visit.partition}"
-        return f"Word counts (partition {visit.partition})"
+        return f"Word counts (partition {visit.partition})"  # The counts are too long to show.
     fields = ", ".join(f"{name}={visit[name]!r}" for name in visit)
     return f"Visit({fields})" if fields else "Visit"
 
 
 PICTURE = Picture(
-    places=_places,
-    marks=_marks,
+    places=_place_devices,
+    marks=_annotate_device,
     sentences={
         "mapper": "{device} becomes a mapper",
         "books": "{device} has mapped {value} books",
@@ -98,8 +122,8 @@ PICTURE = Picture(
     },
     key_moments=MapReduceMoments,
     labels={
-        "ClientJobStartMessage": lambda job: f"Job ({_format_count(len(job.filenames), 'book')})",
-        "MapTaskMessage+": lambda task: f"Map {_format_count(len(task.filenames), 'book')}",
+        "ClientJobStartMessage": lambda job: f"Job ({words.plural(len(job.filenames), 'book')})",
+        "MapTaskMessage+": lambda task: f"Map {words.plural(len(task.filenames), 'book')}",
         "MappingDoneMessage+": lambda message: f"Mapper {message.mapper} done",
         "ReduceTaskMessage": lambda task: f"Reduce partition {task.my_partition}",
         "ReducerVisitMapperMessage": _label_visit,

@@ -1,8 +1,8 @@
-"""Rule 5 of MapReduce, checked when a reducer reports to the master."""
+"""Rule 5 of MapReduce: a reducer reports to the master only after all mappers have answered it."""
 
 from __future__ import annotations
 
-from emulators.api.lectures import Event, Property, about, frozen
+from emulators.api.lectures import Event, Property, about, frozen, words
 
 
 class ReduceRule(Property):
@@ -14,40 +14,44 @@ class ReduceRule(Property):
 
     name = "reduce_rule"
     sentence = "A reducer reports its result only after it has visited all mappers."
-    vacuous = ("_reports", "no reducer has reported")
+    vacuous = ("_report_count", "no reducer has reported")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.mappers: dict[object, set[int]] = {}  # book -> who was told to count it
-        self.heard: dict[int, set[int]] = {}  # device -> from whom it has received a message
+        self.mappers_by_book: dict[object, set[int]] = {}
+        self.senders_by_receiver: dict[int, set[int]] = {}
         self.reducers: set[int] = set()
-        self._reports = 0
+        self._report_count = 0
 
     def on_receive(self, event: Event) -> None:
-        """Note from whom a device has heard."""
-        self.heard.setdefault(event.device, set()).add(event.envelope.sender)
+        """Note from whom a device has received a message."""
+        self.senders_by_receiver.setdefault(event.device, set()).add(event.envelope.sender)
 
     def on_send(self, event: Event) -> None:
-        """Note a task, or judge a report."""
-        sent = event.envelope
-        if sent.is_a("ClientJobStartMessage"):
-            self.mappers = {}
-        elif sent.is_a("MapTaskMessage"):
-            for book in sent.required("filenames") or ():
-                self.mappers.setdefault(frozen(book), set()).add(sent.destination)
-        elif sent.is_a("ReduceTaskMessage"):
-            self.reducers.add(sent.destination)
-        elif sent.is_a("ReducingDoneMessage") and event.device in self.reducers:
-            self._reports += 1
-            self._judge_report(event)
+        """Note a new job or a task, or check the report of a reducer."""
+        envelope = event.envelope
+        if envelope.is_a("ClientJobStartMessage"):
+            self.mappers_by_book = {}
+        elif envelope.is_a("MapTaskMessage"):
+            books = envelope.required("filenames") or ()
+            for book in books:
+                self.mappers_by_book.setdefault(frozen(book), set()).add(envelope.destination)
+        elif envelope.is_a("ReduceTaskMessage"):
+            self.reducers.add(envelope.destination)
+        elif envelope.is_a("ReducingDoneMessage") and event.device in self.reducers:
+            self._report_count += 1
+            self._check_report(event)
 
-    def _judge_report(self, event: Event) -> None:
-        heard = {event.device, *self.heard.get(event.device, ())}
-        for book, mappers in self.mappers.items():
-            if not mappers & heard:
+    def _check_report(self, event: Event) -> None:
+        """Report a reducer that announces its result while it lacks the counts of some book."""
+        reducer = event.device
+        senders = self.senders_by_receiver.get(reducer, set())
+        sources = senders | {reducer}  # It needs no message for books that it has mapped itself.
+        for book, mappers in self.mappers_by_book.items():
+            if mappers.isdisjoint(sources):
                 self.violated(
-                    f"reducer {event.device} reports its result, but has no answer from "
+                    f"reducer {reducer} reports its result, but has no answer from "
                     f"mapper {min(mappers)}, which counts {book}",
                     event,
                     hint="rule 5: a reducer reports only after all mappers have replied",
@@ -55,5 +59,5 @@ class ReduceRule(Property):
                 )
 
     def looked_at(self) -> str:
-        """Return how many reports there were."""
-        return f"{self._reports} report{'s' * (self._reports != 1)}"
+        """Return how many reports were checked."""
+        return words.plural(self._report_count, "report")

@@ -1,0 +1,440 @@
+"""The checks of the suite of lecture 9: the tasks, the shuffle, the visits, and the results.
+
+A check takes a finished run, and returns a violation or None. Reports show its name, and quote its
+docstring as what was expected.
+"""
+
+import math
+from collections import Counter
+
+from emulators.api.lectures import Missing, about, required
+from lectures.lecture09_mapreduce import original
+from lectures.lecture09_mapreduce.counting import split_words
+from tests.lectures.lecture09.observations import (
+    MASTER,
+    count_assigned_words,
+    estimate_size,
+    find_mappers,
+    find_needed_mappers,
+    find_reduce_tasks,
+    find_reducers,
+    find_replaced_mappers,
+    find_words_lost_earlier,
+    list_books,
+    list_receipts,
+    list_reports,
+    list_routes,
+    read_partitions,
+    read_results,
+    read_stored_counts,
+)
+
+NO_WORDS = "the mappers are given no words"
+
+MIN_BYTES_PER_WORD = 1.5
+"""No compression gets a list of different words and their counts below this."""
+MAX_FOREIGN_SHARE = 0.25
+"""This share of the words in the results may come from a different way of splitting words."""
+MAX_WORDS_FOR_ONE_REDUCER = 100
+"""With more words than this, it cannot be chance if all of them are in the same partition."""
+MAX_TRACED_COUNTS = 3
+"""How many of the mappers' counts a report traces for a miscounted word."""
+
+
+# -- the provided master
+
+
+def the_books_are_dealt_out(run):
+    """Every book goes to a mapper, and every partition to one reducer."""
+    books = list_books(run, "ClientJobStartMessage")
+    if not books:
+        reason = "the client does not ask for any book to be counted"
+        return run.wrong(reason, about=locate_field(run, "ClientJobStartMessage", "filenames"))
+
+    assigned_books = set(list_books(run, "MapTaskMessage"))  # A backup task may repeat a book.
+    if run.is_original:
+        books = original.drop_trailing_books(books, assigned_books)
+    for book in books:
+        if book not in assigned_books:
+            reason = f"{book} is not assigned to any mapper"
+            return run.wrong(reason, about=locate_field(run, "MapTaskMessage", "filenames"))
+
+    tasks = find_reduce_tasks(run).values()
+    partitions = sorted(required(task, "my_partition") for task in tasks)
+    if not partitions or partitions != list(range(len(partitions))):
+        reason = f"reducers have the partitions {partitions}, not one each, counted from 0"
+        return run.wrong(reason, about=locate_field(run, "ReduceTaskMessage", "my_partition"))
+    return None
+
+
+def each_partition_has_a_reducer(run):
+    """There are as many reducers as NUMBER_OF_PARTITIONS says."""
+    partition_count = run.config.settings["NUMBER_OF_PARTITIONS"]
+    reducer_count = len(find_reducers(run))
+    if reducer_count == partition_count:
+        return None
+    reason = f"NUMBER_OF_PARTITIONS is {partition_count}, but {reducer_count} devices reduce"
+    return run.wrong(reason, about=locate_field(run, "ReduceTaskMessage", "number_partitions"))
+
+
+def locate_field(run, message_class, field):
+    """Return a subject for a field of the last message of a class, or for the lack of one."""
+    sends = [event for event, _ in run.messages(of=message_class)]
+    if not sends:
+        return about.missing(None, message_class)
+    return about.message(sends[-1], field)
+
+
+# -- the shuffle
+
+
+def every_word_has_one_partition(run):
+    """Each word a mapper has counted is in one partition, the same on all mappers."""
+    mapper_devices = [run.devices[mapper] for mapper in find_mappers(run)]
+    if not mapper_devices:
+        return run.nothing_to_judge("no device is given a MapTaskMessage")
+    has_visible_partitions = any(read_partitions(device) for device in mapper_devices)
+    if not has_visible_partitions and do_results_prove_shuffle(run):
+        return None
+    for device in mapper_devices:
+        require_partitions(device)
+
+    totals = Counter()
+    first_entry_by_word = {}
+    for entry in read_stored_counts(run):
+        for word in set(split_words(entry.word)):
+            totals[word] += entry.occurrences
+        first_entry = first_entry_by_word.setdefault(entry.word, entry)
+        if entry.partition != first_entry.partition:
+            return describe_partition_conflict(run, first_entry, entry)
+    return check_stored_totals(run, totals)
+
+
+def do_results_prove_shuffle(run):
+    """Return whether the result files show a correct shuffle: each word in one, with its total."""
+    counts_by_file = read_results(run)
+    totals = sum(counts_by_file, Counter())
+    entry_count = sum(len(counts) for counts in counts_by_file)
+    are_files_disjoint = entry_count == len(totals)
+    if not totals or not (are_files_disjoint or run.is_original):
+        return False
+    return totals == count_assigned_words(run)
+
+
+def require_partitions(mapper_device):
+    """Raise `Missing` unless a mapper keeps its partitions as the template does."""
+    if required(mapper_device, "M_stored_results") and not read_partitions(mapper_device):
+        description = "M_stored_results of the form partition -> word -> count"
+        raise Missing(type(mapper_device).__name__, "M_stored_results", description)
+
+
+def describe_partition_conflict(run, first_entry, second_entry):
+    """Return the violation for two `StoredCount`s that put one word into different partitions."""
+    return run.wrong(
+        f"mapper {first_entry.mapper} has {second_entry.word!r} in partition "
+        f"{first_entry.partition}, mapper {second_entry.mapper} in partition "
+        f"{second_entry.partition}",
+        hint="rule 2: the partition of a word depends on the word alone",
+        about=[locate_entry(second_entry), locate_entry(first_entry)],
+    )
+
+
+def check_stored_totals(run, totals):
+    """Return a violation unless `totals`, the sum of all partitions, are the books' counts."""
+    expected_counts = count_assigned_words(run)
+    if not expected_counts:
+        return run.nothing_to_judge(NO_WORDS)
+    if find_replaced_mappers(run) and totals:
+        return None  # A slow mapper may or may not have counted its books as well.
+    for word in sorted(expected_counts.keys() | totals.keys()):
+        if totals[word] != expected_counts[word]:
+            return run.wrong(
+                f"the mappers have stored {word!r} {totals[word]} times in their "
+                f"partitions, but it occurs {expected_counts[word]} times in the books",
+                about=locate_word(run, word, limit=MAX_TRACED_COUNTS),
+            )
+    return None
+
+
+def locate_entry(entry):
+    """Return a `StoredCount` as the subject of a violation."""
+    return about.value(entry.mapper, "M_stored_results", entry.partition, entry.word)
+
+
+def locate_word(run, word, limit):
+    """Return up to `limit` subjects: the mappers' counts of a word, or else their partitions."""
+    subjects = [locate_entry(entry) for entry in read_stored_counts(run) if entry.word == word]
+    if not subjects:
+        subjects = [about.value(mapper, "M_stored_results") for mapper in find_mappers(run)]
+    return subjects[:limit]
+
+
+# -- the visits
+
+
+def every_reducer_visits_every_mapper(run):
+    """Every reducer asks every mapper by a message, and gets an answer."""
+    routes = list_routes(run)
+    reducers = find_reducers(run)
+    mappers = find_needed_mappers(run)
+    if not reducers or not mappers:
+        return run.nothing_to_judge("there is no reducer, or no mapper has any books")
+    for reducer in reducers:
+        for mapper in mappers:
+            if (reducer, mapper) not in routes:
+                return describe_missing_visit(run, reducer, mapper)
+            visit_position = routes.index((reducer, mapper))
+            if (mapper, reducer) not in routes[visit_position:]:
+                return describe_unanswered_visit(run, reducer, mapper)
+    return None
+
+
+def describe_missing_visit(run, reducer, mapper):
+    """Return the violation for a reducer that never sends anything to a mapper."""
+    # These events should have told the reducer that the mapper is done.
+    events = []
+    if mapper_reports := list_receipts(run, mapper, MASTER):
+        events.append(mapper_reports[0])
+    events += list_receipts(run, MASTER, reducer)
+
+    subjects = []
+    if notices := [event for event in events if event.envelope.field("mapper") == mapper]:
+        subjects.append(about.ignored(notices[-1]))
+    if events:
+        subjects.append(about.missing(reducer, "ReducerVisitMapperMessage"))
+    else:
+        subjects.append(about.device(mapper))
+
+    cause = suggest_why_not_visited(run, reducer, mapper)
+    return run.wrong(
+        f"reducer {reducer} never visits mapper {mapper}{cause}",
+        *events,
+        hint="rule 4: a reducer visits every mapper that has finished",
+        at_end=True,
+        about=subjects,
+    )
+
+
+def suggest_why_not_visited(run, reducer, mapper):
+    """Return a clause to append to "reducer 4 never visits mapper 2", or an empty string."""
+    routes = list_routes(run)
+    if (mapper, reducer) in routes:
+        return ", which sends to it without being asked"
+    if (mapper, MASTER) not in routes:
+        return f", which does not tell the master, device {MASTER}, that it is done"
+    if routes.count((MASTER, reducer)) <= 1:
+        return ": the master sends it nothing but its task"
+    return ""
+
+
+def describe_unanswered_visit(run, reducer, mapper):
+    """Return the violation for a mapper that sends a reducer nothing after its visit."""
+    reason = f"mapper {mapper} does not answer the visit of reducer {reducer}"
+    hint = "rule 4: a mapper replies to every visit, even if it has no counts"
+    visits = list_receipts(run, reducer, mapper)
+    if not visits:  # The mapper has not even received it.
+        return run.wrong(reason, hint=hint, at_end=True, about=about.device(mapper))
+    return run.wrong(reason, visits[0], hint=hint, at_end=True, about=about.ignored(visits[0]))
+
+
+def every_reducer_hears_from_every_mapper(run):
+    """Every mapper sends a message to every reducer."""
+    routes = set(list_routes(run))
+    for reducer in find_reducers(run):
+        for mapper in find_needed_mappers(run):
+            if (mapper, reducer) not in routes:
+                reason = f"mapper {mapper} sends nothing to reducer {reducer}"
+                return run.wrong(reason, at_end=True, about=about.device(mapper))
+    return None
+
+
+# -- the route of the counts
+
+
+def words_come_by_visits(run):
+    """The words go from the mappers to the reducers by messages."""
+    words = count_assigned_words(run).keys() - find_words_lost_earlier(run)
+    if not words:
+        return run.nothing_to_judge(NO_WORDS)
+    return check_answer_sizes(run, words)
+
+
+def check_answer_sizes(run, words):
+    """Return a violation if the reducers get too few bytes from other workers for these words."""
+    reducers = find_reducers(run)
+    answers = [
+        event
+        for event in run.trace.of("receive")
+        if event.device in reducers and event.envelope.sender not in (MASTER, event.device)
+    ]
+    size = 0
+    for answer in answers:
+        size += estimate_size(answer)
+        if size >= MIN_BYTES_PER_WORD * len(words):
+            return None
+
+    subjects = locate_word(run, min(words), limit=1)
+    if answers:
+        subjects.insert(0, about.message(answers[0]))
+    return run.wrong(
+        f"the mappers send the reducers about {size} bytes, which is too little for "
+        f"{len(words)} different words",
+        hint="the counts must be in the mappers' answers, and must not pass through the master",
+        at_end=True,
+        about=subjects,
+    )
+
+
+def results_come_from_the_mappers(run):
+    """The reducers share the work, and their results are what the mappers have sent them."""
+    counts_by_file = read_results(run)
+    words = set().union(*counts_by_file)
+    if not words:
+        return None  # Other checks require that there are results.
+    if violation := check_words_are_from_assigned_books(run, words):
+        return violation
+
+    nonempty_files = [counts for counts in counts_by_file if counts]
+    is_work_for_one = len(counts_by_file) > 1 and len(nonempty_files) == 1
+    if is_work_for_one and len(words) > MAX_WORDS_FOR_ONE_REDUCER:
+        return run.wrong(
+            f"one reducer has all {len(words)} words, and the other result files are empty",
+            hint="mapper_partition_function tells where each word belongs",
+            about=locate_word(run, min(words), limit=1),
+        )
+    return check_answer_sizes(run, words)
+
+
+def check_words_are_from_assigned_books(run, words):
+    """Return a violation if many of the words in the results are in none of the mappers' books."""
+    reports = list_reports(run)
+    foreign_words = words - count_assigned_words(run).keys()
+    if len(foreign_words) <= MAX_FOREIGN_SHARE * len(words) or may_have_hidden_tasks(run):
+        return None
+    return run.wrong(
+        f"the results have the word {min(foreign_words)!r}, which is in no book that a mapper is "
+        "given",
+        hint="rule 5: a reducer adds up the mappers' replies, and reads no book itself",
+        about=about.message(reports[0]) if reports else (),
+    )
+
+
+def may_have_hidden_tasks(run):
+    """Return whether the master sends a mapper anything but a map task before the job is done.
+
+    That could be a backup task of the student's own design, which assigns further books.
+    """
+    mappers = find_mappers(run)
+    report_serials = [report.envelope.serial for report in list_reports(run)]
+    last_report_serial = max(report_serials, default=math.inf)
+    for event in run.trace.of("send"):
+        envelope = event.envelope
+        is_from_master_to_mapper = event.device == MASTER and envelope.destination in mappers
+        is_during_job = envelope.serial < last_report_serial
+        if is_from_master_to_mapper and is_during_job and not envelope.is_a("MapTaskMessage"):
+            return True
+    return False
+
+
+def the_master_gets_no_counts(run):
+    """No data passes through the master."""
+    word_count = len(count_assigned_words(run))
+    if not word_count:
+        return None
+    mappers = find_mappers(run)
+    for event in run.trace.of("receive"):
+        sender = event.envelope.sender
+        if event.device != MASTER or sender not in mappers:
+            continue
+        size = estimate_size(event)
+        if size >= MIN_BYTES_PER_WORD * word_count:
+            return run.wrong(
+                f"mapper {sender} sends the master about {size} bytes",
+                event,
+                hint="the master only needs to know that a mapper has finished",
+                about=about.message(event),
+            )
+    return None
+
+
+# -- for a program that always miscounts
+
+
+def create_lenient_check(lenient_counts):
+    """Return a check that a program which always miscounts does no worse in the runs of one case.
+
+    `lenient_counts` is a `WordCounts` that accepts any count for a word.
+    """
+    # A reducer may skip mappers, as long as it skips the same number of them in every run.
+    skipped_mapper_counts = set()
+
+    def judgement(run):
+        """A reducer reports once, after one answer to each visit, with all the words it got."""
+        mapper_count = len(find_mappers(run))
+        for reducer, partners in list_partners_by_reducer(run).items():
+            visited_mappers = find_visited_mappers(run, reducer)
+            skipped_mapper_counts.add(mapper_count - len(visited_mappers))
+            is_consistent = len(skipped_mapper_counts) == 1
+            if not is_consistent or not reports_after_answers(partners, visited_mappers):
+                return describe_untimely_report(run, reducer)
+        return check_no_further_words_lost(run, lenient_counts.fork())
+
+    return judgement
+
+
+def list_partners_by_reducer(run):
+    """Return a list for each reducer: the mapper of each answer, and the master for each report."""
+    mappers = find_mappers(run)
+    partners_by_reducer = {reducer: [] for reducer in find_reducers(run)}
+    for event in run.trace.of("send", "receive"):
+        if event.device not in partners_by_reducer:
+            continue
+        partners = partners_by_reducer[event.device]
+        if event.envelope.sender in mappers:
+            partners.append(event.envelope.sender)
+        elif event.envelope.is_a("ReducingDoneMessage"):
+            partners.append(MASTER)
+    return partners_by_reducer
+
+
+def find_visited_mappers(run, reducer):
+    """Return the mappers with which a reducer has exchanged any message, in ascending order."""
+    routes = set(list_routes(run))
+    return [
+        mapper
+        for mapper in sorted(find_mappers(run))
+        if (reducer, mapper) in routes or (mapper, reducer) in routes
+    ]
+
+
+def reports_after_answers(partners, mappers):
+    """Return whether a reducer's `partners` are the sorted `mappers` in any order, then the master.
+
+    That means that it has received one answer from each mapper, and has then sent one report.
+    """
+    if not partners:
+        return False
+    *earlier_partners, last_partner = partners
+    return last_partner == MASTER and sorted(earlier_partners) == mappers
+
+
+def describe_untimely_report(run, reducer):
+    """Return the violation for a reducer that reports too early, too often, or not at all."""
+    reason = f"reducer {reducer} does not report after one answer from each mapper"
+    for report in list_reports(run):
+        if report.device == reducer:
+            return run.wrong(reason, about=about.message(report))
+    return run.wrong(reason, about=about.missing(reducer, "ReducingDoneMessage"))
+
+
+def check_no_further_words_lost(run, word_counts):
+    """Replay a run to a new `WordCounts`, excusing words lost earlier, and return its verdict."""
+    word_counts.excused = find_words_lost_earlier(run)
+    for event in run.trace.of("send"):
+        word_counts.on_send(event)
+    word_counts.end(run)
+    if word_counts.violation is not None:
+        return word_counts.violation
+    if reason := word_counts.not_judged():
+        return run.nothing_to_judge(reason)
+    return None
