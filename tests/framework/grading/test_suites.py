@@ -239,6 +239,17 @@ def short_books(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.usefixtures("short_books")
+def test_a_mapper_may_store_a_token_that_repeats_a_word(tmp_path):
+    """The original template splits books at spaces, and an instructor's books may have anything."""
+    for book in (tmp_path / "ex9data" / "books").glob("*.txt"):
+        book.write_text("they met face-to-face\n", encoding="utf-8")
+    name = "the_shuffle_gives_each_word_its_partition"
+    (case,) = (case for case in load_cases(9) if case.name == name)
+    submission = Submission(9, HERE / "originals", seeds=1, evidence=False)
+    all_pass([grade_case(case, submission)])
+
+
 @pytest.mark.sampled_in_ci(every=5)
 @pytest.mark.usefixtures("short_books")
 @pytest.mark.parametrize(("lecture", "variant"), VARIANTS)

@@ -102,7 +102,7 @@ def every_word_has_one_partition(run):
     totals = Counter()
     first_entry_by_word = {}
     for entry in read_stored_counts(run):
-        for word in set(split_words(entry.word)):
+        for word in split_words(entry.word):  # A program may store "face-to-face" as one word.
             totals[word] += entry.occurrences
         first_entry = first_entry_by_word.setdefault(entry.word, entry)
         if entry.partition != first_entry.partition:
