@@ -770,7 +770,8 @@ MOVED = {
     "window.views.footer": "window.views.timeline",
     "window.views.headline": "window.views.header",
     "window.views.network_view": "window.views.network_canvas",
-    "window.views.state_view": "window.views.code_view",
+    "window.views.state_view": "window.views.code_view window.views.paragraph_view "
+    "window.views.rich_text",
     "window.widgets": "window.widgets.basic window.widgets.item_views",
     "window.widgets.basic": "window.widgets.item_views",
     "workers.cluster": "workers.pool",
@@ -3267,6 +3268,22 @@ RENAMED = {
     },
     "window.views.condition_field": {
         "condition_field": "ConditionField",
+    },
+    "window.views.device_menu": {
+        "device_menu": "build_device_menu",
+    },
+    "window.views.message_menu": {
+        "message_menu": "build_message_menu",
+    },
+    "window.views.paragraph_view": {
+        "Lines": "ParagraphView",
+        "ParagraphView.area_of": "get_paragraph_rect",
+    },
+    "window.views.rich_text": {
+        "monospaced": "make_monospace_font",
+    },
+    "window.views.state_view": {
+        "Branch": "StatePath",
     },
     "workers.cluster": {
         "PATIENCE": "NO_WORKER_TIMEOUT",

@@ -27,7 +27,7 @@ from emulators.window.notices import Notices
 from emulators.window.run_files import RunFiles
 from emulators.window.views.action_forms import PartitionForm
 from emulators.window.views.caption import CaptionEditor
-from emulators.window.views.dialogs import KeysDialog, action_dialog, question_dialog
+from emulators.window.views.dialogs import KeysDialog, create_command_dialog, create_question_dialog
 from emulators.window.views.floating_banner import FloatingBanner
 from emulators.window.views.footer import Footer
 from emulators.window.views.header import Header
@@ -191,7 +191,7 @@ class MainWindow(QMainWindow):
 
     def ask_action(self) -> None:
         """Ask for a command of the terminal, and carry it out."""
-        action_dialog(self.session, self).open()
+        create_command_dialog(self.session, self).open()
 
     def ask_partition(self) -> None:
         """Ask which devices to cut off, and do that."""
@@ -199,7 +199,7 @@ class MainWindow(QMainWindow):
 
     def ask_why(self) -> None:
         """Ask for a question in words, and answer it."""
-        question_dialog(self.session, self).open()
+        create_question_dialog(self.session, self).open()
 
     # -- actions on the views
 

@@ -103,7 +103,7 @@ class RunFiles(QObject):
         go_on = partial(self._session.request, "open", path)
         self._editor.finish()
         count = sum(not branch.is_undone for branch in snapshot.branches) if snapshot else 0
-        if self._editor.has_unsaved:
+        if self._editor.has_unsaved_changes:
             self._ask_about_bookmarks("open another run", go_on)
         elif count > 1:
             loss = f"History has {count} branches. Only the current one will be saved."
@@ -120,7 +120,7 @@ class RunFiles(QObject):
     def may_close(self) -> bool:
         """Return whether the window may close now; else ask what becomes of the bookmarks."""
         self._editor.finish()
-        if self._is_closing or not self._editor.has_unsaved:
+        if self._is_closing or not self._editor.has_unsaved_changes:
             return True
         if not any(box.isVisible() for box in self._window.findChildren(QMessageBox)):
             self._ask_about_bookmarks("close the window", self._close)

@@ -22,7 +22,7 @@ from emulators.window.model.session import Session
 from emulators.window.views.header import Header
 from emulators.window.views.headline import Headline
 from emulators.window.views.network_view import NetworkView
-from emulators.window.views.pictures import EQUAL, WIDE_NETWORK, Pictures
+from emulators.window.views.pictures import EQUAL_WIDTHS, WIDE_NETWORK_WIDTHS, Pictures
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.strips import FailureStrip
 from emulators.window.widgets.font_coverage import font_warning, text_painted_by
@@ -59,7 +59,7 @@ class Slide(QWidget):
         self.spacetime = SpaceTimeView(session)
         self.pictures = Pictures(session, self.network, self.spacetime)
         self.pictures.show_lecture_view(True)
-        self.pictures.share_width(EQUAL)
+        self.pictures.share_width(EQUAL_WIDTHS)
         self.pictures.hide_grip()
         middle = QHBoxLayout()
         middle.setContentsMargins(MARGIN, 2, MARGIN, 0)
@@ -74,9 +74,9 @@ class Slide(QWidget):
         layout.addWidget(self.legend)
         self.show()
         if any(crowding := self._crowding()):
-            self.pictures.share_width(WIDE_NETWORK)  # on all slides, and only if that helps
+            self.pictures.share_width(WIDE_NETWORK_WIDTHS)  # on all slides, and only if that helps
             if self._crowding() >= crowding:
-                self.pictures.share_width(EQUAL)
+                self.pictures.share_width(EQUAL_WIDTHS)
 
     def _crowding(self) -> tuple[int, int]:
         """Return how much the network folds on all slides, and on how many it is crowded."""

@@ -11,7 +11,7 @@ from emulators.checklists.results import Located
 from emulators.window.start.locator import Locator
 from emulators.window.start.student_work import StudentWork
 from emulators.window.start.style import ProgressBar, button, label
-from emulators.window.views.state_view import monospaced
+from emulators.window.views.rich_text import make_monospace_font
 from emulators.window.widgets.basic import signal
 
 _OFFER = "Tries small changes to your lines, for about 25 seconds."
@@ -57,5 +57,6 @@ class LocateRow(QWidget):
     def _html(self, result: Located) -> str:
         if not result.listing:
             return escape(result.text)
-        style = f"font-family:'{monospaced(self.font()).family()}', monospace; white-space:pre-wrap"
+        family = make_monospace_font(self.font()).family()
+        style = f"font-family:'{family}', monospace; white-space:pre-wrap"
         return f'<b>{escape(result.text)}</b><p style="{style}">{escape(result.listing)}</p>'

@@ -29,7 +29,7 @@ from emulators.explanation.answer import Why, WhyLine
 from emulators.window.start.student_work import Origin
 from emulators.window.start.style import button, label
 from emulators.window.start.text_view import TextView
-from emulators.window.views.state_view import paragraph
+from emulators.window.views.rich_text import format_paragraph
 from emulators.window.views.why_html import WhyHtml
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme, pen
@@ -137,7 +137,7 @@ class ResultCard(QWidget):
         finding, theme = self.finding, self._theme
         if finding.happened:
             yield f"<p style='font-size:large; margin-top:0'>{escape(finding.happened)}</p>"
-        for row in WhyHtml(theme, self.font(), self.width() - _MARGINS).rows(finding.why):
+        for row in WhyHtml(theme, self.font(), self.width() - _MARGINS).format_rows(finding.why):
             yield row.html
         if finding.hint:
             first, _, more = finding.hint.partition("\n")
@@ -145,7 +145,9 @@ class ResultCard(QWidget):
             if more:
                 yield f"<pre>{escape(more)}</pre>"
         if finding.remark:
-            yield paragraph(escape(finding.remark), 0, 0, f"color:{theme.muted}; margin-top:6px")
+            yield format_paragraph(
+                escape(finding.remark), 0, 0, f"color:{theme.muted}; margin-top:6px"
+            )
 
     def _on_link(self, target: QUrl) -> None:
         self._ask(int(target.toString().partition("/")[2]))

@@ -65,7 +65,7 @@ class CaptionEditor(QWidget):
         return field
 
     @property
-    def has_unsaved(self) -> bool:
+    def has_unsaved_changes(self) -> bool:
         """Whether the run has a caption that is in no file, or one is on its way to it."""
         snapshot = self._session.snapshot
         bookmarks = None if snapshot is None else snapshot.bookmarks

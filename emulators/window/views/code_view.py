@@ -10,7 +10,8 @@ from PyQt6.QtWidgets import QLabel, QVBoxLayout, QWidget
 
 from emulators.inspection.source import cached_source_lines
 from emulators.window.model.session import Session
-from emulators.window.views.state_view import Lines, longest_unbreakable, paragraph
+from emulators.window.views.paragraph_view import ParagraphView
+from emulators.window.views.rich_text import format_paragraph, measure_longest_unbreakable
 from emulators.window.views.syntax_colors import code_as_html, find_spans
 from emulators.window.widgets.basic import FlatButton, describe_widget
 from emulators.window.widgets.theme import Theme
@@ -24,7 +25,7 @@ _WRAP_INDENT = 2
 """Columns by which the further rows of a wrapped line are indented."""
 
 
-class CodeView(Lines):
+class CodeView(ParagraphView):
     """The line at which a device stands, whole and highlighted, with as many around it as fit."""
 
     def __init__(self) -> None:
@@ -50,7 +51,7 @@ class CodeView(Lines):
         numbers = self._line_numbers(current, context)
         marked = [numbers.index(current)] if current in numbers else []
         self.show_html("".join(self._rows(numbers, current, theme)), marked)
-        needed = max((self.area_of(row).height() for row in marked), default=0)
+        needed = max((self.get_paragraph_rect(row).height() for row in marked), default=0)
         limit = _MAX_ROWS_OF_CURRENT_LINE * line_height
         self.setMinimumHeight(round(min(needed, limit)) + line_height // 2)
 
@@ -65,7 +66,7 @@ class CodeView(Lines):
         def can_show(number: int) -> bool:
             if abs(number - current) > context or not 1 <= number <= len(self._lines):
                 return False
-            return longest_unbreakable(self._lines[number - 1]) < self._columns
+            return measure_longest_unbreakable(self._lines[number - 1]) < self._columns
 
         first = last = current
         while can_show(first - 1):
@@ -88,7 +89,7 @@ class CodeView(Lines):
             marker = "▸" if number == current else " "
             gutter = f"{number:{digits}}{marker}" if digits else marker
             # Where a long name needs the room, the indentation gives way.
-            spare = max(0, columns - len(gutter) - longest_unbreakable(line))
+            spare = max(0, columns - len(gutter) - measure_longest_unbreakable(line))
             indent = min(max(0, _indent_of(line) - min_indent) // 2, spare)
             hanging = len(gutter) + min(indent + _WRAP_INDENT, spare)
             gutter = (gutter + " " * indent).replace(" ", "\u00a0")
@@ -97,11 +98,10 @@ class CodeView(Lines):
             style = f"line-height:{metrics.lineSpacing()}px; -qt-line-height-type:fixed"
             if number == current:
                 style += f"; background:{theme.lit}"
-            rows.append(paragraph(html, 0, hanging * column_width, style))
+            rows.append(format_paragraph(html, 0, hanging * column_width, style))
         return rows
 
-    def _is_seen(self, top: float, bottom: float, height: int) -> bool:
-        return False  # the current line is always in the middle
+    always_centers_marked = True
 
 
 def _indent_of(line: str) -> int:

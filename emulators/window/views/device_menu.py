@@ -23,7 +23,7 @@ _MOST_LISTED = 24
 """Devices in the menu of the network."""
 
 
-def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
+def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
     """Return the menu of a device, headed by its name: requests, timeout, faults and questions."""
     menu, index = QMenu(parent), view.index
     menu.setFont(parent.font())
@@ -64,7 +64,7 @@ def network_menu(session: Session, parent: QWidget) -> QMenu:
     if snapshot is None:
         return menu
     for view in snapshot.devices[:_MOST_LISTED]:
-        inner = device_menu(session, view, parent)
+        inner = build_device_menu(session, view, parent)
         inner.setParent(menu, inner.windowFlags())
         if view.index < 10:  # its digit opens it
             title, digit = inner.title(), str(view.index)

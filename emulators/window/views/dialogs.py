@@ -51,7 +51,7 @@ class KeysDialog(QDialog):
         self.table.setHtml(html)
 
 
-def action_dialog(session: Session, parent: QWidget) -> QInputDialog:
+def create_command_dialog(session: Session, parent: QWidget) -> QInputDialog:
     """Return the dialog in which any command can be typed, with the most useful ones listed."""
     dialog = QInputDialog(parent)
     rows = "".join(
@@ -97,7 +97,7 @@ def _as_html(text: str) -> str:
     return re.sub("`([^`]*)`", r"<i>\1</i>", escape(text))
 
 
-def question_dialog(session: Session, parent: QWidget) -> QInputDialog:
+def create_question_dialog(session: Session, parent: QWidget) -> QInputDialog:
     """Return the dialog in which any question can be typed, with an example of each kind."""
     dialog = QInputDialog(parent)
     rows = (f"<tr><td><b>{text}</b>&nbsp;&nbsp;</td><td>{asks}</td></tr>" for text, asks in _ASKS)

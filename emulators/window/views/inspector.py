@@ -14,7 +14,9 @@ from emulators.visualization.sentences import name_device
 from emulators.visualization.story import Story
 from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.views.code_view import CodeView, HiddenCode, hidden_code_note
-from emulators.window.views.state_view import Lines, StateView, link, monospaced
+from emulators.window.views.paragraph_view import ParagraphView
+from emulators.window.views.rich_text import format_link, make_monospace_font
+from emulators.window.views.state_view import StateView
 from emulators.window.widgets.basic import TextTabs, changes_room, describe_widget
 
 _MOST_MESSAGES = 200
@@ -40,12 +42,12 @@ class Inspector(QWidget):
         self.state = StateView()
         self.code = CodeView()
         self.hidden_code = HiddenCode(session)
-        self.messages = Lines(
+        self.messages = ParagraphView(
             "Messages", "Messages in transit to the device, received by it and sent by it"
         )
         self.state.asked.connect(session.ask)
         self.messages.anchorClicked.connect(lambda target: session.ask(int(target.toString())))
-        self.messages.tip_of = lambda target: "Click to ask why"
+        self.messages.describe_link = lambda target: "Click to ask why"
         self._code_page = QWidget()
         page_layout = QVBoxLayout(self._code_page)
         page_layout.setContentsMargins(0, 0, 0, 0)
@@ -162,7 +164,7 @@ class Inspector(QWidget):
             self.code.show_html("")
             return
         self.code_tab.setTabText(0, f"{place.file}, line {place.line}")
-        self.code.setFont(monospaced(self.font()))
+        self.code.setFont(make_monospace_font(self.font()))
         if session.story is not None:
             self.code.show_source(_excerpt_of(session.story, place.file), place.line, session.theme)
         elif session.snapshot is not None:
@@ -188,7 +190,7 @@ class Inspector(QWidget):
             f"<p><b>{title} ({len(messages)})</b>"
             + "".join(
                 "<br>"
-                + link(
+                + format_link(
                     str(serial), html.escape(f"{text} {way} {name_device(other, names).text}"), ink
                 )
                 for serial, text, way, other in messages[: -_MOST_MESSAGES - 1 : -1]

@@ -13,7 +13,13 @@ from emulators.window.actions import Actions
 from emulators.window.model.session import Session
 from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.network_view import NetworkView
-from emulators.window.views.pictures import EQUAL, USUAL, WIDE_NETWORK, Pictures, divide
+from emulators.window.views.pictures import (
+    DEFAULT_WIDTHS,
+    EQUAL_WIDTHS,
+    WIDE_NETWORK_WIDTHS,
+    Pictures,
+    divide,
+)
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets.basic import Card
@@ -185,9 +191,9 @@ class MainArea(QSplitter):
         is_tight = self._actions["present"].isChecked() or has_answer
         is_narrow = self.is_lecture_view and self.width() < _NARROW * LEAST_TYPE
         if self._is_crowded and (is_tight or is_narrow) and not (is_wanted or gives_way):
-            self.pictures.share_width(WIDE_NETWORK)
+            self.pictures.share_width(WIDE_NETWORK_WIDTHS)
         else:
-            self.pictures.share_width(EQUAL if self.is_lecture_view else USUAL)
+            self.pictures.share_width(EQUAL_WIDTHS if self.is_lecture_view else DEFAULT_WIDTHS)
         if self._panes() != self._open_panes:
             self._fitting.start()
 

@@ -25,7 +25,9 @@ _MAX_LISTED = 12
 """So many messages have a menu each where several are at one place."""
 
 
-def message_menu(session: Session, messages: Sequence[MessageInTransit], parent: QWidget) -> QMenu:
+def build_message_menu(
+    session: Session, messages: Sequence[MessageInTransit], parent: QWidget
+) -> QMenu:
     """Return the entries of the menu for messages, such as to drop one."""
     menu = QMenu(parent)
     menu.setFont(parent.font())

@@ -37,8 +37,8 @@ from emulators.visualization.why_questions.question_parser import (
 from emulators.window.model.answers import Question
 from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import MessageInTransit
-from emulators.window.views.device_menu import device_menu, network_menu
-from emulators.window.views.message_menu import message_menu
+from emulators.window.views.device_menu import build_device_menu, network_menu
+from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.network_canvas import NetworkCanvas
 from emulators.window.widgets.basic import describe_widget, open_menu
 from emulators.window.widgets.theme import as_tooltip, next_in_circle, qpoint
@@ -239,9 +239,9 @@ class NetworkView(NetworkCanvas):
     def _open(self, index: int, messages: Sequence[MessageInTransit], place: QPoint) -> None:
         session = self._session
         if messages:
-            open_menu(message_menu(session, messages, self), place)
+            open_menu(build_message_menu(session, messages, self), place)
         elif device := session.get_device(index):
-            open_menu(device_menu(session, device, self), place)
+            open_menu(build_device_menu(session, device, self), place)
         else:
             open_menu(network_menu(session, self), place)
 

@@ -14,8 +14,8 @@ from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_tree_view import HistoryView
 from emulators.window.views.condition_field import ConditionField
-from emulators.window.views.device_menu import device_menu
-from emulators.window.views.message_menu import message_menu
+from emulators.window.views.device_menu import build_device_menu
+from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.tables import DeviceTable, EventView, TransitTable, offer_why
 from emulators.window.widgets.basic import FlatButton, OutputText, TextTabs, describe_widget
 from emulators.window.widgets.item_views import TableView
@@ -59,7 +59,7 @@ class DeviceList(TableView):
         self.show_model(self.table, ("chunkserver 10", "waits to enter", "10000"))
         self.on_select(session.select_device)
         session.device_selected.connect(self._on_selected)
-        self.menu_of = lambda row: device_menu(session, self.table.items[row], self)
+        self.menu_of = lambda row: build_device_menu(session, self.table.items[row], self)
 
     def _on_selected(self, index: int) -> None:
         if index == NO_SELECTION:
@@ -85,7 +85,7 @@ class TransitList(TableView):
         self.on_enter(
             lambda index: session.request("act", "pick", self.table.items[index.row()].serial)
         )
-        self.menu_of = lambda row: message_menu(session, [self.table.items[row]], self)
+        self.menu_of = lambda row: build_message_menu(session, [self.table.items[row]], self)
 
     def take_focus(self) -> None:
         """Give the keyboard to the list, and select its first message if none is selected."""

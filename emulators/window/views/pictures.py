@@ -20,9 +20,9 @@ from emulators.window.widgets.theme import pen
 
 Shares = tuple[int, int]
 """The proportion of the widths of the network and the diagram."""
-USUAL: Shares = (6, 7)
-EQUAL: Shares = (1, 1)
-WIDE_NETWORK: Shares = (3, 2)
+DEFAULT_WIDTHS: Shares = (6, 7)
+EQUAL_WIDTHS: Shares = (1, 1)
+WIDE_NETWORK_WIDTHS: Shares = (3, 2)
 
 _HANDLE = 8
 _PADDING = 4
@@ -73,13 +73,13 @@ class Pictures(QSplitter):
         self._spacetime = spacetime
         self._is_lecture_view = False
         self._is_column_shared = False
-        self._shares = USUAL
+        self._shares = DEFAULT_WIDTHS
         self.is_joined = False
         self.devices = _JoinableCard(network, Qt.Edge.RightEdge)
         self.diagram = _JoinableCard(spacetime, Qt.Edge.LeftEdge)
         self.column = QSplitter(Qt.Orientation.Vertical)
         divide(self.column, [self.diagram], [13])
-        divide(self, [self.devices, self.column], USUAL)
+        divide(self, [self.devices, self.column], DEFAULT_WIDTHS)
         network.laid_out.connect(self._follow_network)
         # The diagram has heard of these before, since it is older.
         session.compared.connect(lambda found: self._offer_table())

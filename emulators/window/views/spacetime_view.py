@@ -18,8 +18,8 @@ from PyQt6.QtWidgets import QApplication, QToolTip, QWidget
 from emulators.visualization.causes import find_acting_device
 from emulators.visualization.history import IN_TRANSIT, LOST, UNDELIVERABLE
 from emulators.visualization.shapes import Box, Point
-from emulators.window.views.device_menu import device_menu
-from emulators.window.views.message_menu import message_menu
+from emulators.window.views.device_menu import build_device_menu
+from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.spacetime_canvas import CLOCKS, SpaceTimeCanvas
 from emulators.window.widgets.basic import open_menu
 from emulators.window.widgets.theme import as_tooltip
@@ -126,12 +126,12 @@ class SpaceTimeView(SpaceTimeCanvas):
         if messages:
             self._open_message_menu(messages, event.globalPos())
         elif device := session.get_device(index):
-            open_menu(device_menu(session, device, self), event.globalPos())
+            open_menu(build_device_menu(session, device, self), event.globalPos())
 
     def _open_message_menu(self, messages: Sequence[MessageInTransit], at: QPoint) -> None:
         if len(messages) == 1:
             self._session.select_message(messages[0].serial)
-        open_menu(message_menu(self._session, messages, self), at)
+        open_menu(build_message_menu(self._session, messages, self), at)
 
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Begin to drag the diagram, select a device by its name, or fold or unfold a failure."""

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from PyQt6.QtGui import QColor
 
-from emulators.window.views.state_view import breakable_pieces
+from emulators.window.views.rich_text import format_breakable_characters
 from emulators.window.widgets.theme import Theme, blend
 
 KEYWORD = "keyword"
@@ -81,7 +81,7 @@ def code_as_html(line: str, spans: Sequence[ColoredSpan], theme: Theme) -> str:
             kinds[column] = kind
     indent = len(line) - len(line.lstrip())
     # The joints depend on neighboring tokens, so they are found before the line is split.
-    characters = zip(kinds[indent:], breakable_pieces(line[indent:]), strict=True)
+    characters = zip(kinds[indent:], format_breakable_characters(line[indent:]), strict=True)
     colors = token_colors(theme)
     parts = []
     for kind, group in groupby(characters, key=lambda character: character[0]):

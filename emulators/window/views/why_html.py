@@ -11,7 +11,12 @@ from typing import NamedTuple
 from PyQt6.QtGui import QFont, QFontInfo, QFontMetrics
 
 from emulators.explanation.answer import Why, WhyLine, WhyStep
-from emulators.window.views.state_view import breakable, link, monospaced, paragraph
+from emulators.window.views.rich_text import (
+    format_breakable,
+    format_link,
+    format_paragraph,
+    make_monospace_font,
+)
 from emulators.window.views.syntax_colors import code_as_html, find_spans
 from emulators.window.widgets.theme import Theme
 
@@ -46,10 +51,10 @@ class WhyHtml:
     end: int = NO_STEP
     can_ask: bool = False
 
-    def rows(self, why: Why) -> Iterator[Row]:
+    def format_rows(self, why: Why) -> Iterator[Row]:
         """Yield the paragraphs of an explanation."""
         if why.sentence:
-            yield Row(paragraph(escape(why.sentence), 0, 0))
+            yield Row(format_paragraph(escape(why.sentence), 0, 0))
         names_files = len({line.file for line in why.lines}) > 1
         number = 0
         for step, lines in why.timeline():
@@ -61,9 +66,9 @@ class WhyHtml:
             if step is not None:
                 yield from map(self._printed_row, step.printed)
         for note in why.notes:
-            yield Row(paragraph(escape(note), 0, self._em))
+            yield Row(format_paragraph(escape(note), 0, self._em))
         if why.problem:
-            yield Row(paragraph(escape(why.problem), 0, 0, f"color:{self.theme.muted}"))
+            yield Row(format_paragraph(escape(why.problem), 0, 0, f"color:{self.theme.muted}"))
 
     @property
     def _em(self) -> int:
@@ -71,19 +76,21 @@ class WhyHtml:
 
     @property
     def _column_width(self) -> int:
-        return QFontMetrics(monospaced(self.font)).horizontalAdvance("0")
+        return QFontMetrics(make_monospace_font(self.font)).horizontalAdvance("0")
 
     def _step_row(self, number: int, step: WhyStep) -> Row:
         theme = self.theme
         color = theme.bad if step.is_fault else theme.device(step.device)
         title = name_of_step(step.step, self.end).removeprefix("the ").capitalize()
-        parts = [link(f"step/{step.step}", f"<b><u>{title}</u></b>  {escape(step.text)}", color)]
+        parts = [
+            format_link(f"step/{step.step}", f"<b><u>{title}</u></b>  {escape(step.text)}", color)
+        ]
         if step.effect:
-            parts.append(breakable(step.effect))
+            parts.append(format_breakable(step.effect))
         if step.message and self.can_ask:
-            parts.append(link(f"message/{step.message}", "<u>why?</u>", theme.muted))
+            parts.append(format_link(f"message/{step.message}", "<u>why?</u>", theme.muted))
         style = f"background:{theme.lit}" if step.step == self.position else ""
-        return Row(paragraph(f"{number}. {'  '.join(parts)}", 0, self._em, style))
+        return Row(format_paragraph(f"{number}. {'  '.join(parts)}", 0, self._em, style))
 
     def _code_rows(self, lines: Sequence[WhyLine], names_files: bool) -> Iterator[Row]:
         """Yield lines of one function. Values stand beside a line if they fit, else below it."""
@@ -96,7 +103,9 @@ class WhyHtml:
             code_html = code_as_html(code, find_spans((code,))[0], theme)
             if line.is_marked:
                 code_html = f"<b>{code_html}</b>"
-            html = link(f"step/{line.step}", _colored(gutter, theme.muted) + code_html, theme.text)
+            html = format_link(
+                f"step/{line.step}", _colored(gutter, theme.muted) + code_html, theme.text
+            )
             if line.values:
                 fits = len(f"{gutter}{code}  # {line.values}") <= columns
                 html += "  " if fits else "<br>"
@@ -108,10 +117,10 @@ class WhyHtml:
         return Row(self._monospaced(_colored(label, self.theme.muted) + escape(text), len(label)))
 
     def _monospaced(self, html: str, hanging_columns: int) -> str:
-        family = monospaced(self.font).family()
+        family = make_monospace_font(self.font).family()
         html = f"<span style=\"font-family:'{family}', monospace\">{html}</span>"
         width = self._column_width
-        return paragraph(html, _CODE_INDENT * width, hanging_columns * width)
+        return format_paragraph(html, _CODE_INDENT * width, hanging_columns * width)
 
 
 def name_of_step(step: int, end: int) -> str:

@@ -17,7 +17,7 @@ from emulators.window.model.answers import WhyAnswer
 from emulators.window.model.session import Session
 from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.code_view import hidden_code_note, show_code_button
-from emulators.window.views.state_view import Lines
+from emulators.window.views.paragraph_view import ParagraphView
 from emulators.window.views.why_html import WhyHtml, name_of_step
 from emulators.window.widgets.basic import FlatButton, changes_room, describe_widget, signal
 
@@ -46,7 +46,7 @@ class WhyPane(QWidget):
         self.question.setTextFormat(Qt.TextFormat.PlainText)
         self.question.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
         self.question.setWordWrap(True)
-        self.steps = Lines(
+        self.steps = ParagraphView(
             "Answer", "The steps that matter. Up and Down select one; Shift+Return goes there"
         )
         self.reveal = show_code_button(session)
@@ -70,7 +70,7 @@ class WhyPane(QWidget):
         self.steps.anchorClicked.connect(self._on_link)
         if (bar := self.steps.verticalScrollBar()) is not None:
             bar.actionTriggered.connect(self._on_scrolled_by_reader)
-        self.steps.tip_of = lambda target: _TIPS[target.partition("/")[0]]
+        self.steps.describe_link = lambda target: _TIPS[target.partition("/")[0]]
         questions.changed.connect(self._show_anew)
         session.moved.connect(lambda snapshot: self.refresh())
         session.theme_changed.connect(lambda theme: self.refresh())
@@ -187,7 +187,7 @@ class WhyPane(QWidget):
             end=snapshot.end,
             can_ask=True,
         )
-        rows = list(formatter.rows(why))
+        rows = list(formatter.format_rows(why))
         marked = [number for number, row in enumerate(rows) if row.is_marked]
         in_view = [] if self._reader_has_scrolled else marked[:1]
         self.steps.show_html("".join(row.html for row in rows), in_view)

@@ -24,7 +24,7 @@ def lines(view):
 
 
 def is_in_view(view, number):
-    area, top = view.area_of(number), view.verticalScrollBar().value()
+    area, top = view.get_paragraph_rect(number), view.verticalScrollBar().value()
     is_across = view.horizontalScrollBar().maximum() == 0
     return is_across and top <= area.top() + 1 and area.bottom() <= top + view.viewport().height()
 

@@ -12,7 +12,7 @@ from emulators.export.saved_run import load_story
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.window.views.code_view import CodeView
-from emulators.window.views.state_view import monospaced
+from emulators.window.views.rich_text import make_monospace_font
 from emulators.window.views.syntax_colors import MIN_CONTRAST, contrast, find_spans, token_colors
 from emulators.window.widgets.theme import NAMES, theme
 from tests.framework.offers import FAILS
@@ -107,7 +107,7 @@ def test_a_recording_of_a_solution_is_watched_without_code(solution, tmp_path):
 def test_code_never_breaks_within_a_dotted_name(app, width):
     line = "    self.medium.send(RequestVote(self.index, other, self.term, self.term_at(last)))"
     view = CodeView()
-    view.setFont(monospaced(view.font()))
+    view.setFont(make_monospace_font(view.font()))
     view.resize(width, 300)
     view.show()
     view.show_source(["for other in self.others:", line], 2, theme("light"))

@@ -5,7 +5,7 @@ import pytest
 from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
 from emulators.window.model import run_controller
-from emulators.window.views.device_menu import device_menu
+from emulators.window.views.device_menu import build_device_menu
 from tests.framework.window.walking import SOLUTIONS, Heard, go_to, settled, window
 
 
@@ -27,7 +27,7 @@ def paxos(app):
 
 @pytest.mark.slow
 def test_a_request_that_would_be_refused_is_disabled_with_its_reason(paxos):
-    menu = device_menu(paxos.session, paxos.session.get_device(0), paxos)
+    menu = build_device_menu(paxos.session, paxos.session.get_device(0), paxos)
     items = [action for action in menu.actions() if action.text().startswith("Propose")]
     assert [action.isEnabled() for action in items] == [False, False]
     assert all("(device 0 has already proposed" in action.text() for action in items)

@@ -4,7 +4,7 @@ import pytest
 
 from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
 from emulators.window.model.typed_commands import TypedCommands
-from emulators.window.views.dialogs import action_dialog
+from emulators.window.views.dialogs import create_command_dialog
 from tests.framework.window.walking import Heard, settled
 
 
@@ -77,7 +77,7 @@ def test_the_dialog_of_the_window_takes_commands(opened):
     shown = opened()
     shown.show_side(False)
     for line in ("goto 7", "state 2"):
-        dialog = action_dialog(shown.session, shown)
+        dialog = create_command_dialog(shown.session, shown)
         dialog.setTextValue(line)
         dialog.accept()
         settled(shown.session)

@@ -11,7 +11,7 @@ LINES = (WhyLine("a.py", 9, "run", "x = 1", "x = 1"), WhyLine("a.py", 4, "run", 
 
 def rows_of(why):
     document = QTextDocument()
-    rows = WhyHtml(theme("light"), QFont(), 1000).rows(why)
+    rows = WhyHtml(theme("light"), QFont(), 1000).format_rows(why)
     document.setHtml("".join(row.html for row in rows))
     text = document.toPlainText().replace("\u200b", "")
     return [" ".join(row.split()) for row in text.splitlines()]
@@ -32,7 +32,7 @@ def test_each_step_has_its_lines_and_its_output():
 def test_code_is_indented_below_its_step_without_a_gap():
     document = QTextDocument()
     step = WhyStep("It fails.", lines=(0, 1))
-    rows = WhyHtml(theme("light"), QFont(), 1000).rows(Why(steps=(step,), lines=LINES))
+    rows = WhyHtml(theme("light"), QFont(), 1000).format_rows(Why(steps=(step,), lines=LINES))
     document.setHtml("".join(row.html for row in rows))
     heading, code = (document.findBlockByNumber(number).blockFormat() for number in (0, 1))
     assert code.leftMargin() + code.textIndent() > heading.leftMargin() + heading.textIndent()
