@@ -276,7 +276,7 @@ FORMER = {
     "feedback.wording": "checklists.wording",
     "files": "base.files",
     "former_names": "base.former_names compat.import_hook",
-    "grading.alike": "grading.classes.code_comparison",
+    "grading.alike": "inspection.comparison",
     "grading.background_work": "grading.execution.background_work",
     "grading.batch.cluster": "workers.cluster",
     "grading.batch.gradebook": "grading.gradebook.class_results grading.gradebook.rows "
@@ -284,7 +284,8 @@ FORMER = {
     "grading.batch.received_why": "grading.batch.received_explanation",
     "grading.batch.system_walls": "grading.batch.os_isolation",
     "grading.case_order": "grading.parallel.judging",
-    "grading.classes.alike": "grading.classes.code_comparison",
+    "grading.classes.alike": "inspection.comparison",
+    "grading.classes.code_comparison": "inspection.comparison",
     "grading.closeness": "grading.failures.closeness",
     "grading.coverage": "grading.series.coverage",
     "grading.current_case": "grading.cases.current_case",
@@ -1720,9 +1721,99 @@ RENAMED = {
         "cases_in": "collect_cases",
         "suite": "load_cases",
     },
+    "grading.classes.given_classes": {
+        "BriefTest.of": "from_submission",
+        "unchanged_classes": "find_unchanged_classes",
+    },
+    "grading.classes.reached_code": {
+        "reached_lines": "trace_called_functions",
+    },
+    "grading.classes.stand_ins": {
+        "Trial": "ClassTrial",
+        "with_stand_ins": "assign_stand_ins",
+    },
+    "grading.downloads.archives": {
+        "DownloadFile.of": "from_bytes",
+        "File": "DownloadFile",
+        "Folder": "DownloadFolder",
+        "Item": "DownloadItem",
+        "MOST_PACKED": "MAX_PACKED_BYTES",
+        "on_disk": "wrap_path",
+        "stem_of": "strip_suffix",
+        "unpacked": "open_archive",
+    },
+    "grading.downloads.companions": {
+        "helpers_of": "find_helpers",
+        "in_place_of": "install_as_exercise_file",
+    },
+    "grading.downloads.contents": {
+        "Contents": "SubmissionContents",
+        "MOST_ARCHIVES": "MAX_ARCHIVES",
+        "MOST_LISTED": "MAX_LISTED_FILES",
+    },
+    "grading.downloads.extraction": {
+        "PAGES": "HTML_SUFFIXES",
+        "SHORT": "MAX_NOTE_BYTES",
+        "link_in": "find_link",
+        "programs_in": "extract_programs",
+        "quoting_files": "find_files_quoting_code",
+    },
+    "grading.downloads.hand_in": {
+        "TYPED_TEXT": "TYPED_TEXT_FILE",
+        "hand_ins": "group_uploads",
+        "items_of": "list_folder_items",
+        "text_of": "read_text_leniently",
+    },
     "grading.downloads.named_rows": {
         "named_rows": "read_named_rows",
         "named_rows_of_csv": "parse_named_rows",
+    },
+    "grading.downloads.paths": {
+        "entries": "list_submissions",
+        "name_of": "get_submission_name",
+        "read": "read_submission",
+    },
+    "grading.downloads.programs": {
+        "ExerciseTemplate.devices_in": "find_device_classes",
+        "ExerciseTemplate.fit": "rate_fit",
+        "Fit": "LectureFit",
+        "NUMBERED": "EXERCISE_NUMBER",
+        "Program": "SubmittedProgram",
+        "SubmittedProgram.shape": "fingerprint",
+        "Template": "ExerciseTemplate",
+        "template_named": "load_template",
+    },
+    "grading.downloads.sources": {
+        "in_utf8": "convert_to_utf8",
+        "of_document": "extract_document_text",
+        "of_page": "extract_html_text",
+        "parsed": "try_parse",
+    },
+    "grading.downloads.systems.blackboard": {
+        "uploads": "find_uploads",
+    },
+    "grading.downloads.systems.brightspace": {
+        "uploads": "find_uploads",
+    },
+    "grading.downloads.systems.canvas": {
+        "uploads": "find_uploads",
+    },
+    "grading.downloads.systems.folders": {
+        "uploads": "find_uploads",
+    },
+    "grading.downloads.systems.gradescope": {
+        "METADATA": "METADATA_FILE",
+        "uploads": "find_uploads",
+    },
+    "grading.downloads.systems.ilias": {
+        "uploads": "find_uploads",
+    },
+    "grading.downloads.systems.moodle": {
+        "uploads": "find_uploads",
+    },
+    "grading.downloads.work_detection": {
+        "MOST_VERSIONS": "MAX_VERSIONS",
+        "work_of": "find_work",
     },
     "grading.failures.evidence": {
         "MOST_PLAYED": "MAX_PLAYED_EVENTS",
@@ -1775,6 +1866,24 @@ RENAMED = {
     "grading.verdicts.verdict": {
         "Verdict.earns": "has_full_points",
     },
+    "handout.folder": {
+        "Changes": "HandoutChanges",
+        "changes_in": "plan_changes",
+    },
+    "handout.front_pages": {
+        "INDEX": "LECTURE_INDEX",
+        "USUAL_TITLE": "DEFAULT_TITLE",
+        "algorithms_and_parts": "list_algorithms_and_parts",
+        "first_algorithm": "find_first_algorithm",
+        "front_pages": "build_front_pages",
+    },
+    "handout.hidden_cases": {
+        "without_hidden_cases": "remove_hidden_cases",
+    },
+    "handout.links": {
+        "targets": "find_link_targets",
+        "without_dead_links": "remove_dead_links",
+    },
     "handout.site_content": {
         "content_files": "collect_site_content",
     },
@@ -1788,6 +1897,20 @@ RENAMED = {
     },
     "handout.site_tasks": {
         "site_tasks": "build_site_tasks",
+    },
+    "handout.student_files": {
+        "student_files": "collect_student_files",
+    },
+    "handout.task_texts": {
+        "capitalized": "capitalize_sentence",
+        "tasks_in": "parse_tasks",
+    },
+    "handout.template_lines": {
+        "TemplateLines.of_next_task": "find_next_task_line",
+    },
+    "handout.template_points": {
+        "points_of": "compute_points",
+        "solved_templates": "find_solved_templates",
     },
     "inspection.attributes": {
         "ENGINE": "ENGINE_AUTHOR",

@@ -9,7 +9,7 @@ from pathlib import Path
 from emulators.base.phrases import listed
 from emulators.commands.class_input import ClassInput
 from emulators.commands.grade_request import ClassRequest
-from emulators.grading.downloads.file_names import portable
+from emulators.grading.downloads.file_names import make_portable
 from emulators.grading.gradebook.decisions import table_header
 from emulators.grading.gradebook.table import write_gradebook
 from emulators.grading.grades import Concern, Grade, Status, System
@@ -34,7 +34,7 @@ def write_output(
         is_whole = is_whole and filled.is_complete
     if options.feedback:
         students = (grade.student for grade in grades if grade.total is not None)
-        pages = ((student, page_of(portable(student.submission))) for student in students)
+        pages = ((student, page_of(make_portable(student.submission))) for student in students)
         with given.written.replacing(options.feedback):
             given.say(
                 *write_feedback(options.feedback, (pair for pair in pages if pair[1].is_file()))

@@ -176,12 +176,12 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
 def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:
     from emulators.commands.grade_class import prepare
     from emulators.grading.batch.isolated_process import Job, judge
-    from emulators.grading.downloads.paths import read
+    from emulators.grading.downloads.paths import read_submission
     from emulators.grading.gradebook.rows import note
 
     cases = load_cases(request.lecture, warns=True)
     check_suite_imports(request.lecture)
-    entry = read(program, current_course().template_path(request.lecture).name)
+    entry = read_submission(program, current_course().template_path(request.lecture).name)
     names = _names(request, cases, [])
     job = Job(
         request.lecture,

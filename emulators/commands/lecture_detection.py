@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path, PurePosixPath
 
 from emulators.course.catalog import current_course
-from emulators.grading.downloads.programs import Program, template_named
+from emulators.grading.downloads.programs import SubmittedProgram, load_template
 
 
 def lecture_of_file(file: Path) -> int | None:
@@ -16,14 +16,14 @@ def lecture_of_file(file: Path) -> int | None:
     that just happens to share a name with ours belongs to no lecture.
     """
     try:
-        program = Program(PurePosixPath(file.name), file.read_bytes())
+        program = SubmittedProgram(PurePosixPath(file.name), file.read_bytes())
     except OSError:  # reported when the file is loaded
         return None
 
     by_name: list[int] = []
     by_classes: list[int] = []
     for lecture in current_course().valid_lectures():
-        template = template_named(f"{lecture.file}.py")
+        template = load_template(f"{lecture.file}.py")
         if not program.classes & template.algorithms:
             continue
         if template.is_namesake(file.name):

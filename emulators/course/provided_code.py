@@ -24,6 +24,7 @@ from emulators.inspection.device_classes import per_run_files
 from emulators.inspection.file_parts import Binding, FileParts, names_read, split_into_parts
 from emulators.inspection.imported_files import imported_lecture_modules
 from emulators.inspection.lineage import classes_in_lineage, lineage_names
+from emulators.inspection.slicing import Slice
 from emulators.inspection.source import read_source
 from emulators.inspection.syntax_trees import find_nodes
 from emulators.MessageStub import MessageStub
@@ -302,13 +303,15 @@ def per_run_sources(template: bytes) -> list[bytes]:
 
 def _dependencies(file: FileParts, parts: Iterable[str]) -> set[str]:
     """Return the constants, functions and imports that some parts use, directly or not."""
-    used: set[str] = set()
-    pending = [part for part in parts if _member(part) not in _DISPLAY_METHODS]
-    while pending:
-        names = _names_read_by(file, pending) & file.bindings.keys()
-        pending = [name for name in names - used if _is_dependency(file, name)]
-        used.update(pending)
-    return used
+
+    def find_definitions(name: str) -> list[ast.stmt]:
+        return file.definitions(name) if _is_dependency(file, name) else []
+
+    relevant_parts = [part for part in parts if _member(part) not in _DISPLAY_METHODS]
+    dependencies = Slice(find_definitions, names_read)
+    dependencies.add_names(_names_read_by(file, relevant_parts))
+    names = dependencies.names & file.bindings.keys()
+    return {name for name in names if _is_dependency(file, name)}
 
 
 def _is_dependency(file: FileParts, name: str) -> bool:

@@ -17,8 +17,8 @@ from emulators.course.catalog import current_course
 from emulators.course.template_detection import has_original_template
 from emulators.course.unchanged_classes import has_provided_mistake, is_unchanged_class
 from emulators.grading.cases.case import Case, FitFunction
-from emulators.grading.classes.given_classes import BriefTest, unchanged_classes
-from emulators.grading.classes.stand_ins import with_stand_ins
+from emulators.grading.classes.given_classes import BriefTest, find_unchanged_classes
+from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.outcome import NotPassed, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
@@ -187,7 +187,9 @@ class Grader:
         if case.name in self._early_verdicts:
             return self._early_verdicts[case.name]
         if case.given and case.algorithm in self.unchanged_classes:
-            verdict = self._grade_case(case, BriefTest.of(self.submission, self.unchanged_classes))
+            verdict = self._grade_case(
+                case, BriefTest.from_submission(self.submission, self.unchanged_classes)
+            )
             if verdict.outcome is Outcome.PASSED:
                 looked_at = f"{_BRIEF_TEST_NOTE}: {verdict.looked_at}".strip(": ")
                 return replace(verdict, looked_at=looked_at)
@@ -241,7 +243,7 @@ class Grader:
 
         def compare_with_template(submission: Submission) -> None:
             nonlocal unchanged
-            unchanged = unchanged_classes(submission, algorithms)
+            unchanged = find_unchanged_classes(submission, algorithms)
 
         # The comparison loads the student's file, so it needs the same protection as a real case.
         comparison = replace(given_cases[0], name="", function=compare_with_template)
@@ -254,9 +256,9 @@ class Grader:
         has_fit_function = any(case.fits is not None for case in cases)
         if has_fit_function or self.submission.names:
             # The suite or the user decides, so no class is tried on the cases.
-            self.submission = with_stand_ins(self.submission, cases, lambda _, __: 0.0)
+            self.submission = assign_stand_ins(self.submission, cases, lambda _, __: 0.0)
         else:
-            self.submission = with_stand_ins(self.submission, cases, self._try_as_stand_in)
+            self.submission = assign_stand_ins(self.submission, cases, self._try_as_stand_in)
 
         algorithms = dict.fromkeys(case.algorithm for case in cases)
         for case in cases:

@@ -22,8 +22,8 @@ from emulators.course.template_detection import detect_template
 from emulators.course.unchanged_classes import find_duplicated_class, is_unchanged_class
 from emulators.course.unfinished import UNTOUCHED, has_unfinished_parts, open_parts
 from emulators.grading.cases.current_case import CurrentCase
-from emulators.grading.classes.matching import match_best_classes, written_by_student
-from emulators.grading.classes.stand_ins import with_stand_ins
+from emulators.grading.classes.matching import match_best_classes, select_student_classes
+from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.failures.recording_names import build_recording_name
@@ -143,7 +143,7 @@ class Submission:
         """Return the device classes that the student has written and given names of their own."""
         named = dict(self.names).values()
         unnamed = [name for name in self.list_classes() if name not in named]
-        return written_by_student(unnamed, self.file, self.template)
+        return select_student_classes(unnamed, self.file, self.template)
 
     def with_best_fits(
         self, published: Iterable[str], tried: Callable[[str], dict[str, int]]
@@ -718,7 +718,7 @@ class Submission:
     def with_own_names(self, cases: Iterable[CurrentCase]) -> Submission:
         """Return the submission with the only class that is left in the place of the first task."""
         try:
-            return with_stand_ins(self, list(cases), lambda name, kind: 0)
+            return assign_stand_ins(self, list(cases), lambda name, kind: 0)
         except CouldNotRun:
             return self
 

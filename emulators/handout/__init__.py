@@ -2,7 +2,8 @@
 
 Start with `student_files`.
 
-student_files     selects the files that are handed out; everything else stays private
+student_files     assembles a handout
+file_selection    selects the files that are handed out; everything else stays private
 hidden_cases      removes the hidden cases from a suite
 leaks             finds code of hidden cases that other files would reveal
 markdown          finds the links, anchors and code in a text
@@ -13,6 +14,7 @@ missing_files     finds files that a lecture uses but students would not get
 task_texts        extracts the tasks from the text of a lecture
 template_lines    finds the line of a template at which the work on a task begins
 site_tasks        pairs tasks with their cases, for a web site and the start window
+site_entries      summarizes each lecture for a web site's list of lectures
 site_content      collects what a web site shows of the lectures
 site_python       packs Python for browsers together with the course
 site_edition      versions the files of a web site, and writes their folder

@@ -1,11 +1,15 @@
-"""Folder of a handout: takes new files in place of the earlier ones, and keeps all others."""
+"""Writes a handout into a folder, which may hold an earlier one.
+
+The folder's manifest has a hash of each file that we wrote. So we can update and remove our own
+files, keep everybody else's, and refuse to overwrite a file that somebody has edited.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import glob
 import os
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
@@ -21,102 +25,144 @@ from emulators.course.manifest import (
     write_manifest,
 )
 
-
-class Changes(NamedTuple):
-    """The paths of the files that are written, removed, and left as somebody has changed them."""
-
-    written: list[str]
-    withdrawn: list[str]
-    kept: list[str]
+_MAX_LISTED_CONFLICTS = 3
+_NOT_A_PLAIN_FILE = ""
+"""Takes the place of the hash of a folder or a link. It matches no file."""
 
 
-def changes_in(folder: Path, files: Mapping[str, bytes]) -> Changes:
-    """Return what it takes to make a folder the handout with these files.
+class HandoutChanges(NamedTuple):
+    """What an update of a handout does, as relative paths with forward slashes."""
+
+    files_to_write: list[str]
+    files_to_remove: list[str]
+    edited_files: list[str]
+    """The files that somebody has edited there. They need no update, and stay as they are."""
+
+
+def plan_changes(folder: Path, files: Mapping[str, bytes]) -> HandoutChanges:
+    """Return the changes that turn a folder into a handout with these files.
 
     Raises `UsageError` if anybody's work would be lost, and `OSError`.
     """
-    _check_place(folder)
-    earlier = _earlier(folder)
-    new = {name: content_digest(content) for name, content in files.items()}
-    now = {name: _digest_of(folder, name) for name in sorted({*earlier, *new})}
-    if not earlier and folder.is_dir():
-        ours = {name.partition("/")[0] for name in files}
-        if any(name[0] != "." and name not in ours for name in os.listdir(folder)):
-            raise UsageError(
-                f"{folder} contains other files and is not a handout; name a new folder"
-            )
-    differing = [name for name in now if now[name] != new.get(name)]
-    changed = {name for name in differing if now[name] not in (None, earlier.get(name) or None)}
-    if in_the_way := sorted(name for name in changed if earlier.get(name) != new.get(name)):
-        more = f" and {len(in_the_way) - 3} more" if len(in_the_way) > 3 else ""
+    _check_location(folder)
+    old_digests = _read_manifest_digests(folder)
+    new_digests = _compute_digests(files)
+    if not old_digests:
+        _check_no_foreign_files(folder, files)
+
+    outdated_files = []
+    edited_files = []
+    for name in sorted(old_digests.keys() | new_digests.keys()):
+        digest = _hash_existing_file(folder, name)
+        if digest == new_digests.get(name):
+            continue
+        is_as_handed_out = digest != _NOT_A_PLAIN_FILE and digest == old_digests.get(name)
+        if digest is None or is_as_handed_out:
+            outdated_files.append(name)
+        else:
+            edited_files.append(name)
+
+    conflicts = [name for name in edited_files if old_digests.get(name) != new_digests.get(name)]
+    if conflicts:
         raise UsageError(
             f"nothing was written, because work in {folder} would be lost: "
-            f"{', '.join(in_the_way[:3])}{more}. Move it away, or name a new folder"
+            f"{_format_conflicts(conflicts)}. Move it away, or name a new folder"
         )
-    return Changes(
-        [name for name in differing if name in new and name not in changed],
-        [name for name in differing if name not in new],
-        sorted(changed),
+    return HandoutChanges(
+        files_to_write=[name for name in outdated_files if name in files],
+        files_to_remove=[name for name in outdated_files if name not in files],
+        edited_files=edited_files,
     )
 
 
-def write_handout(folder: Path, files: Mapping[str, bytes], changes: Changes) -> None:
-    """Make the changes in a folder, and record what is handed out. Raises `OSError`."""
-    for name in changes.withdrawn:
-        (folder / name).unlink()
-        _remove_compiled(folder / name)
-        for above in PurePosixPath(name).parents[:-1]:
-            with contextlib.suppress(OSError):  # it has other files
-                (folder / above).rmdir()
-    missing = [name for name in files if not os.path.lexists(folder / name)]
-    for name in dict.fromkeys([*changes.written, *missing]):  # also one whose name changed in case
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        write_atomically(folder / name, files[name])
-        _remove_compiled(folder / name)
-    if changes.written or changes.withdrawn or not _is_recorded(folder, files):
+def _format_conflicts(names: list[str]) -> str:
+    text = ", ".join(names[:_MAX_LISTED_CONFLICTS])
+    if len(names) > _MAX_LISTED_CONFLICTS:
+        text += f" and {len(names) - _MAX_LISTED_CONFLICTS} more"
+    return text
+
+
+def write_handout(folder: Path, files: Mapping[str, bytes], changes: HandoutChanges) -> None:
+    """Apply the changes from `plan_changes`, and update the manifest. Raises `OSError`."""
+    for name in changes.files_to_remove:
+        _remove_file(folder, name)
+    # If only the case of a name has changed, removing the old file may have removed the new one.
+    missing_files = [name for name in files if not os.path.lexists(folder / name)]
+    for name in dict.fromkeys(changes.files_to_write + missing_files):
+        file = folder / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        write_atomically(file, files[name])
+        _remove_bytecode(file)
+    has_changes = changes.files_to_write or changes.files_to_remove
+    if has_changes or _read_manifest_digests(folder) != _compute_digests(files):
         write_manifest(folder, files)
 
 
-def _check_place(folder: Path) -> None:
+def _check_location(folder: Path) -> None:
+    """Raise `UsageError` if a handout in this folder would replace a file or the course itself."""
     if os.path.lexists(folder) and not folder.is_dir():
         raise UsageError(f"{folder} is a file; a handout needs a folder")
-    real = folder.resolve()
-    is_home = any(Path(home).resolve().is_relative_to(real) for home in current_course().roots)
-    if is_home or real.is_relative_to(Path(PACKAGE_DIR).resolve()):
+    real_folder = folder.resolve()
+    course_roots = [Path(root).resolve() for root in current_course().roots]
+    contains_course = any(root.is_relative_to(real_folder) for root in course_roots)
+    if contains_course or real_folder.is_relative_to(Path(PACKAGE_DIR).resolve()):
         raise UsageError(f"{folder} contains the course or the framework itself; name a new folder")
 
 
-def _earlier(folder: Path) -> dict[str, str]:
-    """Return the hashes of the files of the earlier handout in a folder, by their paths."""
-    if not (folder / MANIFEST_NAME).is_file():
+def _check_no_foreign_files(folder: Path, names: Iterable[str]) -> None:
+    """Raise `UsageError` if a folder has a visible entry that none of the paths `names` needs."""
+    if not folder.is_dir():
+        return
+    top_level_names = {name.partition("/")[0] for name in names}
+    for entry in os.listdir(folder):
+        if not entry.startswith(".") and entry not in top_level_names:
+            raise UsageError(
+                f"{folder} contains other files and is not a handout; name a new folder"
+            )
+
+
+def _read_manifest_digests(folder: Path) -> dict[str, str]:
+    """Return the hash of each file of the earlier handout in a folder, if there is one."""
+    path = folder / MANIFEST_NAME
+    if not path.is_file():
         return {}
-    content = input_limits.read_bytes(
-        folder / MANIFEST_NAME, "record", input_limits.MAX_HANDOUT_BYTES
-    )
-    given = decode_manifest(content, folder / MANIFEST_NAME, "restore it, or name a new folder")
-    if not given.handed_out:
+    content = input_limits.read_bytes(path, "record", input_limits.MAX_HANDOUT_BYTES)
+    manifest = decode_manifest(content, path, "restore it, or name a new folder")
+    if not manifest.handed_out:
         raise UsageError(f"{folder} is a working folder, not a handout; name a new folder")
-    return {name: file.digest for name, file in given.files.items()}
+    return {name: file.digest for name, file in manifest.files.items()}
 
 
-def _is_recorded(folder: Path, files: Mapping[str, bytes]) -> bool:
-    return _earlier(folder) == {name: content_digest(content) for name, content in files.items()}
+def _compute_digests(files: Mapping[str, bytes]) -> dict[str, str]:
+    return {name: content_digest(content) for name, content in files.items()}
 
 
-def _digest_of(folder: Path, name: str) -> str | None:
-    """Return the hash of a file; None if it is missing, and no hash for what is no plain file."""
+def _hash_existing_file(folder: Path, name: str) -> str | None:
+    """Return the hash of a file in a folder, None if it is missing, or `_NOT_A_PLAIN_FILE`."""
     file = folder / name
-    is_inside = file.resolve().parts == (*folder.resolve().parts, *name.split("/"))
-    if is_inside and file.is_file():
+    expected_parts = (*folder.resolve().parts, *name.split("/"))
+    if file.resolve().parts != expected_parts:  # A link leads elsewhere.
+        return _NOT_A_PLAIN_FILE
+    if file.is_file():
         return content_digest(file.read_bytes())
-    return None if is_inside and not file.exists() else ""
+    return _NOT_A_PLAIN_FILE if file.exists() else None
 
 
-def _remove_compiled(file: Path) -> None:
-    """Remove what Python has compiled of a file: it would give the earlier code away."""
+def _remove_file(folder: Path, name: str) -> None:
+    """Remove a file of a handout, and the folders that this leaves empty."""
+    (folder / name).unlink()
+    _remove_bytecode(folder / name)
+    *subfolders, _ = PurePosixPath(name).parents  # The last one is the handout's folder itself.
+    for subfolder in subfolders:
+        with contextlib.suppress(OSError):  # It is not empty.
+            (folder / subfolder).rmdir()
+
+
+def _remove_bytecode(file: Path) -> None:
+    """Remove the cached bytecode of a Python file, which would reveal its earlier code."""
     cache = file.parent / "__pycache__"
     if file.suffix == ".py" and not cache.is_symlink():
-        for compiled in cache.glob(f"{glob.escape(file.stem)}.*.pyc"):
-            compiled.unlink()
-        with contextlib.suppress(OSError):
+        for bytecode_file in cache.glob(f"{glob.escape(file.stem)}.*.pyc"):
+            bytecode_file.unlink()
+        with contextlib.suppress(OSError):  # It is not empty, or does not exist.
             cache.rmdir()

@@ -1,4 +1,4 @@
-"""Files that are written for a handout: its README, the list of its lectures, and settings."""
+"""Generates the files that only a handout has: its README, its list of lectures, and settings."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from emulators.bootstrap.file_locations import RUNNER_SCRIPT
 from emulators.course import manual, roles
 from emulators.course.catalog import Course
 
-INDEX = "docs/lectures/README.md"
-USUAL_TITLE = "Distributed systems"
+LECTURE_INDEX = "docs/lectures/README.md"
+DEFAULT_TITLE = "Distributed systems"
 
 _README = """# {title}
 
@@ -29,55 +29,68 @@ of `python3`.
 
 Exercise Runner, in the folder `emulators`, is under [the MIT license](emulators/LICENSE).
 """
-_FOR_A_GRADER = "**This copy has the hidden cases. It is for a grader, not for students.**\n\n"
-_PYTEST = "[pytest]\npythonpath = .\naddopts = --import-mode=importlib -ra\n"
-_IGNORED = ".venv/\n__pycache__/\n.pytest_cache/\n/grading/\n"
+_GRADER_NOTICE = "**This copy has the hidden cases. It is for a grader, not for students.**"
+_PYTEST_INI = "[pytest]\npythonpath = .\naddopts = --import-mode=importlib -ra\n"
+_GITIGNORE = ".venv/\n__pycache__/\n.pytest_cache/\n/grading/\n"
+_INDEX_HEADER = "# The lectures\n\n| Lecture | Topic | File to work in |\n| --- | --- | --- |"
 
 
-def front_pages(
+def build_front_pages(
     course: Course, numbers: Sequence[int], files: Mapping[str, bytes], with_hidden: bool
 ) -> dict[str, str]:
-    """Return the files that complete the other `files` of a handout, by their paths."""
-    title = course.title or USUAL_TITLE
-    commands = dict(_commands(course, numbers))
-    width = max(map(len, commands))
-    readme = _README.format(
-        title=title,
-        index=INDEX,
-        commands="\n".join(f"{typed:{width}}  # {what}" for typed, what in commands.items()),
-        manual=manual.CONTENTS_PAGE,
-    )
-    named = f"title = {json.dumps(course.title, ensure_ascii=False)}\n" if course.title else ""
-    locate = "" if course.allows_locate else "locate = false\n"
+    """Return the generated files of a handout, by their paths.
+
+    `numbers` are its lectures, and `files` are all its other files. `with_hidden` is true for a
+    grader's copy, which includes the hidden cases.
+    """
+    readme = _format_readme(course, numbers)
+    if with_hidden:
+        readme = f"{_GRADER_NOTICE}\n\n{readme}"
     return {
-        "README.md": _FOR_A_GRADER * with_hidden + readme,
-        INDEX: "\n".join(_index(course, numbers, files)) + "\n",
-        COURSE_SETTINGS_FILE: f"{named}lectures = {list(numbers)}\n{locate}",
-        "pytest.ini": _PYTEST,
-        ".gitignore": _IGNORED,
+        "README.md": readme,
+        LECTURE_INDEX: _format_lecture_index(course, numbers, files),
+        COURSE_SETTINGS_FILE: _format_course_settings(course, numbers),
+        "pytest.ini": _PYTEST_INI,
+        ".gitignore": _GITIGNORE,
     }
 
 
 def is_for_a_grader(readme: bytes) -> bool:
     """Return whether a README is that of a handout with hidden cases."""
-    return readme.startswith(_FOR_A_GRADER.strip().encode())
+    return readme.startswith(_GRADER_NOTICE.encode())
 
 
-def first_algorithm(course: Course, number: int) -> str:
-    """Return the algorithm with which a lecture begins, or an empty text."""
-    return roles.default_algorithm(course[number], algorithms_and_parts(course, number)[0])
+def find_first_algorithm(course: Course, number: int) -> str:
+    """Return the algorithm with which a lecture begins, or ``""`` if it has none."""
+    algorithms, _ = list_algorithms_and_parts(course, number)
+    return roles.default_algorithm(course[number], algorithms)
 
 
-def algorithms_and_parts(course: Course, number: int) -> tuple[list[str], list[str]]:
-    """Return the device classes of a template that can be run, and those that are only parts."""
+def list_algorithms_and_parts(course: Course, number: int) -> tuple[list[str], list[str]]:
+    """Return the device classes in a lecture's template that can be run, and all the others."""
     template = course.template_path(number)
-    return roles.algorithms_and_parts(course[number], template) if template.is_file() else ([], [])
+    if not template.is_file():
+        return [], []
+    return roles.algorithms_and_parts(course[number], template)
 
 
-def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str]]:
+def _format_readme(course: Course, numbers: Sequence[int]) -> str:
+    examples = dict(_list_example_commands(course, numbers))
+    width = max(len(command) for command in examples)
+    lines = [f"{command:{width}}  # {purpose}" for command, purpose in examples.items()]
+    return _README.format(
+        title=course.title or DEFAULT_TITLE,
+        index=LECTURE_INDEX,
+        commands="\n".join(lines),
+        manual=manual.CONTENTS_PAGE,
+    )
+
+
+def _list_example_commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str]]:
+    """Yield each command of the README with its purpose, using the first lecture that suits it."""
     program = f"python3 {RUNNER_SCRIPT}"
     for number in numbers:
-        name = first_algorithm(course, number)
+        name = find_first_algorithm(course, number)
         # An algorithm of fixed size would need a number of devices.
         if name and name not in course[number].fixed_size_algorithms:
             yield f"{program} --lecture {number} --algorithm {name}", "run an algorithm"
@@ -95,14 +108,38 @@ def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str
     yield "python3 exercise_runner_overlay.py", "open the tasks in a window"
 
 
-def _index(course: Course, numbers: Sequence[int], files: Mapping[str, bytes]) -> Iterator[str]:
-    """Return the lines of the list of lectures, and of what our texts refer to on that page."""
-    yield "# The lectures\n\n| Lecture | Topic | File to work in |\n| --- | --- | --- |"
-    for number in numbers:
-        lecture = course[number]
-        title, file = lecture.title.replace("|", r"\|"), f"exercises/{lecture.file}.py"
-        about = f"[{title}]({number:02}.md)" if course.text_path(number).is_file() else title
-        yield f"| {number} | {about} | {f'[`{file}`](../../{file})' if file in files else 'none'} |"
-    _, heading, sections = files.get(INDEX, b"").decode().partition("\n## ")
-    if heading:
-        yield f"{heading}{sections}".rstrip()
+def _format_course_settings(course: Course, numbers: Sequence[int]) -> str:
+    """Return the TOML file that limits the course to the lectures that are handed out."""
+    lines = []
+    if course.title:
+        quoted_title = json.dumps(course.title, ensure_ascii=False)  # It is valid TOML too.
+        lines.append(f"title = {quoted_title}")
+    lines.append(f"lectures = {list(numbers)}")
+    if not course.allows_locate:
+        lines.append("locate = false")
+    return "\n".join(lines) + "\n"
+
+
+def _format_lecture_index(
+    course: Course, numbers: Sequence[int], files: Mapping[str, bytes]
+) -> str:
+    """Return the Markdown page with the table of the lectures that are handed out."""
+    lines = [_INDEX_HEADER]
+    lines += [_format_lecture_row(course, number, files) for number in numbers]
+    # The provided page has further sections, such as the books that the lectures cite.
+    provided_page = files.get(LECTURE_INDEX, b"").decode()
+    _, heading_marker, sections = provided_page.partition("\n## ")
+    if heading_marker:
+        lines.append(f"{heading_marker}{sections}".rstrip())
+    return "\n".join(lines) + "\n"
+
+
+def _format_lecture_row(course: Course, number: int, files: Mapping[str, bytes]) -> str:
+    """Return a lecture's row in the table, with links to its text and its exercise file."""
+    lecture = course[number]
+    topic = lecture.title.replace("|", r"\|")
+    if course.text_path(number).is_file():
+        topic = f"[{topic}]({number:02}.md)"
+    file = f"exercises/{lecture.file}.py"
+    file_link = f"[`{file}`](../../{file})" if file in files else "none"
+    return f"| {number} | {topic} | {file_link} |"

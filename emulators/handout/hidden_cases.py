@@ -1,14 +1,15 @@
-"""Source of a suite without its hidden cases, and without whatever only they use."""
+"""Removes the hidden cases from the source of a suite, along with all that only they use.
+
+A helper or a constant can reveal as much as the case itself. So we slice the suite twice, for the
+hidden cases and for the visible ones, and drop what is only in the first slice.
+"""
 
 from __future__ import annotations
 
 import ast
 import copy
-import symtable
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
 from pathlib import Path
-from types import ModuleType
 
 from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
@@ -16,7 +17,15 @@ from emulators.course.course_errors import format_course_error
 from emulators.grading.cases.case import get_cases
 from emulators.grading.cases.hidden_summary import HIDDEN_CASES, HiddenCases
 from emulators.grading.cases.suites import collect_cases, load_suite
-from emulators.inspection.source import decode_source_leniently, parse_source, symbol_table_of
+from emulators.inspection.name_usage import (
+    DefinitionNode,
+    ImportNode,
+    find_bound_names,
+    find_read_names,
+    find_root_variable,
+)
+from emulators.inspection.slicing import Slice, build_writer_lookup
+from emulators.inspection.source import decode_source_leniently, parse_source
 from emulators.inspection.syntax_trees import first_line
 
 _NOTICE = '''{name} = {values}
@@ -26,159 +35,202 @@ def test_hidden_cases():
     """Tells pytest what `grade` says about the cases that are not in this file."""
     import pytest
 
-    pytest.skip({words!r})
+    pytest.skip({message!r})
 '''
 
 
-@dataclass(frozen=True, eq=False)
-class _Part:
-    """A statement at the top level of a suite, or one name of an import there."""
-
-    statement: ast.stmt
-    defines: frozenset[str]
-    uses: frozenset[str] = frozenset()
-    alias: ast.alias | None = None
-
-
-def without_hidden_cases(file: Path) -> bytes:
-    """Return a suite as students get it. Raises `UsageError` if its cases cannot be told apart."""
+def remove_hidden_cases(file: Path) -> bytes:
+    """Return a suite as students get it. Raises `UsageError` if its cases cannot be separated."""
     suite = load_suite(file)
-    names = {name for name, value in vars(suite).items() if _is_hidden(value)}
-    if not names:
+    hidden_names = {name for name, value in vars(suite).items() if _has_hidden_case(value)}
+    if not hidden_names:
         return file.read_bytes()
+
     source = decode_source_leniently(file.read_bytes())
-    tree = parse_source(source)
-    texts = _texts(source, tree.body, _kept(list(_parts(tree.body)), names, file))
-    hidden = HiddenCases.from_cases(collect_cases(suite))
-    notice = _NOTICE.format(name=HIDDEN_CASES, values=hidden._asdict(), words=str(hidden))
-    text = f"{''.join(texts).strip()}\n" + f"\n\n{notice}" * bool(
-        hidden.cases
-    )  # or all are skipped
+    statements = parse_source(source).body
+    public_parts = _SuiteParts(statements).select_public_parts(hidden_names, file)
+    text = _format_public_source(source, statements, public_parts)
+
+    cases = collect_cases(suite)
+    summary = HiddenCases.from_cases(cases)
+    if summary.cases:  # There are none to report if all hidden cases are skipped.
+        notice = _NOTICE.format(name=HIDDEN_CASES, values=summary._asdict(), message=str(summary))
+        text += f"\n\n{notice}"
     text = text.lstrip()
-    _check(text, file, [case.name for case in collect_cases(suite) if not case.hidden])
+    _check_remaining_cases(text, file, [case.name for case in cases if not case.hidden])
     return text.encode()
 
 
-def _is_hidden(value: object) -> bool:
-    return any(case.hidden for case in get_cases(value))
+def _has_hidden_case(function: object) -> bool:
+    return any(case.hidden for case in get_cases(function))
 
 
-def _kept(parts: list[_Part], names: set[str], file: Path) -> set[_Part]:
-    """Return the parts of a suite that stay, given the names of its hidden functions."""
-    hidden = {part for part in parts if part.defines & names}
-    tests = {part for part in parts if any(name.startswith("test_") for name in part.defines)}
-    needed = _with_all_they_use(tests - hidden, parts)
-    for part in parts:
-        if part in needed and (used := part.uses & names):
-            what = f"students get this code, and it uses the hidden case {min(used)}"
-            raise UsageError(format_course_error("suite", str(file), part.statement.lineno, what))
-    theirs = _with_all_they_use(hidden, parts) - needed
-    secret = hidden | {part for part in theirs if part.alias is None}
-    others = (part for part in parts if part not in theirs)
-    return _with_all_they_use(
-        (part for part in others if not _with_all_they_use([part], parts) & secret), parts
+def _check_remaining_cases(text: str, file: Path, visible_cases: list[str]) -> None:
+    """Raise `UsageError` unless the cut `text` of a suite loads, and has just the visible cases."""
+    try:
+        remaining_cases = [case.name for case in collect_cases(load_suite(file, text))]
+    except UsageError as error:
+        problem = describe(error.__context__ or error)
+    else:
+        if remaining_cases == visible_cases:
+            return
+        problem = "other cases would be removed too"
+    raise UsageError(
+        f"the hidden cases cannot be taken out of {file} ({problem}): make each a separate "
+        "function at the top level of that file"
     )
 
 
-def _with_all_they_use(first: Iterable[_Part], parts: list[_Part]) -> set[_Part]:
-    found: set[_Part] = set()
-    new = set(first)
-    while new:
-        found |= new
-        names = {name for part in new for name in part.uses}
-        new = {part for part in parts if part.defines & names} - found
-    return found
+# -- choosing what stays
 
 
-def _parts(statements: list[ast.stmt]) -> Iterator[_Part]:
-    imported: set[str] = set()
-    for statement in statements:
-        if isinstance(statement, (ast.Import, ast.ImportFrom)):
-            for alias in statement.names:
-                name = alias.asname or alias.name.partition(".")[0]
-                imported.add(name)
-                yield _Part(statement, frozenset({name}), alias=alias)
-            continue
-        table = symbol_table_of(ast.unparse(statement))
-        symbols = table.get_symbols()
-        bound = {name.get_name() for name in symbols if name.is_assigned() or name.is_imported()}
-        changed = set(_changed(statement)) - imported
-        yield _Part(statement, frozenset(bound | changed), frozenset(_globals_read(table)))
+class _SuiteParts:
+    """The parts of a suite: its top-level statements, with one import for each imported name."""
+
+    def __init__(self, statements: list[ast.stmt]) -> None:
+        self._written_names: dict[ast.stmt, set[str]] = {}
+        imported_names: set[str] = set()
+        for statement in statements:
+            if isinstance(statement, ImportNode):
+                for alias in statement.names:
+                    single_import = _restrict_import(statement, [alias])
+                    self._written_names[single_import] = find_bound_names(single_import)
+                imported_names |= find_bound_names(statement)
+            else:
+                # A call such as `random.seed(1)` is no part of the definition of `random`.
+                mutated_names = set(_find_mutated_names(statement)) - imported_names
+                self._written_names[statement] = find_bound_names(statement) | mutated_names
+        self._parts = list(self._written_names)
+        self._read_names = {part: find_read_names(part) for part in self._parts}
+        self._find_writers = build_writer_lookup(self._written_names)
+
+    def select_public_parts(self, hidden_names: set[str], file: Path) -> set[ast.stmt]:
+        """Return the parts that students get, given the names of the hidden cases' functions.
+
+        Raises `UsageError` if a visible case needs a hidden one. `file` is named in that error.
+        """
+        hidden_cases = {part for part in self._parts if self._written_names[part] & hidden_names}
+        visible_cases = {part for part in self._parts if self._is_test(part)} - hidden_cases
+        visible_slice = self._slice(visible_cases)
+        self._check_independence(visible_slice, hidden_names, file)
+
+        private_parts = self._slice(hidden_cases) - visible_slice
+        # An import reveals little, so it may stay if a part that no case uses needs it.
+        secrets = hidden_cases | {
+            part for part in private_parts if not isinstance(part, ImportNode)
+        }
+        public_parts: set[ast.stmt] = set()
+        for part in set(self._parts) - private_parts:
+            dependencies = self._slice([part])
+            if dependencies.isdisjoint(secrets):
+                public_parts |= dependencies
+        return public_parts
+
+    def _is_test(self, part: ast.stmt) -> bool:
+        return any(name.startswith("test_") for name in self._written_names[part])
+
+    def _slice(self, parts: Iterable[ast.stmt]) -> set[ast.stmt]:
+        """Return some parts, and all parts that they depend on."""
+        dependencies = Slice(self._find_writers, lambda part: self._read_names[part])
+        dependencies.add_statements(parts)
+        return set(dependencies.statements)
+
+    def _check_independence(
+        self, visible_slice: set[ast.stmt], hidden_names: set[str], file: Path
+    ) -> None:
+        """Raise `UsageError` if any code that the visible cases need refers to a hidden case."""
+        for part in self._parts:
+            used_cases = self._read_names[part] & hidden_names
+            if part in visible_slice and used_cases:
+                problem = f"students get this code, and it uses the hidden case {min(used_cases)}"
+                raise UsageError(format_course_error("suite", str(file), part.lineno, problem))
 
 
-def _globals_read(table: symtable.SymbolTable, is_top: bool = True) -> Iterator[str]:
-    for symbol in table.get_symbols():
-        if symbol.is_referenced() and (is_top or symbol.is_global()):
-            yield symbol.get_name()
-    for child in table.get_children():
-        yield from _globals_read(child, False)
+def _restrict_import(statement: ImportNode, aliases: list[ast.alias]) -> ImportNode:
+    """Return a copy of an import statement that imports only some of its names."""
+    new_statement = copy.copy(statement)
+    new_statement.names = aliases
+    return new_statement
 
 
-def _changed(node: ast.AST) -> Iterator[str]:
-    """Return the names whose objects a statement fills, as ``SEEDS.append(7)`` does."""
-    if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
+def _find_mutated_names(node: ast.AST) -> Iterator[str]:
+    """Yield the variables whose objects a statement changes, as ``SEEDS.append(7)`` does."""
+    if isinstance(node, DefinitionNode):
         return
-    is_call = isinstance(node, ast.Expr) and isinstance(node.value, ast.Call)
-    target: ast.AST = node.value.func if is_call else node  # type: ignore[attr-defined]
-    if isinstance(target, (ast.Attribute, ast.Subscript)) and (
-        is_call or isinstance(target.ctx, ast.Store)
-    ):
-        while isinstance(target, (ast.Attribute, ast.Subscript)):
-            target = target.value
-        if isinstance(target, ast.Name):
-            yield target.id
+    match node:
+        case (
+            ast.Expr(value=ast.Call(func=ast.Attribute(value=owner) | ast.Subscript(value=owner)))
+            | ast.Attribute(value=owner, ctx=ast.Store())
+            | ast.Subscript(value=owner, ctx=ast.Store())
+        ):
+            if variable := find_root_variable(owner):
+                yield variable
     for child in ast.iter_child_nodes(node):
-        yield from _changed(child)
+        yield from _find_mutated_names(child)
 
 
-def _texts(source: str, statements: list[ast.stmt], kept: set[_Part]) -> Iterator[str]:
-    """Return the text of each statement that stays, with the comments right above it."""
+# -- writing what stays
+
+
+def _format_public_source(
+    source: str, statements: list[ast.stmt], public_parts: set[ast.stmt]
+) -> str:
+    """Return the source of a suite's public parts, with the comments right above each of them."""
     lines = source.split("\n")
-    staying = {part.statement for part in kept}
-    aliases = {part.alias for part in kept}
-    for before, statement, after in zip(
-        [None, *statements], statements, [*statements[1:], None], strict=False
-    ):
-        is_text = isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
-        if is_text and before is not None and before not in staying:
-            staying.discard(statement)  # it describes what stands above it
-        if statement not in staying:
-            continue
-        first = first_line(statement)
-        text = "\n".join(lines[first - 1 : statement.end_lineno])
-        if isinstance(statement, (ast.Import, ast.ImportFrom)) and set(statement.names) - aliases:
-            shorter = copy.copy(statement)
-            shorter.names = [alias for alias in statement.names if alias in aliases]
-            text = ast.unparse(shorter)
-        elif statement.col_offset or (after and after.lineno == statement.end_lineno):
-            text = ast.unparse(statement)  # it shares a line
-        between = lines[before.end_lineno if before else 0 : first - 1]
-        yield "\n".join([*_right_above(between), text, ""])
+    public_versions = _find_public_versions(statements, public_parts)
+    # Each of these lines holds several statements, which may have to be separated.
+    shared_lines = {statement.lineno for statement in statements if statement.col_offset}
+
+    output_lines = []
+    previous_end = 0
+    for statement in statements:
+        start = first_line(statement) - 1
+        end = statement.end_lineno or statement.lineno
+        if statement in public_versions:
+            output_lines += _select_leading_comments(lines[previous_end:start])
+            version = public_versions[statement]
+            if version is statement and not statement.col_offset and end not in shared_lines:
+                output_lines += lines[start:end]
+            else:
+                output_lines.append(ast.unparse(version))
+        previous_end = end
+    return "\n".join(output_lines).strip() + "\n"
 
 
-def _right_above(lines: list[str]) -> list[str]:
-    """Return the last lines before a statement: empty ones, and then its comments."""
+def _find_public_versions(
+    statements: list[ast.stmt], public_parts: set[ast.stmt]
+) -> dict[ast.stmt, ast.stmt]:
+    """Map each statement that stays to itself or, for an import that loses names, to the rest."""
+    public_aliases = set()
+    for part in public_parts:
+        if isinstance(part, ImportNode):
+            public_aliases.update(part.names)
+
+    versions: dict[ast.stmt, ast.stmt] = {}
+    follows_removed_statement = False
+    for statement in statements:
+        if isinstance(statement, ImportNode):
+            aliases = [alias for alias in statement.names if alias in public_aliases]
+            if aliases == statement.names:
+                versions[statement] = statement
+            elif aliases:
+                versions[statement] = _restrict_import(statement, aliases)
+        elif statement in public_parts:
+            # A string below a statement is its documentation, and goes away with it.
+            is_string = isinstance(statement, ast.Expr) and isinstance(
+                statement.value, ast.Constant
+            )
+            if not (is_string and follows_removed_statement):
+                versions[statement] = statement
+        follows_removed_statement = statement not in versions
+    return versions
+
+
+def _select_leading_comments(lines: list[str]) -> list[str]:
+    """Return the comments at the end of some lines, and the blank lines right above them."""
     start = len(lines)
-    while start and lines[start - 1].startswith("#"):
+    while start > 0 and lines[start - 1].startswith("#"):
         start -= 1
-    while start and not lines[start - 1].strip():
+    while start > 0 and not lines[start - 1].strip():
         start -= 1
     return lines[start:]
-
-
-def _check(text: str, file: Path, visible: list[str]) -> None:
-    """Raise `UsageError` unless a suite loads, and has exactly the cases that are not hidden."""
-    try:
-        suite: ModuleType = load_suite(file, text)
-        problem = (
-            ""
-            if [case.name for case in collect_cases(suite)] == visible
-            else "other cases would be removed too"
-        )
-    except UsageError as error:
-        problem = describe(error.__context__ or error)
-    if problem:
-        raise UsageError(
-            f"the hidden cases cannot be taken out of {file} ({problem}): make each a separate "
-            "function at the top level of that file"
-        )

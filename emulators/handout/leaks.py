@@ -1,11 +1,15 @@
-"""Leaks of hidden cases: their code in files that go out for the sake of other code."""
+"""Finds code of hidden cases in the files that students get.
+
+`hidden_cases` cuts only the suites themselves. Any other file is handed out whole, even if a hidden
+case is defined in it or imports from it.
+"""
 
 from __future__ import annotations
 
 import os
 import re
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from emulators.base.source_locations import display_path
@@ -16,55 +20,71 @@ from emulators.grading.cases.suites import load_suite
 from emulators.grading.cases.uncollected_cases import get_definitions
 from emulators.inspection.imported_files import imports_of
 
-_LOOKS_HIDDEN = re.compile(rb"\bcase\((?:(?!\bdef\b).)*\bhidden *= *True", re.DOTALL)
+_HIDDEN_CASE_TEXT = re.compile(rb"\bcase\((?:(?!\bdef\b).)*\bhidden *= *True", re.DOTALL)
 
 
-def leaks(
-    sources: Mapping[str, Path], contents: Mapping[str, bytes], homes: Sequence[Path]
+def find_leaks(
+    sources: Mapping[str, Path], contents: Mapping[str, bytes], roots: Sequence[Path]
 ) -> Iterator[str]:
-    """Return a warning for each possible leak. Raises `UsageError` for a certain one.
+    """Yield a warning for each possible leak, and raise `UsageError` for a certain one.
 
-    `sources` are the files that go out, and `contents` what students get of them.
+    For each path in the handout, `sources` has the instructor's file and `contents` has what
+    students get of it. `roots` are the folders of the course.
     """
     for name, file in sources.items():
-        if not name.startswith("tests/lectures/") or parse_lecture_number(file) is None:
+        is_suite = name.startswith("tests/lectures/") and parse_lecture_number(file) is not None
+        if not is_suite:
             _check_module(name, file)
             continue
-        if _LOOKS_HIDDEN.search(contents[name]):
-            what = "a comment or a string that looks like a hidden case"
-            yield f"students get {what} in {name}; use @pytest.mark.skip instead"
-        if (whole := file.read_bytes()) == contents[name]:
+        if _HIDDEN_CASE_TEXT.search(contents[name]):
+            yield (
+                f"students get a comment or a string that looks like a hidden case in {name}; "
+                "use @pytest.mark.skip instead"
+            )
+        full_source = file.read_bytes()
+        if full_source == contents[name]:
             continue
-        _check_functions(file, {source.resolve() for source in sources.values()})
-        left = set(imports_of(name, contents[name], file, homes))
-        for imported in imports_of(name, whole, file, homes):
-            if imported.name in sources and not (imported.is_parent_package or imported in left):
+
+        _check_case_functions(file, sources.values())
+        public_imports = set(imports_of(name, contents[name], file, roots))
+        for module in imports_of(name, full_source, file, roots):
+            is_for_hidden_cases = module not in public_imports and not module.is_parent_package
+            if is_for_hidden_cases and module.name in sources:
                 yield (
-                    f"students get all of {imported.name}, including {imported.imported_name}, "
+                    f"students get all of {module.name}, including {module.imported_name}, "
                     "which a hidden case imports"
                 )
 
 
 def _check_module(name: str, file: Path) -> None:
-    """Refuse a module that defines a hidden case, whether a suite uses that or not."""
-    module = sys.modules.get(name.removesuffix(".py").removesuffix("/__init__").replace("/", "."))
-    source = getattr(module, "__file__", None)
-    if module is not None and source and os.path.realpath(source) == os.path.realpath(file):
-        for definition in get_definitions(module):
-            if any(case.hidden for case in definition.cases):
-                raise _refusal(definition.function, source)
+    """Raise `UsageError` if a file of the handout has been imported, and defines a hidden case.
+
+    `name` is its path in the handout. It makes no difference whether a suite uses the case.
+    """
+    module_name = name.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+    module = sys.modules.get(module_name)
+    module_file = getattr(module, "__file__", None)
+    if module is None or not module_file:
+        return
+    if os.path.realpath(module_file) != os.path.realpath(file):
+        return
+    for definition in get_definitions(module):
+        if any(case.hidden for case in definition.cases):
+            raise _build_leak_error(definition.function, module_file)
 
 
-def _check_functions(suite: Path, given: set[Path]) -> None:
-    """Refuse a suite that makes a hidden case of a function in one of the `given` files."""
-    others = given - {suite.resolve()}
+def _check_case_functions(suite: Path, public_files: Iterable[Path]) -> None:
+    """Raise `UsageError` if a suite makes a hidden case from a function in another public file."""
+    other_files = {file.resolve() for file in public_files} - {suite.resolve()}
     for value in vars(load_suite(suite)).values():
         for case in get_cases(value):
             code = getattr(case.function, "__code__", None)
-            if case.hidden and code and Path(code.co_filename).resolve() in others:
-                raise _refusal(case.name, code.co_filename)
+            if case.hidden and code and Path(code.co_filename).resolve() in other_files:
+                raise _build_leak_error(case.name, code.co_filename)
 
 
-def _refusal(case: str, file: str) -> UsageError:
-    where = f"{display_path(file)}, which students get"
-    return UsageError(f"the hidden case {case} is in {where}; move it to its suite")
+def _build_leak_error(case_name: str, file: str) -> UsageError:
+    return UsageError(
+        f"the hidden case {case_name} is in {display_path(file)}, which students get; "
+        "move it to its suite"
+    )

@@ -1,63 +1,86 @@
-"""Links and pictures in the Markdown texts of a handout: where they lead, and which are dead."""
+"""Resolves the links and pictures in the Markdown texts of a handout, and removes dead links.
+
+All paths are relative to the root of the handout, and have forward slashes.
+"""
 
 from __future__ import annotations
 
 import posixpath
 from collections.abc import Callable, Iterator, Mapping
+from typing import NamedTuple
 from urllib.parse import unquote, urlsplit
 
-from emulators.handout.markdown import Link, parsed
+from emulators.handout.markdown import MarkdownLink, parse_markdown
 
 
-def targets(name: str, content: bytes) -> Iterator[tuple[str, bool]]:
-    """Return the paths to which a text refers, each with whether it shows it as a picture."""
-    for link in parsed(_decoded(content)).links:
-        if path := _target(name, link)[0]:
-            yield path, link.is_shown
+class _LinkTarget(NamedTuple):
+    """The file or folder that a link leads to, and the section within it, which may be empty."""
+
+    path: str
+    anchor: str
 
 
-def without_dead_links(
+def find_link_targets(name: str, content: bytes) -> Iterator[tuple[str, bool]]:
+    """Yield each path that the text at the path `name` refers to, and whether it is embedded.
+
+    A picture is embedded, and an ordinary link is not.
+    """
+    for link in parse_markdown(_decode_losslessly(content)).links:
+        if target := _resolve_link(name, link):
+            yield target.path, link.is_embedded
+
+
+def remove_dead_links(
     name: str,
     files: Mapping[str, bytes],
     stays: Callable[[str, str], bool] = lambda name, path: False,
 ) -> bytes:
-    """Return a text in which only the words remain of a link that leads to none of the files.
+    """Return the text ``files[name]``, with each link that leads nowhere reduced to its label.
 
-    All other bytes stay as they are; so does a link whose path `stays` in that text.
+    A dead link is kept if ``stays(name, target_path)`` is true. All other bytes stay as they are.
     """
-    text = _decoded(files[name])
-    dead = (link for link in parsed(text).links if _is_dead(name, link, files))
-    dead = (link for link in dead if not stays(name, _target(name, link)[0]))
-    for start, end in sorted((span for link in dead for span in link.markup), reverse=True):
+    text = _decode_losslessly(files[name])
+    dead_markup: list[tuple[int, int]] = []
+    for link in parse_markdown(text).links:
+        target = _resolve_link(name, link)
+        if target and not _is_reachable(target, files) and not stays(name, target.path):
+            dead_markup += link.markup
+    # Working backward keeps the remaining offsets valid.
+    for start, end in sorted(dead_markup, reverse=True):
         text = text[:start] + text[end:]
     return text.encode(errors="surrogateescape")
 
 
-def _decoded(content: bytes) -> str:
+def _decode_losslessly(content: bytes) -> str:
     return content.decode(errors="surrogateescape")
 
 
-def _target(name: str, link: Link) -> tuple[str, str]:
-    """Return the path within the handout and the anchor of a link; no path for other links.
+def _resolve_link(text_path: str, link: MarkdownLink) -> _LinkTarget | None:
+    """Return where a link in the text at `text_path` leads, or None if it is not to a local file.
 
-    As on GitHub, the path of a picture that begins with a slash begins at the project's root.
+    As on GitHub, a leading slash means the project's root for a picture, but the server's for a
+    link.
     """
     try:
-        address = urlsplit(link.address.strip())
+        url = urlsplit(link.address.strip())
     except ValueError:
-        return "", ""
-    is_of_server = address.path.startswith("/") and not link.is_shown
-    if address.scheme or address.netloc or is_of_server or not address.path:
-        return "", ""
-    path = posixpath.join(posixpath.dirname(name), unquote(address.path))
-    return posixpath.normpath(path).lstrip("/"), unquote(address.fragment)
+        return None
+    if url.scheme or url.netloc or not url.path:
+        return None
+    if url.path.startswith("/") and not link.is_embedded:
+        return None
+    joined_path = posixpath.join(posixpath.dirname(text_path), unquote(url.path))
+    path = posixpath.normpath(joined_path).lstrip("/")
+    return _LinkTarget(path, unquote(url.fragment)) if path else None
 
 
-def _is_dead(name: str, link: Link, files: Mapping[str, bytes]) -> bool:
-    path, anchor = _target(name, link)
-    if path in ("", "."):
-        return False
-    if path not in files:
-        return not any(other.startswith(f"{path}/") for other in files)
-    is_section = bool(anchor) and path.endswith(".md")
-    return is_section and anchor.lower() not in parsed(_decoded(files[path])).anchors
+def _is_reachable(target: _LinkTarget, files: Mapping[str, bytes]) -> bool:
+    """Return whether `files` include the file, folder or section that a link leads to."""
+    if target.path == ".":
+        return True
+    if target.path not in files:
+        return any(path.startswith(f"{target.path}/") for path in files)
+    if target.anchor and target.path.endswith(".md"):
+        page = parse_markdown(_decode_losslessly(files[target.path]))
+        return target.anchor.lower() in page.anchors
+    return True

@@ -1,7 +1,9 @@
-"""Links, anchors and code of a text in GitHub's Markdown, as markdown-it-py reads it.
+"""Finds the links, anchors and code blocks in a text in GitHub's Markdown, with markdown-it-py.
 
-The parser tells the lines of a paragraph, but no columns. So a link is found in the source by
-counting brackets: what the parser strips from a paragraph's lines has none.
+To remove a link we need its exact position, but the parser reports only the lines of a paragraph.
+We note the position within the paragraph's content while parsing, and find it again in the source
+by counting brackets. That works because the indentation and markers that the parser strips from a
+paragraph's lines never contain one.
 """
 
 from __future__ import annotations
@@ -21,155 +23,242 @@ from mdit_py_plugins.dollarmath import dollarmath_plugin
 from mdit_py_plugins.footnote import footnote_plugin
 from mdit_py_plugins.front_matter import front_matter_plugin
 
-ATTRIBUTES = r"""(?:\s(?:[^<>"']|"[^"]*"|'[^']*')*)?"""
+HTML_ATTRIBUTES = r"""(?:\s(?:[^<>"']|"[^"]*"|'[^']*')*)?"""
 """A pattern for what may follow the name in an HTML tag."""
-_Rule = Callable[[StateInline, bool], bool]
-_SPAN = "span"
-"""The key of where a link is in its paragraph: its first bracket, the end of its words, its end."""
+_InlineRule = Callable[[StateInline, bool], bool]
+_POSITION_KEY = "span"
+"""The key under which the `meta` of a link's token holds its `_LinkPosition`."""
+_BYTE_ORDER_MARK = "\ufeff"
+_TITLE_TOKEN_TYPES = ("front_matter", "heading_open", "heading_close", "inline")
 
 
-class Link(NamedTuple):
-    """A link, or a picture if it `is_shown`.
-
-    `markup` are the ranges of the source without which only its words are left; HTML has none.
-    """
+class MarkdownLink(NamedTuple):
+    """A link or a picture in a text."""
 
     address: str
-    is_shown: bool
+    is_embedded: bool
+    """Whether the page shows the target, as it does a picture."""
     markup: tuple[tuple[int, int], ...] = ()
+    """The ranges of the source to delete to leave only the label. A link in HTML has none."""
 
 
-class Text(NamedTuple):
-    """The links of a text, the anchors that lead into it, in lower case, and its blocks of code."""
+class ParsedMarkdown(NamedTuple):
+    """What we need to know about a Markdown text."""
 
-    links: list[Link]
+    links: list[MarkdownLink]
     anchors: set[str]
-    code: list[range]
+    """The anchors that other texts can link to, in lower case."""
+    code_blocks: list[range]
+    """The offsets in the source that each block of code covers."""
 
 
-def opening_paragraph(source: str) -> str:
-    """Return the words of the paragraph right after a text's title, if there is one there."""
-    tokens = _parser().parse(source.removeprefix("\ufeff"))
-    headers = ("front_matter", "heading_open", "heading_close", "inline")
-    for token, content in pairwise(tokens):
+class _LinkPosition(NamedTuple):
+    """The offsets of three characters of a link in its paragraph's content."""
+
+    opening_bracket: int
+    closing_bracket: int
+    """The one that ends the label."""
+    last_character: int
+
+
+def extract_opening_paragraph(source: str) -> str:
+    """Return the plain text of the paragraph right below a text's title, or ``""`` if none is."""
+    for token, next_token in pairwise(_tokenize(source)):
         if token.type == "paragraph_open":
-            return "".join(map(_words_of, content.children or ())).strip()
-        if token.type not in headers or token.tag not in ("", "h1"):
+            return "".join(_get_plain_text(child) for child in next_token.children or ()).strip()
+        is_part_of_title = token.type in _TITLE_TOKEN_TYPES and token.tag in ("", "h1")
+        if not is_part_of_title:
             break
     return ""
 
 
-def _words_of(token: Token) -> str:
+def _get_plain_text(token: Token) -> str:
+    """Return the text that an inline token displays, or ``""`` if it is only markup."""
     if token.type in ("softbreak", "hardbreak"):
         return " "
     return token.content if token.type in ("text", "code_inline", "math_inline") else ""
 
 
 @lru_cache(maxsize=128)
-def parsed(source: str) -> Text:
-    """Return the links and anchors of a text."""
-    starts = [0, *(end.end() for end in re.finditer(r"\r\n?|\n", source)), len(source)]
-    tokens = _parser().parse(source.removeprefix("\ufeff"))
-    text, html, in_row = Text([], {*anchors_of_headings(tokens)}, []), _Html(), 0
-    for before, token in zip([None, *tokens], tokens, strict=False):
-        start, end = (starts[min(line, len(starts) - 1)] for line in token.map or (0, 0))
-        in_row = 0 if token.type == "tr_open" else in_row
-        if token.type in ("fence", "code_block"):
-            text.code.append(range(start, end))
-        elif token.type == "inline" and before is not None:
-            brackets = [*_places(source, "[", start, end)]
-            count = token.content.count("[")
-            if before.type in ("td_open", "th_open"):  # the cells of a row share its line
-                first, in_row = in_row, in_row + count
-            else:  # the label of a footnote may come before it
-                first = len(brackets) - count
-            text.links.extend(_links(token, source, brackets[first:]))
-        for part in (token, *(token.children or ())):
-            if part.type in ("html_block", "html_inline"):
-                html.feed(part.content)
-                html.reset()
-    return Text(text.links + html.links, text.anchors | html.anchors, text.code)
+def parse_markdown(source: str) -> ParsedMarkdown:
+    """Return the links, anchors and code blocks of a text. Do not change the shared result."""
+    tokens = _tokenize(source)
+    line_starts = [0]
+    line_starts += [line_break.end() for line_break in re.finditer(r"\r\n?|\n", source)]
+    line_starts.append(len(source))
+
+    html = _collect_html(tokens)
+    links = list(_find_markdown_links(source, tokens, line_starts)) + html.links
+    anchors = set(make_heading_anchors(tokens)) | html.anchors
+    code_tokens = [token for token in tokens if token.type in ("fence", "code_block")]
+    code_blocks = [_get_source_range(token, line_starts) for token in code_tokens]
+    return ParsedMarkdown(links, anchors, code_blocks)
 
 
-def _links(paragraph: Token, source: str, brackets: Sequence[int]) -> Iterator[Link]:
+def _get_source_range(token: Token, line_starts: list[int]) -> range:
+    """Return the offsets that a token's lines cover. `line_starts` ends with the text's length."""
+    if not token.map:
+        return range(0)
+    first_line, end_line = token.map
+    last_index = len(line_starts) - 1
+    return range(line_starts[min(first_line, last_index)], line_starts[min(end_line, last_index)])
+
+
+def make_heading_anchors(tokens: Sequence[Token]) -> Iterator[str]:
+    """Yield the anchor that GitHub gives to each heading. Repeated ones are numbered."""
+    occurrences: Counter[str] = Counter()
+    for token, content in pairwise(tokens):
+        if token.type != "heading_open":
+            continue
+        children = content.children or ()
+        title = "".join(child.content for child in children if child.type != "html_inline")
+        anchor = re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-")
+        yield f"{anchor}-{occurrences[anchor]}" if occurrences[anchor] else anchor
+        occurrences[anchor] += 1
+
+
+# -- links in Markdown
+
+
+def _find_markdown_links(
+    source: str, tokens: Sequence[Token], line_starts: list[int]
+) -> Iterator[MarkdownLink]:
+    """Yield the links and pictures in all paragraphs, headings and table cells of a text."""
+    brackets_in_earlier_cells = 0
+    for previous_token, token in pairwise(tokens):
+        if token.type == "tr_open":
+            brackets_in_earlier_cells = 0
+        if token.type != "inline":
+            continue
+        span = _get_source_range(token, line_starts)
+        brackets = list(_find_all(source, "[", span.start, span.stop))
+        bracket_count = token.content.count("[")
+        if previous_token.type in ("td_open", "th_open"):  # The cells of a row share its line.
+            first_index = brackets_in_earlier_cells
+            brackets_in_earlier_cells += bracket_count
+        else:  # The label of a footnote may come before the content.
+            first_index = len(brackets) - bracket_count
+        yield from _find_paragraph_links(token, source, brackets[first_index:])
+
+
+def _find_paragraph_links(
+    paragraph: Token, source: str, brackets: Sequence[int]
+) -> Iterator[MarkdownLink]:
+    """Yield the links in a paragraph. `brackets` are the source offsets of its ``[`` characters."""
     content = paragraph.content
 
-    def in_source(place: int, start: int) -> int:
-        """Return where a character of the paragraph is, given a bracket that comes before it."""
-        begin = brackets[content.count("[", 0, start)]
-        earlier = content.count(content[place], start, place)
-        return next(islice(_places(source, content[place], begin, len(source)), earlier, None))
+    def find_in_source(offset: int, link_start: int) -> int:
+        """Convert an offset in a link from the paragraph's content to the source."""
+        source_start = brackets[content.count("[", 0, link_start)]
+        character = content[offset]
+        earlier_count = content.count(character, link_start, offset)
+        occurrences = _find_all(source, character, source_start, len(source))
+        return next(islice(occurrences, earlier_count, None))
 
     for token in paragraph.children or ():
-        if _SPAN in token.meta:
-            start, words_end, end = token.meta[_SPAN]
-            opening, closing, last = (in_source(at, start) for at in (start, words_end, end - 1))
-            is_shown = token.type == "image"
-            markup = (opening - is_shown, opening + 1), (closing, last + 1)
-            yield Link(str(token.attrGet("src" if is_shown else "href")), is_shown, markup)
+        position = token.meta.get(_POSITION_KEY)
+        if position is None:
+            continue
+        opening = find_in_source(position.opening_bracket, position.opening_bracket)
+        closing = find_in_source(position.closing_bracket, position.opening_bracket)
+        end = find_in_source(position.last_character, position.opening_bracket) + 1
+        is_picture = token.type == "image"
+        start = opening - len("!") if is_picture else opening
+        address = token.attrGet("src" if is_picture else "href")
+        yield MarkdownLink(str(address), is_picture, markup=((start, opening + 1), (closing, end)))
 
 
-def _places(text: str, character: str, start: int, end: int) -> Iterator[int]:
-    while (start := text.find(character, start, end) + 1) > 0:
-        yield start - 1
+def _find_all(text: str, character: str, start: int, end: int) -> Iterator[int]:
+    """Yield each offset between `start` and `end` at which a character occurs in a text."""
+    offset = text.find(character, start, end)
+    while offset != -1:
+        yield offset
+        offset = text.find(character, offset + 1, end)
 
 
-def anchors_of_headings(tokens: Sequence[Token]) -> Iterator[str]:
-    """Return the anchor of each heading of a text, as GitHub makes it."""
-    seen: Counter[str] = Counter()
-    for opening, heading in pairwise(tokens):
-        if opening.type == "heading_open":
-            parts = (part for part in heading.children or () if part.type != "html_inline")
-            words = "".join(part.content for part in parts).lower()
-            anchor = re.sub(r"[^\w\- ]", "", words).replace(" ", "-")
-            yield f"{anchor}-{seen[anchor]}" if seen[anchor] else anchor
-            seen[anchor] += 1
+# -- links in HTML
 
 
-class _Html(HTMLParser):
-    """The links and anchors in the HTML of a text."""
+class _HtmlLinkCollector(HTMLParser):
+    """Collects the links and anchors in pieces of HTML."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.links: list[Link] = []
+        self.links: list[MarkdownLink] = []
         self.anchors: set[str] = set()
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        for name, value in ((name, value) for name, value in attrs if value):
+        for name, value in attrs:
+            if not value:
+                continue
             if name in ("id", "name"):
                 self.anchors.add(value.lower())
             elif name in ("href", "src", "poster"):
-                self.links.append(Link(value, is_shown=tag != "a"))
+                self.links.append(MarkdownLink(value, is_embedded=tag != "a"))
             elif name == "srcset":
-                choices = (choice.split() for choice in value.split(","))
-                self.links += (Link(words[0], is_shown=True) for words in choices if words)
+                self._add_source_set(value)
+
+    def _add_source_set(self, source_set: str) -> None:
+        """Add the pictures in an attribute such as ``small.png 1x, large.png 2x``."""
+        for candidate in source_set.split(","):
+            if words := candidate.split():
+                self.links.append(MarkdownLink(words[0], is_embedded=True))
 
 
-class _Parser(MarkdownIt):
-    def normalizeLink(self, url: str) -> str:  # noqa: N802 - its name there
-        """Return an address as it is written."""
+def _collect_html(tokens: Sequence[Token]) -> _HtmlLinkCollector:
+    """Return a collector that has read all HTML among some tokens and their children."""
+    collector = _HtmlLinkCollector()
+    for block in tokens:
+        children = block.children or []
+        for token in [block, *children]:
+            if token.type in ("html_block", "html_inline"):
+                collector.feed(token.content)
+                collector.reset()  # An unfinished tag must not swallow the next piece.
+    return collector
+
+
+# -- the parser
+
+
+class _VerbatimLinkParser(MarkdownIt):
+    """A parser that leaves addresses as they are written, instead of percent-encoding them."""
+
+    def normalizeLink(self, url: str) -> str:  # noqa: N802 - the name is markdown-it's
         return url
 
 
+def _tokenize(source: str) -> list[Token]:
+    return _build_parser().parse(source.removeprefix(_BYTE_ORDER_MARK))
+
+
 @cache
-def _parser() -> MarkdownIt:
-    parser = _Parser("commonmark").enable("table")
-    parser.use(front_matter_plugin).use(footnote_plugin, inline=False, move_to_end=False)
+def _build_parser() -> MarkdownIt:
+    """Return a parser for GitHub's dialect that records the position of each link."""
+    parser = _VerbatimLinkParser("commonmark").enable("table")
+    parser.use(front_matter_plugin)
+    parser.use(footnote_plugin, inline=False, move_to_end=False)
     parser.use(dollarmath_plugin, allow_space=False, allow_digits=False, double_inline=True)
-    parser.inline.ruler.at("link", _noting_span(rules_inline.link, "link_open", 0))
-    parser.inline.ruler.at("image", _noting_span(rules_inline.image, "image", len("!")))
+    parser.inline.ruler.at("link", _record_positions(rules_inline.link, "link_open"))
+    parser.inline.ruler.at("image", _record_positions(rules_inline.image, "image", prefix="!"))
     return parser
 
 
-def _noting_span(rule: _Rule, kind: str, offset: int) -> _Rule:
-    """Return a rule of the parser that also notes where its token is."""
+def _record_positions(rule: _InlineRule, token_type: str, prefix: str = "") -> _InlineRule:
+    """Wrap a rule of the parser, so that the tokens of this type get a `_LinkPosition`.
 
-    def noting(state: StateInline, is_silent: bool) -> bool:
-        start, count = state.pos + offset, len(state.tokens)
-        is_found = rule(state, is_silent)
-        if is_found and not is_silent:
-            token = next(token for token in state.tokens[count:] if token.type == kind)
-            token.meta[_SPAN] = start, state.md.helpers.parseLinkLabel(state, start), state.pos
-        return is_found
+    `prefix` is what the rule expects before the opening bracket.
+    """
 
-    return noting
+    def recording_rule(state: StateInline, is_silent: bool) -> bool:
+        opening_bracket = state.pos + len(prefix)
+        old_token_count = len(state.tokens)
+        is_match = rule(state, is_silent)
+        if is_match and not is_silent:  # In silent mode, a rule only checks, and adds no tokens.
+            new_tokens = state.tokens[old_token_count:]
+            link_token = next(token for token in new_tokens if token.type == token_type)
+            closing_bracket = state.md.helpers.parseLinkLabel(state, opening_bracket)
+            position = _LinkPosition(opening_bracket, closing_bracket, last_character=state.pos - 1)
+            link_token.meta[_POSITION_KEY] = position
+        return is_match
+
+    return recording_rule

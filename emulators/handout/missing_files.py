@@ -1,7 +1,8 @@
-"""Files that a lecture uses for the instructor, and that students would not get.
+"""Finds files that a lecture uses on the instructor's computer, but that students would not get.
 
-A fresh process loads each suite as students get it, and observes which files are used. A suite that
-is the course's own, or has unknown data beside it, also grades the lecture's solution there.
+No analysis of source can find them all. So a fresh process loads each suite as students get it, and
+observes which files it uses. If the suite is the course's own, or there are undeclared data files
+beside the suites, that process also grades the template and the solution.
 """
 
 from __future__ import annotations
@@ -27,77 +28,92 @@ from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.local import LocalPool
 from emulators.workers.worker import current_worker
 
+_COURSE_CODE_FOLDERS = (LECTURES_FOLDER, "exercises", os.path.join("tests", "solutions"))
+_COURSE_METADATA_FILES = (COURSE_SETTINGS_FILE, TEMPLATE_MANIFEST, MANIFEST_NAME)
 
-class _Trial(NamedTuple):
-    """Order to try a lecture with the `source` of its suite; if it `grades`, with all its cases."""
+
+class _LectureTrial(NamedTuple):
+    """A worker's job: to load a lecture's suite from this source, and perhaps to run its cases."""
 
     lecture: int
-    source: bytes
-    grades: bool
+    suite_source: bytes
+    runs_cases: bool
 
 
-def missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterator[str]:
-    """Return a warning for each file that some lectures use, and that is not among the `given`."""
+def find_missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterator[str]:
+    """Yield a warning for each file that some lectures use, but that is not handed out.
+
+    `numbers` are the lectures, and `given` has the contents of the handout's files by their paths.
+    """
     course = current_course()
-    known = {Path(home, name).resolve() for home in course.roots for name in given}
-    of_lectures = {
-        file for lecture in course.valid_lectures() for file in _files_of(lecture.number)
-    }
-    beside = {file.resolve() for file in list_helper_files() if file.suffix != ".py"}
-    has_unknown = bool(beside - known - of_lectures)
+    known_paths = {Path(root, name).resolve() for root in course.roots for name in given}
+    has_undeclared_data = _has_undeclared_data(known_paths)
     with LocalPool(1) as pool:
         for number in with_progress("Looking for missing files", numbers, "lectures"):
-            source = given.get(f"tests/lectures/test_lecture{number}.py", b"")
-            trial = _Trial(number, source, has_unknown or not course.has_provided_suite(number))
-            future = pool.submit(_used_paths, trial)
+            suite_source = given.get(f"tests/lectures/test_lecture{number}.py", b"")
+            runs_cases = has_undeclared_data or not course.has_provided_suite(number)
+            future = pool.submit(
+                _observe_used_paths, _LectureTrial(number, suite_source, runs_cases)
+            )
             if error := future.exception():
                 yield f"lecture {number} was not checked for missing files: {error}"
                 continue
-            for file in sorted({Path(path).resolve() for path in future.result()} - known):
-                is_lacking = file.is_file() or (file.is_dir() and _is_left_behind(file, known))
-                known.add(file)
-                if is_lacking and not _is_of_the_course(file):
+            used_paths = {Path(path).resolve() for path in future.result()}
+            for path in sorted(used_paths - known_paths):
+                if _is_left_behind(path, known_paths) and not _is_read_by_framework(path):
                     yield (
-                        f"{course[number]} uses {display_path(str(file))}, "
+                        f"{course[number]} uses {display_path(str(path))}, "
                         "which is not handed out; name it in `data` of the lecture's declaration"
                     )
+                known_paths.add(path)  # The worker will list it for later lectures too.
 
 
-def _files_of(number: int) -> list[Path]:
-    return [file.resolve() for file in current_course().data_files(number).values()]
+def _has_undeclared_data(handout_files: set[Path]) -> bool:
+    """Return whether a data file beside the suites is neither handed out nor any lecture's data."""
+    course = current_course()
+    data_files = {file.resolve() for file in list_helper_files() if file.suffix != ".py"}
+    for lecture in course.valid_lectures():
+        data_files -= {file.resolve() for file in course.data_files(lecture.number).values()}
+    return bool(data_files - handout_files)
 
 
-def _is_left_behind(folder: Path, known: set[Path]) -> bool:
-    """Return whether a folder has files, of which students get none."""
-    return any(folder.iterdir()) and not any(file.is_relative_to(folder) for file in known)
+def _is_left_behind(path: Path, known_paths: set[Path]) -> bool:
+    """Return whether a path is a file, or a non-empty folder that has none of the `known_paths`."""
+    if not path.is_dir():
+        return path.is_file()
+    has_files = any(path.iterdir())
+    return has_files and not any(known_path.is_relative_to(path) for known_path in known_paths)
 
 
-def _is_of_the_course(file: Path) -> bool:
-    """Return whether the framework reads a file to know the course, or to try its solution."""
-    folders = (LECTURES_FOLDER, "exercises", os.path.join("tests", "solutions"))
-    homes = [Path(home).resolve() for home in current_course().roots]
-    if file.suffix == ".py" or file.is_dir():
-        return any(file.is_relative_to(home / folder) for home in homes for folder in folders)
-    return any(
-        file == home / name
-        for home in homes
-        for name in (COURSE_SETTINGS_FILE, TEMPLATE_MANIFEST, MANIFEST_NAME)
-    )
+def _is_read_by_framework(path: Path) -> bool:
+    """Return whether we read a path ourselves, to learn about the course or to try a solution."""
+    roots = [Path(root).resolve() for root in current_course().roots]
+    if path.suffix == ".py" or path.is_dir():
+        code_folders = [root / folder for root in roots for folder in _COURSE_CODE_FOLDERS]
+        return any(path.is_relative_to(folder) for folder in code_folders)
+    metadata_files = [root / name for root in roots for name in _COURSE_METADATA_FILES]
+    return path in metadata_files
 
 
-def _used_paths(trial: _Trial) -> list[str]:
-    """Do a trial in a worker, and return the paths that the worker has used so far."""
+def _observe_used_paths(trial: _LectureTrial) -> list[str]:
+    """Run a trial in a worker, and return all paths that this worker has used so far."""
     current_worker().watch_files()
-    with capture_output(), contextlib.suppress(UsageError):  # the handout says it
-        _try(trial)
+    # A mistake in the course is reported when the handout is built.
+    with capture_output(), contextlib.suppress(UsageError):
+        _run_trial(trial)
     return [path for path, _ in current_worker().used_files()]
 
 
-def _try(trial: _Trial) -> None:
-    course, number = current_course(), trial.lecture
-    course.lecture(number)
-    cases = collect_cases(load_suite(course.suite_path(number), trial.source))
-    programs = (course.template_path(number), course.solution_path(number)) if trial.grades else ()
-    for file in filter(Path.is_file, programs):
-        prepare_data(number)
-        [*Grader(cases, Submission(number, file, seeds=1, evidence=False)).grade_all()]
+def _run_trial(trial: _LectureTrial) -> None:
+    """Load a lecture and its suite. If asked to, grade the template and the solution briefly."""
+    course = current_course()
+    number = trial.lecture
+    course.lecture(number)  # This loads the declaration, which may read files too.
+    cases = collect_cases(load_suite(course.suite_path(number), trial.suite_source))
+    if not trial.runs_cases:
+        return
+    for file in (course.template_path(number), course.solution_path(number)):
+        if file.is_file():
+            prepare_data(number)
+            submission = Submission(number, file, seeds=1, evidence=False)
+            list(Grader(cases, submission).grade_all())  # Only the files that this uses matter.

@@ -32,7 +32,11 @@ from emulators.grading.cases.case import Case
 from emulators.grading.cases.hidden_summary import HiddenCases, read_hidden_cases
 from emulators.grading.cases.suites import collect_cases, load_suite
 from emulators.handout import links
-from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
+from emulators.handout.front_pages import (
+    DEFAULT_TITLE,
+    find_first_algorithm,
+    list_algorithms_and_parts,
+)
 from emulators.handout.site_entries import build_entry
 from emulators.handout.site_tasks import SiteTask, build_lecture_tasks, get_lecture_text
 from emulators.inspection.imported_files import imports_of
@@ -121,7 +125,7 @@ def collect_site_content(
         entry = build_entry(number, lecture.title, lecture.file, lecture.text, lecture.tasks)
         entries.append(entry)
     course_data = {
-        "title": current_course().title or USUAL_TITLE,
+        "title": current_course().title or DEFAULT_TITLE,
         "lectures": entries,
         "names": {"self": _list_completions(Device), "self.medium": _list_completions(Medium)},
     }
@@ -138,9 +142,9 @@ def _build_lecture(number: int, handout: Mapping[str, bytes], example_path: str)
     text_path = _format_text_path(number)
     text = handout.get(text_path, b"").decode("utf-8-sig", "replace")
     cases, hidden_cases = _load_cases(number)
-    algorithms, parts = algorithms_and_parts(course, number)
+    algorithms, parts = list_algorithms_and_parts(course, number)
     default_first = list(algorithms)
-    if default_algorithm := first_algorithm(course, number):
+    if default_algorithm := find_first_algorithm(course, number):
         default_first.insert(0, default_algorithm)
     return _SiteLecture(
         number=number,
@@ -198,7 +202,7 @@ def _collect_given_code(
     These are the files that the lecture's template imports, and those that its text links to.
     """
     paths = _find_imported_files(template_path, handout)
-    for path, is_picture in links.targets(text_path, handout.get(text_path, b"")):
+    for path, is_picture in links.find_link_targets(text_path, handout.get(text_path, b"")):
         if path in handout and not is_picture and not path.endswith(".md"):
             paths.append(path)
     sources = {}
@@ -237,7 +241,7 @@ def _collect_pages_and_pictures(
     pictures = _collect_pictures(documents, handout)
 
     link_targets = documents | pictures
-    files = {f"texts/{path}": links.without_dead_links(path, link_targets) for path in page_paths}
+    files = {f"texts/{path}": links.remove_dead_links(path, link_targets) for path in page_paths}
     for path, content in pictures.items():
         files[f"pictures/{path}"] = content
     return files
@@ -249,7 +253,7 @@ def _find_linked_pages(text_paths: Sequence[str], handout: Mapping[str, bytes]) 
     pending = [*text_paths, manual.BROWSER_HELP_PAGE]
     while pending:
         document = pending.pop()
-        for path, _ in links.targets(document, handout[document]):
+        for path, _ in links.find_link_targets(document, handout[document]):
             is_page = path.endswith(".md") and not _LECTURE_TEXT_PATH.fullmatch(path)
             if is_page and path in handout and path not in page_paths:
                 page_paths.add(path)
@@ -263,7 +267,7 @@ def _collect_pictures(
     """Return the files of the handout that some Markdown documents show as pictures."""
     pictures = {}
     for document, content in documents.items():
-        for path, is_picture in links.targets(document, content):
+        for path, is_picture in links.find_link_targets(document, content):
             if is_picture and path in handout:
                 pictures[path] = handout[path]
     return pictures
@@ -290,7 +294,7 @@ def _record_example(lecture_number: int) -> dict[str, Any] | None:
 def _propose_example_configs(lecture_number: int) -> Iterator[RunConfig]:
     """Yield runs of a lecture's first algorithm to try as its example, the smallest first."""
     course = current_course()
-    name = first_algorithm(course, lecture_number)
+    name = find_first_algorithm(course, lecture_number)
     if not name:
         return
     algorithm = course[lecture_number].algorithm([name])

@@ -7,7 +7,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from emulators.handout.markdown import opening_paragraph
+from emulators.handout.markdown import extract_opening_paragraph
 from emulators.handout.site_tasks import SiteTask
 
 _TARGET_SUMMARY_LENGTH = 150
@@ -34,7 +34,7 @@ def build_entry(
 
 def summarize(text: str) -> str:
     """Return the first sentences of a lecture's text, or "" if it has no usable introduction."""
-    summary, *further_sentences = _SENTENCE_BOUNDARY.split(opening_paragraph(text))
+    summary, *further_sentences = _SENTENCE_BOUNDARY.split(extract_opening_paragraph(text))
     # A sentence that ends in a colon announces something that the summary would lack.
     if len(summary) > _MAX_SUMMARY_LENGTH or summary.endswith(":"):
         return ""

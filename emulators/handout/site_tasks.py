@@ -16,7 +16,7 @@ import msgspec
 
 from emulators.course.declaration import Lecture
 from emulators.grading.cases.case import Case
-from emulators.handout.task_texts import TaskText, capitalized, tasks_in
+from emulators.handout.task_texts import TaskText, capitalize_sentence, parse_tasks
 from emulators.handout.template_lines import TemplateLines
 
 _NAME_IN_BACKTICKS = re.compile(r"`(?:\w+\.)*(\w+)(?:\([^`]*\))?`")
@@ -92,7 +92,7 @@ def build_lecture_tasks(
     # A task is shown without the rest of the text, so its links to sections must name the file.
     text = text.replace("](#", f"]({lecture.number:02}.md#")
     description = _TITLE_LINE.sub("", text).strip() or _format_docstring(template)
-    task_texts = tasks_in(text)
+    task_texts = parse_tasks(text)
     if not task_texts and not cases:
         instructions = description
         if not instructions and template.body:
@@ -142,7 +142,9 @@ def build_site_tasks(
             hints=task.wording.hints,
             cases=_build_checklist(task.cases),
             algorithm=algorithm,
-            line=template_lines.of_next_task(algorithm, task.main_cases, task.mentioned_names),
+            line=template_lines.find_next_task_line(
+                algorithm, task.main_cases, task.mentioned_names
+            ),
         )
 
 
@@ -237,6 +239,6 @@ def _build_checklist(cases: Sequence[Case]) -> list[SiteCase]:
         sentence = " ".join(case.sentence.split())
         prefix = f"{case.algorithm}: "
         if has_one_algorithm and sentence.startswith(prefix):
-            sentence = capitalized(sentence.removeprefix(prefix))
+            sentence = capitalize_sentence(sentence.removeprefix(prefix))
         rows.append(SiteCase(case.name, sentence, case.points, case.bonus))
     return rows

@@ -1,4 +1,8 @@
-"""Tasks as the text of a lecture words them, in its section "Tasks"."""
+"""Extracts the tasks from the section "Tasks" of a lecture's Markdown text.
+
+Tasks are either numbered headings, such as ``### 2b. Elect a leader (hard)``, or the items of a
+numbered list. A hint is a ``<details>`` element whose summary begins with "Hint".
+"""
 
 from __future__ import annotations
 
@@ -8,112 +12,138 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from emulators.handout.markdown import ATTRIBUTES, parsed
+from emulators.handout.markdown import HTML_ATTRIBUTES, parse_markdown
 
-_FLAGS = re.MULTILINE | re.DOTALL
-_HIDING = r"<pre\b.*?</pre>|<!--.*?-->"
+_VERBATIM_HTML = r"<pre\b.*?</pre>|<!--.*?-->"
+_TASKS_HEADING = r"^## +Tasks *$"
+_SECTION_HEADING = r"^##? "
 _LABEL = r"(?P<label>\d+[a-z]?)[.:)] +"
-_SECTION = r"^## +Tasks *$"
-_NEXT_SECTION = r"^##? "
-_HEADING = rf"^### +(?:Task +)?{_LABEL}(?P<title>[^\n]*)"
-_ITEM = rf"^{_LABEL}"
+_TASK_HEADING = rf"^### +(?:Task +)?{_LABEL}(?P<title>[^\n]*)"
+_LIST_MARKER = rf"^{_LABEL}"
 _UP_TO_DETAILS = r"(?:(?!</?details\b).)*"
 _INNER_DETAILS = rf"<details\b{_UP_TO_DETAILS}</details\s*>"
 _HINT = (
-    rf"(?i: *<details{ATTRIBUTES}>\s*<summary{ATTRIBUTES}>\s*Hint[^<]*</summary\s*>"
+    rf"(?i: *<details{HTML_ATTRIBUTES}>\s*<summary{HTML_ATTRIBUTES}>\s*Hint[^<]*</summary\s*>"
     rf"(?P<hint>{_UP_TO_DETAILS}(?:{_INNER_DETAILS}{_UP_TO_DETAILS})*)</details\s*> *\n?)"
 )
-_LEVEL = re.compile(
+_DIFFICULTY = re.compile(
     r"\s*\((?=\w)(?P<bonus>bonus(?:, *)?)?(?P<level>easy|medium|hard)?\)$", re.MULTILINE
 )
-_BONUS = re.compile(r"^Bonus: +")
-_OPENING = re.compile(r"\*\*(?P<bold>.+?)\*\*|(?:`[^`]*`|[^`.:?!\n])*")
+_BONUS_PREFIX = re.compile(r"^Bonus: +")
+_ITEM_TITLE = re.compile(r"\*\*(?P<bold>.+?)\*\*|(?:`[^`]*`|[^`.:?!\n])*")
+"""Matches the bold beginning of a list item, or else its words up to the first punctuation."""
 _HTML_CODE = re.compile(
     r"<pre>(?:<code>)?(?P<block>.*?)(?:</code>)?</pre>|<code>(?P<span>.*?)</code>", re.DOTALL
 )
 
 
 class TaskText(NamedTuple):
-    """A task in a text. `label` is its number, as ``2b``; title, text and hints are Markdown."""
+    """A task as a lecture's text words it. The title, the text and the hints are Markdown."""
 
     label: str
+    """The task's number, such as ``2b``."""
     title: str
     level: str = ""
+    """One of ``easy``, ``medium`` and ``hard``, if the text says so."""
     bonus: bool = False
     text: str = ""
     hints: tuple[str, ...] = ()
 
 
-def tasks_in(text: str) -> list[TaskText]:
-    """Return the tasks of a text: its numbered headings, or else the items of its numbered list."""
-    section = _section(text.replace("\r\n", "\n"))
-    return [*_under_headings(section)] or [*_in_list(section)]
+def parse_tasks(text: str) -> list[TaskText]:
+    """Return the tasks in a lecture's text: its numbered headings, or else its numbered list."""
+    section = _find_tasks_section(text.replace("\r\n", "\n"))
+    if headings := list(_split_at(_TASK_HEADING, section)):
+        return [_parse_heading_task(heading, body) for heading, body in headings]
+    return [_parse_list_task(marker, body) for marker, body in _split_at(_LIST_MARKER, section)]
 
 
-def capitalized(words: str) -> str:
-    """Return some words as the beginning of a sentence; a name such as ``may_stop`` stays."""
-    return re.sub(r"^[a-z]+\b(?![.(]\w)", lambda word: word[0].capitalize(), words)
+def capitalize_sentence(words: str) -> str:
+    """Capitalize the first word of a text, unless it is code such as ``may_stop`` or ``run(n)``."""
+    return re.sub(r"^[a-z]+\b(?![.(]\w)", lambda match: match.group().capitalize(), words)
 
 
-def _section(text: str) -> str:
-    for _, rest in _parts(_SECTION, text):
-        return rest[: next((end.start() for end in _found(_NEXT_SECTION, rest)), None)]
-    return ""
+def _find_tasks_section(text: str) -> str:
+    """Return the body of a text's section "Tasks", or ``""`` if it has none."""
+    sections = list(_split_at(_TASKS_HEADING, text))
+    if not sections:
+        return ""
+    _, body = sections[0]
+    next_heading = next(_find_outside_code(_SECTION_HEADING, body), None)
+    return body[: next_heading.start()] if next_heading else body
 
 
-def _under_headings(section: str) -> Iterator[TaskText]:
-    for heading, body in _parts(_HEADING, section):
-        title, level, is_bonus = _with_level(heading["title"].strip())
-        if _BONUS.match(title):
-            title, is_bonus = capitalized(_BONUS.sub("", title)), True
-        yield TaskText(heading["label"], title, level, is_bonus, *_with_hints(body))
+def _parse_heading_task(heading: re.Match[str], body: str) -> TaskText:
+    """Return the task with a heading that matches `_TASK_HEADING`, and the `body` below it."""
+    title, level, is_bonus = _split_off_difficulty(heading["title"].strip())
+    if _BONUS_PREFIX.match(title):
+        title = capitalize_sentence(_BONUS_PREFIX.sub("", title))
+        is_bonus = True
+    text, hints = _split_off_hints(body)
+    return TaskText(heading["label"], title, level, is_bonus, text, hints)
 
 
-def _in_list(section: str) -> Iterator[TaskText]:
-    """Return the items of a list. A title is the bold beginning of its item, or its first words."""
-    for item, body in _parts(_ITEM, section):
-        text, hints = _with_hints(re.sub(rf"\n {{1,{len(item[0])}}}", "\n", body))
-        text, level, is_bonus = _with_level(text)
-        opening = _OPENING.match(text)
-        assert opening is not None
-        title = opening["bold"] or opening[0]
-        if title.endswith("."):  # a sentence of its own, which the text does without
-            text = text[opening.end() :].lstrip()
-        yield TaskText(item["label"], title.rstrip(".:"), level, is_bonus, text, hints)
+def _parse_list_task(marker: re.Match[str], body: str) -> TaskText:
+    """Return the task in a list item, given its marker such as ``1.`` and the `body` after that."""
+    indent_width = len(marker.group())
+    unindented_body = re.sub(rf"\n {{1,{indent_width}}}", "\n", body)
+    text, hints = _split_off_hints(unindented_body)
+    text, level, is_bonus = _split_off_difficulty(text)
+
+    title_match = _ITEM_TITLE.match(text)
+    assert title_match is not None  # The pattern also matches an empty text.
+    title = title_match["bold"] or title_match.group()
+    if title.endswith("."):  # The title is a sentence of its own, so the text need not repeat it.
+        text = text[title_match.end() :].lstrip()
+    return TaskText(marker["label"], title.rstrip(".:"), level, is_bonus, text, hints)
 
 
-def _with_level(words: str) -> tuple[str, str, bool]:
-    """Return some words without a level that ends a line; that level; and whether it says bonus."""
-    if found := _LEVEL.search(words):
-        return _LEVEL.sub("", words, count=1), found["level"] or "", bool(found["bonus"])
-    return words, "", False
+def _split_off_difficulty(text: str) -> tuple[str, str, bool]:
+    """Remove a note such as ``(bonus, hard)`` from the end of a line in a text.
+
+    Return the remaining text, the level or ``""``, and whether the note says "bonus".
+    """
+    match = _DIFFICULTY.search(text)
+    if not match:
+        return text, "", False
+    remaining_text = text[: match.start()] + text[match.end() :]
+    return remaining_text, match["level"] or "", bool(match["bonus"])
 
 
-def _with_hints(body: str) -> tuple[str, tuple[str, ...]]:
-    """Return a text without its hints, and those."""
-    found = [*_found(_HINT, body)]
-    for hint in reversed(found):
-        body = body[: hint.start()] + body[hint.end() :]
-    hints = (_HTML_CODE.sub(_as_markdown, inspect.cleandoc(hint["hint"])) for hint in found)
-    return body.strip("\n").rstrip(), tuple(map(str.strip, hints))
+def _split_off_hints(body: str) -> tuple[str, tuple[str, ...]]:
+    """Return the text of a task without its hints, and the hints."""
+    matches = list(_find_outside_code(_HINT, body))
+    for match in reversed(matches):  # Working backward keeps the remaining offsets valid.
+        body = body[: match.start()] + body[match.end() :]
+    hints = []
+    for match in matches:
+        hint = inspect.cleandoc(match["hint"])
+        hints.append(_HTML_CODE.sub(_convert_code_to_markdown, hint).strip())
+    return body.strip("\n").rstrip(), tuple(hints)
 
 
-def _as_markdown(code: re.Match[str]) -> str:
-    """Return code in HTML as Markdown, which would take the signs in it for its own."""
+def _convert_code_to_markdown(code: re.Match[str]) -> str:
+    """Convert a match of `_HTML_CODE`, in which Markdown would take ``*`` or ``_`` for markup."""
     if code["block"] is None:
         return f"`{html.unescape(code['span'])}`"
-    return "\n```\n" + html.unescape(code["block"]).strip("\n") + "\n```\n"
+    block = html.unescape(code["block"]).strip("\n")
+    return f"\n```\n{block}\n```\n"
 
 
-def _parts(start: str, text: str) -> Iterator[tuple[re.Match[str], str]]:
-    """Return each place at which a part of a text begins, with what follows until the next."""
-    starts = [*_found(start, text)]
-    ends = [*(match.start() for match in starts[1:]), len(text)]
-    return ((match, text[match.end() : end]) for match, end in zip(starts, ends, strict=False))
+def _split_at(pattern: str, text: str) -> Iterator[tuple[re.Match[str], str]]:
+    """Yield each match of a pattern outside code, with the text from there to the next match."""
+    matches = list(_find_outside_code(pattern, text))
+    ends = [match.start() for match in matches[1:]] + [len(text)]
+    for match, end in zip(matches, ends, strict=False):
+        yield match, text[match.end() : end]
 
 
-def _found(pattern: str, text: str) -> Iterator[re.Match[str]]:
-    """Return the matches of a pattern that do not begin in a block of code, or in a comment."""
-    code, matches = parsed(text).code, re.finditer(f"(?P<hiding>{_HIDING})|{pattern}", text, _FLAGS)
-    shown = (match for match in matches if not match["hiding"])
-    return (match for match in shown if not any(match.start() in block for block in code))
+def _find_outside_code(pattern: str, text: str) -> Iterator[re.Match[str]]:
+    """Yield the matches of a pattern that begin neither in a block of code nor in a comment."""
+    code_blocks = parse_markdown(text).code_blocks
+    # The first alternative consumes verbatim HTML, so that the pattern cannot match inside it.
+    combined_pattern = f"(?P<verbatim>{_VERBATIM_HTML})|{pattern}"
+    for match in re.finditer(combined_pattern, text, re.MULTILINE | re.DOTALL):
+        is_in_code = any(match.start() in block for block in code_blocks)
+        if not match["verbatim"] and not is_in_code:
+            yield match

@@ -1,4 +1,4 @@
-"""The line of a template at which the work on a task begins."""
+"""Finds the line of a template at which the work on a task begins, for an editor to jump to."""
 
 from __future__ import annotations
 
@@ -6,73 +6,86 @@ import ast
 from collections.abc import Iterator, Sequence
 
 from emulators.grading.cases.case import Case
-from emulators.inspection.class_source import FunctionNode, methods_of
+from emulators.inspection.class_source import FunctionNode, methods_of, slice_definitions
 
 
 class TemplateLines:
-    """Finds the lines of the tasks of a lecture, which are asked for in their order."""
+    """Finds the starting line of each task in a template. Ask for the tasks in their order."""
 
     def __init__(self, template: ast.Module) -> None:
         self._template = template
         self._classes = {
             node.name: node for node in template.body if isinstance(node, ast.ClassDef)
         }
-        self._taken: set[int] = set()
+        self._claimed_todo_lines: set[int] = set()
 
-    def of_next_task(self, algorithm: str, cases: Sequence[Case], names: Sequence[str]) -> int:
-        """Return the line for a task whose text has some `names`, or 0 if its class is not there.
+    def find_next_task_line(
+        self, algorithm: str, cases: Sequence[Case], names: Sequence[str]
+    ) -> int:
+        """Return the line where a task begins, or 0 if the template has no class `algorithm`.
 
-        That is the first `todo` of its cases that no earlier task is about; or else a method or
-        a variable that it names; or else a class.
+        `cases` are the task's test cases, and `names` are the identifiers that its text mentions.
+        We prefer a ``todo()`` that the cases test and that no earlier task has claimed, then a
+        mentioned function or variable, and finally a class.
         """
         if algorithm not in self._classes:
             return 0
-        todos = {line: owner for case in cases for line, owner in self._todos(case)}
-        new = [line for line in todos if line not in self._taken]
-        self._taken.update(todos)
-        members = self._members(algorithm)
-        lines = (
-            *new,
-            *(members[name] for name in names if name in members),
-            *(owner.lineno for owner in todos.values()),
-            *(self._classes[name].lineno for name in (*names, algorithm) if name in self._classes),
-        )
-        return lines[0]
+        class_by_todo_line: dict[int, ast.ClassDef] = {}
+        for case in cases:
+            class_by_todo_line.update(self._find_todos(case))
+        candidates = [line for line in class_by_todo_line if line not in self._claimed_todo_lines]
+        self._claimed_todo_lines.update(class_by_todo_line)
 
-    def _used(self, algorithm: str) -> list[ast.ClassDef]:
-        """Return a class and all that it names, directly or not, in the order of the file."""
-        names = [algorithm]
-        for name in names:
-            nodes = ast.walk(self._classes[name]) if name in self._classes else ()
-            names += {node.id for node in nodes if isinstance(node, ast.Name)} - set(names)
-        return [owner for name, owner in self._classes.items() if name in names]
+        definition_lines = self._find_definition_lines(algorithm)
+        candidates += [definition_lines[name] for name in names if name in definition_lines]
+        candidates += [definition.lineno for definition in class_by_todo_line.values()]
+        candidates += [self._classes[name].lineno for name in names if name in self._classes]
+        return candidates[0] if candidates else self._classes[algorithm].lineno
 
-    def _todos(self, case: Case) -> Iterator[tuple[int, ast.ClassDef]]:
-        """Return the lines of the calls of `todo` that a case is about, each with its class."""
-        for owner in self._used(case.algorithm):
-            for method in methods_of(owner):
-                if not case.parts or {method.name, f"{owner.name}.{method.name}"} & {*case.parts}:
-                    yield from ((line, owner) for line in sorted(_lines_of_todos(method)))
+    def _find_used_classes(self, algorithm: str) -> list[ast.ClassDef]:
+        """Return a class and all classes that it names, directly or not, in the file's order."""
+        used_classes = slice_definitions(self._classes, algorithm)
+        return [definition for definition in self._classes.values() if definition in used_classes]
 
-    def _members(self, algorithm: str) -> dict[str, int]:
-        """Return the lines of the functions and variables of the file and of some classes."""
+    def _find_todos(self, case: Case) -> Iterator[tuple[int, ast.ClassDef]]:
+        """Yield the line of each ``todo()`` in the methods that a case tests, with its class."""
+        for definition in self._find_used_classes(case.algorithm):
+            for method in methods_of(definition):
+                spellings = {method.name, f"{definition.name}.{method.name}"}
+                # A case that names no parts tests all methods.
+                if not case.parts or not spellings.isdisjoint(case.parts):
+                    for line in sorted(_find_todo_lines(method)):
+                        yield line, definition
+
+    def _find_definition_lines(self, algorithm: str) -> dict[str, int]:
+        """Return the line of each member of the classes that an algorithm uses, and of each global.
+
+        If a name is defined several times, the first member wins.
+        """
+        statements = []
+        for definition in self._find_used_classes(algorithm):
+            statements += definition.body
+        statements += self._template.body
+
         lines: dict[str, int] = {}
-        for body in (*(owner.body for owner in self._used(algorithm)), self._template.body):
-            for statement in body:
-                for name in _defined(statement):
-                    lines.setdefault(name, statement.lineno)
+        for statement in statements:
+            if name := _get_defined_name(statement):
+                lines.setdefault(name, statement.lineno)
         return lines
 
 
-def _lines_of_todos(method: FunctionNode) -> Iterator[int]:
+def _find_todo_lines(method: FunctionNode) -> Iterator[int]:
     for node in ast.walk(method):
         match node:
             case ast.Call(func=ast.Name(id="todo")):
                 yield node.lineno
 
 
-def _defined(statement: ast.stmt) -> list[str]:
+def _get_defined_name(statement: ast.stmt) -> str | None:
+    """Return the name of the function or single variable that a statement defines, if any."""
     match statement:
         case ast.Assign(targets=[ast.Name(id=name)]) | ast.AnnAssign(target=ast.Name(id=name)):
-            return [name]
-    return [statement.name] if isinstance(statement, FunctionNode) else []
+            return name
+        case ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
+            return name
+    return None

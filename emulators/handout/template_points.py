@@ -1,4 +1,8 @@
-"""Points that a template earns as it is: one that was solved in place is a solution."""
+"""Checks that no template earns points as it is.
+
+An instructor may have solved a task in the template by accident. A template may also provide a
+class that another lecture asks students to write.
+"""
 
 from __future__ import annotations
 
@@ -18,38 +22,49 @@ from emulators.grading.submission import Submission
 from emulators.inspection.device_classes import find_algorithms
 
 
-def solved_templates(numbers: Iterable[int]) -> Iterator[str]:
-    """Return a warning wherever the template of one of some lectures earns points.
+def find_solved_templates(numbers: Iterable[int]) -> Iterator[str]:
+    """Yield a warning wherever the template of one of the lectures `numbers` earns points.
 
-    It is graded for its own lecture, and for any other whose suite asks for a class that it has.
+    A template is graded for its own lecture, and for any other that gives points for its classes.
     """
     course = current_course()
-    suites = dict(_suites())
-    for number in with_progress("Looking for solved templates", [*numbers], "lectures"):
+    cases_by_lecture = _load_valid_suites()
+    for number in with_progress("Looking for solved templates", list(numbers), "lectures"):
         template = course.template_path(number)
         classes = find_algorithms(template) if template.is_file() else []
-        for lecture, cases in suites.items() if classes else ():
-            if lecture == number or any(case.algorithm in classes for case in cases if case.points):
-                prepare_data(lecture)
-                if points := points_of(template, lecture, cases):
-                    name, most = display_path(str(template)), sum(case.points for case in cases)
-                    earned = f"{points:g} of the {most:g} points of lecture {lecture}"
-                    yield f"students get {name}, which already earns {earned}"
+        if not classes:
+            continue
+        for lecture, cases in cases_by_lecture.items():
+            rewards_classes = any(case.points and case.algorithm in classes for case in cases)
+            if lecture != number and not rewards_classes:
+                continue
+            prepare_data(lecture)
+            if points := compute_points(template, lecture, cases):
+                max_points = sum(case.points for case in cases)
+                yield (
+                    f"students get {display_path(str(template))}, which already earns "
+                    f"{points:g} of the {max_points:g} points of lecture {lecture}"
+                )
 
 
-def _suites() -> Iterator[tuple[int, list[Case]]]:
-    """Return the cases of each lecture, but for one of a later week whose suite has a mistake."""
+def _load_valid_suites() -> dict[int, list[Case]]:
+    """Return the cases of each lecture whose suite loads. A later week's may be unfinished."""
+    cases_by_lecture = {}
     for number in list_lectures_with_suites():
         with contextlib.suppress(UsageError):
-            yield number, load_cases(number)
+            cases_by_lecture[number] = load_cases(number)
+    return cases_by_lecture
 
 
-def points_of(file: Path, lecture: int, cases: list[Case]) -> float:
-    """Return the points of a file. One run of each case is enough to show that it has none."""
+def compute_points(file: Path, lecture: int, cases: list[Case]) -> float:
+    """Return the points that a file earns in some cases of a lecture."""
 
-    def points(seeds: int | None) -> float:
+    def grade(seeds: int | None) -> float:
         submission = Submission(lecture, file, seeds=seeds, evidence=False, until_failure=True)
-        judging = Grader(cases, submission)
-        return sum(judging.grade(case).points for case in cases if case.points)
+        grader = Grader(cases, submission)
+        return sum(grader.grade(case).points for case in cases if case.points)
 
-    return points(1) and points(None)
+    # One run of each case is usually enough to show that a template earns nothing.
+    if grade(seeds=1) == 0:
+        return 0
+    return grade(seeds=None)

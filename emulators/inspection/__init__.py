@@ -9,7 +9,9 @@ executes it. So the rest of the framework inspects programs through this package
 - Source: start with `source`, which reads and parses files. `syntax_trees` links running code to
   its syntax tree. `device_classes`, `lineage`, `class_source` and `imported_files` find out what a
   file defines and imports.
-- Comparing a file with its template: `file_parts` and `fingerprints`.
+- Cutting a program down to what some names need: `slicing`, which builds on `name_usage`.
+- Comparing two loaded programs: `comparison`. Recognizing known code without loading it, such as
+  that of a template: `file_parts` and `fingerprints`.
 - Classes that are defined in a script or notebook: `script_extraction`, `copy_differences` and
   `referenced_classes`.
 - Other styles of writing a program: `legacy_syntax` and `generated_messages`.

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import ast
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
+from emulators.inspection.slicing import Slice
 from emulators.inspection.source import (
     cached_syntax_tree,
     decode_source_leniently,
@@ -195,22 +196,30 @@ def source_with_dependencies(file: Path, name: str, only_bases: bool = False) ->
     """
     text = decode_source_leniently(file.read_bytes())
     try:
-        unvisited = _top_level_definitions(cached_syntax_tree(text))
+        definitions = _top_level_definitions(cached_syntax_tree(text))
     except SyntaxError:
         return text
-    pending = [name]
-    sources = []
-    while pending:
-        used_name = pending.pop()
-        definition = unvisited.pop(used_name, None)
-        if definition is None:  # it is visited already, or not defined at the top level
-            continue
-        sources.append(ast.unparse(definition))
-        if not only_bases:
-            pending.extend(node.id for node in ast.walk(definition) if isinstance(node, ast.Name))
-        elif isinstance(definition, ast.ClassDef):
-            pending.extend(_base_names(definition))
-    return "\n".join(sources)
+    statements = slice_definitions(definitions, name, only_bases)
+    return "\n".join(ast.unparse(statement) for statement in statements)
+
+
+def slice_definitions(
+    definitions: Mapping[str, ast.stmt], name: str, only_bases: bool = False
+) -> list[ast.stmt]:
+    """Return the definition of a name, and all other `definitions` that it names, directly or not.
+
+    Any mention counts, even as a local variable. With `only_bases`, only base classes do.
+    """
+
+    def find_definition(used_name: str) -> list[ast.stmt]:
+        return [definitions[used_name]] if used_name in definitions else []
+
+    def find_bases(statement: ast.stmt) -> list[str]:
+        return _base_names(statement) if isinstance(statement, ast.ClassDef) else []
+
+    dependencies = Slice(find_definition, find_bases if only_bases else _names_in)
+    dependencies.add_names([name])
+    return dependencies.statements
 
 
 def _top_level_definitions(tree: ast.Module) -> dict[str, ast.stmt]:

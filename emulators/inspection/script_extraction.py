@@ -1,8 +1,8 @@
 """Extracts some classes from a script or a notebook, with all that they need, as a separate file.
 
 Each run needs freshly executed classes, but a script cannot be executed again: it would start its
-runs again. So we follow the names that the classes use, and keep only the statements that define
-them. Each statement stays on its original line, so that tracebacks still point into the script.
+runs again. So we keep only the slice that the classes need (see `slicing`). Each statement stays
+on its original line, so that tracebacks still point into the script.
 A value that no statement can recreate is shared with the script through `shared`.
 """
 
@@ -11,7 +11,6 @@ from __future__ import annotations
 import ast
 import math
 import sys
-from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum
 from pathlib import Path, PurePath
@@ -21,12 +20,17 @@ from typing import Any, NamedTuple
 
 from emulators.base.source_locations import is_framework_file, is_library_file, is_per_run_file
 from emulators.bootstrap.file_locations import IMPORT_PATHS_GLOBAL
+from emulators.inspection.name_usage import (
+    DefinitionNode,
+    ImportNode,
+    find_bound_names,
+    find_read_names,
+    find_root_variable,
+)
 from emulators.inspection.referenced_classes import IPYTHON_HISTORY, closure_variables
-from emulators.inspection.source import current_source_text, symbol_table_of, syntax_tree_or_empty
-
-_Definition = ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
-_Assignment = ast.Assign | ast.AnnAssign
-
+from emulators.inspection.slicing import Slice, build_writer_lookup
+from emulators.inspection.source import current_source_text, syntax_tree_or_empty
+from emulators.inspection.syntax_trees import first_line
 
 _PURE_MODULES = ("__future__", "abc", "collections", "dataclasses", "emulators", "enum", "typing")
 """Modules that are the same in every run."""
@@ -80,7 +84,7 @@ def shared(key: int) -> object:
 
 
 class _Extractor:
-    """Collects the statements that some classes need, by following the names that they use.
+    """Slices a script for some classes, and uses the current values of names where it can.
 
     The parameters are those of `extract_definitions`.
     """
@@ -98,16 +102,19 @@ class _Extractor:
             _walk_statements(syntax_tree_or_empty(source).body, enclosing_scopes)
         )
         self._values = _visible_values(classes, enclosing_scopes, module_globals)
+        self._writers = build_writer_lookup(
+            {node: _find_defined_names(node) for node in self._statements}
+        )
 
-        self._seen_names: set[str] = set()
-        self._kept: list[ast.stmt] = []
+        self._slice = Slice(self._provide_name, _list_read_names)
         """The statements of the script that the extracted source repeats."""
         self._copied_classes: list[type] = []
         self._prologue: list[str] = []
         """Statements for the first line: special imports, constants and shared objects."""
         self._epilogue: list[str] = []
         """Statements for the end, which give the constants of classes their current values."""
-        self._imported_modules: set[str | None] = set()
+        self._imported_modules: set[str] = set()
+        self._star_modules: set[str] = set()
         self._collect(classes)
 
     def _collect(self, classes: Sequence[type]) -> None:
@@ -115,15 +122,20 @@ class _Extractor:
         for node in self._statements:
             if isinstance(node, ast.ImportFrom) and _is_future_or_star_import(node):
                 self._prologue.append(ast.unparse(node))
-                self._imported_modules.add(node.module)
+                self._star_modules.add(node.module or "")
         for cls in classes:
             if not isinstance(self._defining_statement(cls.__name__), ast.ClassDef):
                 raise DefinitionNotFound(cls.__name__)
-            self._add_name(cls.__name__)
+            self._slice.add_names([cls.__name__])
         if self._in_full:
-            # Each statement that we keep may make further ones relevant.
-            while relevant := [node for node in self._statements if self._affects_kept(node)]:
-                self._keep_statements(relevant)
+            self._add_mutations()
+
+    def _add_mutations(self) -> None:
+        """Add the statements that may change an object of the slice, until none are left."""
+        while mutations := [node for node in self._statements if self._affects_kept(node)]:
+            for node in mutations:
+                if not self._is_kept(node):  # It may be inside a loop that was just added.
+                    self._slice.add_statements([node])
 
     def _affects_kept(self, node: ast.stmt) -> bool:
         """Return whether a statement that is not kept yet may change an object that is.
@@ -132,8 +144,8 @@ class _Extractor:
         """
         if self._is_kept(node):
             return False
-        if not isinstance(node, _Definition):
-            return not self._seen_names.isdisjoint(_names_mutated_by(node))
+        if not isinstance(node, DefinitionNode):
+            return not self._slice.names.isdisjoint(_names_mutated_by(node))
         if node.decorator_list:
             return True
         bases = node.bases if isinstance(node, ast.ClassDef) else []
@@ -141,22 +153,20 @@ class _Extractor:
 
     def _is_kept(self, node: ast.stmt) -> bool:
         """Return whether a statement is kept, by itself or inside another one."""
-        return any(inner is node for kept in self._kept for inner in ast.walk(kept))
+        return any(inner is node for outer in self._slice.statements for inner in ast.walk(outer))
 
     def _has_subclass_hook(self, base: ast.expr) -> bool:
         """Return whether the class that an expression names defines ``__init_subclass__``."""
         base_class = self._values.get(ast.unparse(base))
         return "__init_subclass__" in getattr(base_class, "__dict__", ())
 
-    def _add_name(self, name: str) -> None:
-        """Make the extracted source define a name that it uses.
+    def _provide_name(self, name: str) -> list[ast.stmt]:
+        """Make the extracted source define a name, and return the statements that this takes.
 
-        The source assigns a literal, repeats the statement that defines the name, or shares the
-        script's own object.
+        It takes none if the source can assign a literal, or shares the script's own object.
         """
-        if name in self._seen_names or name.startswith("__"):
-            return
-        self._seen_names.add(name)
+        if name.startswith("__"):
+            return []
         value = self._values.get(name, _UNKNOWN)
         statement = self._defining_statement(name)
 
@@ -166,14 +176,15 @@ class _Extractor:
         if _is_literal(value) and not rebuilds_table:
             self._prologue.append(f"{name} = {value!r}")
         elif statement is None:
-            if value is not _UNKNOWN and not self._is_imported_by_star(name, value):
+            if not self._is_imported_by_star(name, value):
                 self._share(name, value)
-        elif isinstance(statement, (ast.Import, ast.ImportFrom)):
-            self._keep_statements([statement])
+        elif isinstance(statement, ImportNode):
+            return self._repeat([statement])
         elif self._may_share and self._is_stateless(name, set()):
             self._share(name, value)
         else:
-            self._keep_definition(statement, name, value)
+            return self._repeat_definition(statement, name, value)
+        return []
 
     def _share(self, name: str, value: object) -> None:
         """Make the source bind a name to the script's own object, if the name has a value."""
@@ -189,7 +200,7 @@ class _Extractor:
 
         If several bind the name, prefer the one that contains the value's code, or else the last.
         """
-        candidates = [node for node in self._statements if name in _names_bound_by(node)]
+        candidates = list(self._writers(name))
         if not candidates:
             return None
         is_notebook = IPYTHON_HISTORY in self._values
@@ -202,8 +213,8 @@ class _Extractor:
         return candidates[-1]
 
     def _is_imported_by_star(self, name: str, value: object) -> bool:
-        """Return whether a module that the source imports has this value under this name."""
-        modules = (sys.modules.get(module or "") for module in self._imported_modules)
+        """Return whether an ``import *`` of the source provides this value under this name."""
+        modules = (sys.modules.get(module) for module in self._star_modules)
         return any(getattr(module, name, _UNKNOWN) is value for module in modules)
 
     def _is_stateless(self, name: str, in_progress: set[str]) -> bool:
@@ -215,16 +226,16 @@ class _Extractor:
         if name in in_progress or value is _UNKNOWN or isinstance(value, _IMMUTABLE_TYPES):
             return True
         statement = self._defining_statement(name)
-        if isinstance(statement, (ast.Import, ast.ImportFrom)):
+        if isinstance(statement, ImportNode):
             packages = [module.partition(".")[0] for module in _modules_imported_by(statement)]
             return all(package in _PURE_MODULES for package in packages)
         if isinstance(statement, ast.ClassDef) and isinstance(value, type) and _is_record(value):
-            used_names = _free_names(statement)
+            used_names = find_read_names(statement)
             return all(self._is_stateless(used, in_progress | {name}) for used in used_names)
         return False
 
-    def _keep_definition(self, statement: ast.stmt, name: str, value: object) -> None:
-        """Keep the statement that defines `name`, whose current value is `value`."""
+    def _repeat_definition(self, statement: ast.stmt, name: str, value: object) -> list[ast.stmt]:
+        """Return the statements to add for the definition of `name`, whose value is now `value`."""
         if isinstance(statement, ast.ClassDef) and isinstance(value, type):
             self._copied_classes.append(value)
             for attribute, current in vars(value).items():
@@ -232,22 +243,16 @@ class _Extractor:
                     self._epilogue.append(f"{name}.{attribute} = {current!r}")
         earlier_definitions = []
         if self._in_full:
-            earlier_definitions = [
-                node
-                for node in self._statements
-                if node.lineno < statement.lineno and name in _names_bound_by(node)
-            ]
-        self._keep_statements([*earlier_definitions, statement])
+            writers = self._writers(name)
+            earlier_definitions = [node for node in writers if node.lineno < statement.lineno]
+        return self._repeat([*earlier_definitions, statement])
 
-    def _keep_statements(self, statements: list[ast.stmt]) -> None:
-        """Keep some statements, and add all names that they use."""
+    def _repeat(self, statements: list[ast.stmt]) -> list[ast.stmt]:
+        """Note the modules that some statements import, and return those that are not kept yet."""
         for node in statements:
-            if isinstance(node, (ast.Import, ast.ImportFrom)):
+            if isinstance(node, ImportNode):
                 self._imported_modules.update(_modules_imported_by(node))
-            if not self._is_kept(node):
-                self._kept.append(node)
-                for name in _free_names(node):
-                    self._add_name(name)
+        return [node for node in statements if not self._is_kept(node)]
 
     def result(self) -> ExtractedSource:
         """Assemble the extracted source, in which each statement keeps its line number.
@@ -255,16 +260,17 @@ class _Extractor:
         The first line holds the special imports and the constants, joined by semicolons. The lines
         of statements that were left out stay empty.
         """
+        modules = self._imported_modules | self._star_modules
         future_imports = [line for line in self._prologue if "__future__" in line]
-        import_paths = f"{IMPORT_PATHS_GLOBAL} = {_import_folders(self._imported_modules)!r}"
+        import_paths = f"{IMPORT_PATHS_GLOBAL} = {_import_folders(modules)!r}"
         # Python requires future imports to come first. The dictionary drops repetitions.
         first_statements = dict.fromkeys([*future_imports, import_paths, *self._prologue])
         lines = ["; ".join(first_statements)]
-        for node in sorted(self._kept, key=lambda node: (node.lineno, node.col_offset)):
-            first_line = _line_range(node).start
-            while len(lines) < first_line - 1:
+        for node in sorted(self._slice.statements, key=lambda node: (node.lineno, node.col_offset)):
+            line_number = first_line(node)
+            while len(lines) < line_number - 1:
                 lines.append("")
-            if len(lines) < first_line or isinstance(node, _Definition):
+            if len(lines) < line_number or isinstance(node, DefinitionNode):
                 lines += self._lines_of(node)
             else:  # its line is already taken
                 lines[-1] += f"; {ast.unparse(node)}"
@@ -279,7 +285,7 @@ class _Extractor:
         original = self._lines[line_numbers[0] - 1 : line_numbers[-1]]
         lines = [line.removeprefix(prefix) for line in original]
         shares_a_line = prefix.strip() != "" or ";" in lines[-1]
-        if shares_a_line and not isinstance(node, _Definition):
+        if shares_a_line and not isinstance(node, DefinitionNode):
             return ast.unparse(node).splitlines()
         return lines
 
@@ -322,12 +328,10 @@ def _modules_imported_by(node: ast.Import | ast.ImportFrom) -> list[str]:
     return [node.module or "", *submodules]
 
 
-def _import_folders(modules: Iterable[str | None]) -> list[str]:
+def _import_folders(modules: Iterable[str]) -> list[str]:
     """Return the folders on the import path that hold the user's modules among `modules`."""
     folders = set()
     for name in modules:
-        if not name:
-            continue
         file = getattr(sys.modules.get(name), "__file__", None)
         if not file or is_library_file(file) or is_framework_file(file) or is_per_run_file(file):
             continue
@@ -370,45 +374,31 @@ def _names_mutated_by(node: ast.stmt) -> set[str]:
             target = call.args[0]
         elif isinstance(call.func, ast.Attribute) and call.func.attr in _FILLING_METHODS:
             target = call.func
-    while isinstance(target, (ast.Attribute, ast.Subscript)):
-        target = target.value
-    return {target.id} if isinstance(target, ast.Name) else set()
+    variable = None if target is None else find_root_variable(target)
+    return {variable} if variable else set()
 
 
 def _walk_statements(body: list[ast.stmt], scopes: set[str]) -> Iterator[ast.stmt]:
     """Yield the statements of a body and its blocks, entering only the definitions in `scopes`."""
     for node in body:
         yield node
-        if not isinstance(node, _Definition) or node.name in scopes:
+        if not isinstance(node, DefinitionNode) or node.name in scopes:
             children = [
                 child for child in ast.iter_child_nodes(node) if isinstance(child, ast.stmt)
             ]
             yield from _walk_statements(children, scopes)
 
 
-def _names_bound_by(node: ast.stmt) -> set[str]:
+def _find_defined_names(node: ast.stmt) -> set[str]:
     """Return the names that a definition, import or assignment binds; none for other statements."""
-    if isinstance(node, _Definition):
-        return {node.name}
-    if isinstance(node, (ast.Import, ast.ImportFrom)):
-        return {alias.asname or alias.name.partition(".")[0] for alias in node.names}
-    if isinstance(node, _Assignment):
-        names = (child for child in ast.walk(node) if isinstance(child, ast.Name))
-        return {name.id for name in names if isinstance(name.ctx, ast.Store)}
+    if isinstance(node, (DefinitionNode, ImportNode, ast.Assign, ast.AnnAssign)):
+        return find_bound_names(node)
     return set()
 
 
-def _free_names(node: ast.stmt) -> list[str]:
-    """Return the names that a statement uses, without the local variables of its functions."""
-    pending = deque([symbol_table_of(ast.unparse(node))])
-    names = []
-    while pending:
-        table = pending.popleft()
-        pending.extend(table.get_children())
-        is_function = table.get_type() == "function"
-        used = [symbol for symbol in table.get_symbols() if symbol.is_referenced()]
-        names += [symbol.get_name() for symbol in used if symbol.is_global() or not is_function]
-    return names
+def _list_read_names(node: ast.stmt) -> list[str]:
+    """Return the names that a statement reads, sorted so that the extracted source is stable."""
+    return sorted(find_read_names(node))
 
 
 def _is_future_or_star_import(node: ast.ImportFrom) -> bool:
@@ -417,11 +407,8 @@ def _is_future_or_star_import(node: ast.ImportFrom) -> bool:
 
 def _line_range(node: ast.stmt) -> range:
     """Return the numbers of the lines that a statement occupies, including its decorators."""
-    first_line = node.lineno
-    if isinstance(node, _Definition) and node.decorator_list:
-        first_line = node.decorator_list[0].lineno
     last_line = node.end_lineno or node.lineno
-    return range(first_line, last_line + 1)
+    return range(first_line(node), last_line + 1)
 
 
 def _functions_of(value: object) -> list[FunctionType]:

@@ -5,8 +5,8 @@ import shutil
 
 import pytest
 
-from emulators.handout.folder import changes_in, write_handout
-from emulators.handout.student_files import student_files
+from emulators.handout.folder import plan_changes, write_handout
+from emulators.handout.student_files import collect_student_files
 from tests.framework.command_line import ROOT
 from tests.manual.reader import Reader
 from tests.untouched import skip_changed
@@ -32,8 +32,8 @@ def project(tmp_path_factory):
 def handout(tmp_path_factory):
     """A handout of the lectures that the manual uses. Tests must not change it."""
     folder = tmp_path_factory.mktemp("handout")
-    files = student_files([0, 1, 2, 4, 5]).contents
-    write_handout(folder, files, changes_in(folder, files))
+    files = collect_student_files([0, 1, 2, 4, 5]).contents
+    write_handout(folder, files, plan_changes(folder, files))
     Reader(folder).type(["python3", "-m", "compileall", "-q", "emulators"])
     return folder
 

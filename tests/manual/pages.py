@@ -19,7 +19,7 @@ import shlex
 from textwrap import dedent
 from typing import NamedTuple
 
-from emulators.handout.markdown import parsed
+from emulators.handout.markdown import parse_markdown
 from tests.framework.command_line import ROOT
 
 _BLOCK = re.compile(
@@ -66,7 +66,9 @@ def prose_of(page):
 
 
 def leads_somewhere(file, anchor):
-    return file.exists() and (not anchor or anchor in parsed(file.read_text("utf-8")).anchors)
+    return file.exists() and (
+        not anchor or anchor in parse_markdown(file.read_text("utf-8")).anchors
+    )
 
 
 def broken_links(path):

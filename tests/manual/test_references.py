@@ -77,7 +77,9 @@ def test_an_address_that_a_release_printed_leads_somewhere_for_students_too(addr
 def test_students_get_every_page_that_their_lectures_and_their_manual_link_to():
     texts = [page for page in LECTURE_PAGES if not page.endswith(("teaching.md", "scenes.md"))]
     pages = [*texts, *(name for name in FOR_STUDENTS if name.endswith(".md"))]
-    targets = {path for page in pages for path, _ in links.targets(page, text_of(page).encode())}
+    targets = {
+        path for page in pages for path, _ in links.find_link_targets(page, text_of(page).encode())
+    }
     of_the_manual = {path for path in targets if re.match(r"benchmarks|docs/(?!lectures/)", path)}
     assert of_the_manual - FOR_STUDENTS.keys() == set()
 

@@ -9,11 +9,11 @@ from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
 from emulators.cli.options.chosen_lectures import add_lectures, chosen_lectures, in_words
 from emulators.cli.options.parser import Parser, confirm, simple_parser
-from emulators.handout.folder import changes_in, write_handout
+from emulators.handout.folder import plan_changes, write_handout
 from emulators.handout.front_pages import is_for_a_grader
-from emulators.handout.missing_files import missing_files
-from emulators.handout.student_files import student_files
-from emulators.handout.template_points import solved_templates
+from emulators.handout.missing_files import find_missing_files
+from emulators.handout.student_files import collect_student_files
+from emulators.handout.template_points import find_solved_templates
 from emulators.options.values import path
 
 
@@ -25,23 +25,23 @@ def main(arguments: list[str]) -> int:
         raise UsageError(f"handout needs a folder, as in: {command('handout', '../students')}")
     numbers = chosen_lectures(options.lectures)
     with Progress("Collecting the files for students"):
-        files, warnings = student_files(numbers, options.with_hidden_cases)
+        files, warnings = collect_student_files(numbers, options.with_hidden_cases)
     try:
-        changes = changes_in(folder, files)
+        changes = plan_changes(folder, files)
         if options.with_hidden_cases:
             _check_not_for_students(folder)
-        warnings += [*solved_templates(numbers), *missing_files(numbers, files)]
+        warnings += [*find_solved_templates(numbers), *find_missing_files(numbers, files)]
         write_handout(folder, files, changes)
     except OSError as error:
         raise UsageError(f"cannot write {error.filename or folder}: {error.strerror}") from None
     whom = "A grader's copy, with hidden cases," if options.with_hidden_cases else "The handout"
-    withdrawn = f", {len(changes.withdrawn)} removed" if changes.withdrawn else ""
+    withdrawn = f", {len(changes.files_to_remove)} removed" if changes.files_to_remove else ""
     confirm(
         options,
         f"{whom} is in {folder.resolve()}: {in_words(numbers)}",
-        f"{len(changes.written)} of {len(files)} files written{withdrawn}",
+        f"{len(changes.files_to_write)} of {len(files)} files written{withdrawn}",
     )
-    for name in changes.kept:
+    for name in changes.edited_files:
         warn(f"{folder / name} was edited there and has been left as it is")
     for warning in warnings:
         warn(warning)

@@ -17,7 +17,7 @@ from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.status_line import hide_status_line
 from emulators.cli.options.chosen_lectures import add_lectures, chosen_lectures, in_words
 from emulators.cli.options.parser import Parser, confirm, simple_parser
-from emulators.handout.missing_files import missing_files
+from emulators.handout.missing_files import find_missing_files
 from emulators.handout.site_content import collect_site_content
 from emulators.handout.site_edition import (
     build_edition,
@@ -26,8 +26,8 @@ from emulators.handout.site_edition import (
     write_edition,
 )
 from emulators.handout.site_python import build_python_files
-from emulators.handout.student_files import student_files
-from emulators.handout.template_points import solved_templates
+from emulators.handout.student_files import collect_student_files
+from emulators.handout.template_points import find_solved_templates
 from emulators.options.values import path
 
 
@@ -47,7 +47,7 @@ def main(arguments: list[str]) -> int:
             raise UsageError(f"cannot write {where}: {error.strerror or error}") from None
         what = f"{in_words(numbers)}, {size / 1e6:.1f} MB for any web server"
         confirm(options, f"The course is in {folder.resolve()}: {what}")
-        for warning in solved_templates(numbers):
+        for warning in find_solved_templates(numbers):
             warn(warning)
         with hide_status_line():
             return _serve(folder) if options.open else 0
@@ -57,11 +57,11 @@ def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     """Write the site with some lectures or all, and return how many bytes its files have."""
     numbers = numbers or chosen_lectures(None)
     with Progress("Collecting the files for students"):
-        given, warnings = student_files(numbers)
+        given, warnings = collect_student_files(numbers)
     course, content = collect_site_content(numbers, given)
     files = build_edition(course, build_python_files(given) | select_page_files(given) | content)
     write_edition(folder, files)
-    for warning in (*warnings, *missing_files(numbers, given)):
+    for warning in (*warnings, *find_missing_files(numbers, given)):
         warn(warning)
     return sum(map(len, files.values()))
 

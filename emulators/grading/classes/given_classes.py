@@ -1,4 +1,8 @@
-"""Given classes that a submission has not changed, and the brief test that is enough for them."""
+"""Recognizes provided classes that a submission has not changed, and tests them only briefly.
+
+A class that is still the template's is known to be correct, so testing it in full would only make
+the student wait. The shortcut must never hide a mistake: when in doubt, a class counts as changed.
+"""
 
 from __future__ import annotations
 
@@ -8,15 +12,15 @@ from contextlib import suppress
 from dataclasses import dataclass, fields
 from pathlib import Path
 from types import CodeType, ModuleType, SimpleNamespace
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 
 from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_text
-from emulators.grading.classes.code_comparison import are_alike
 from emulators.grading.series.runs import Runs
 from emulators.grading.series.stress_runs import Stress
 from emulators.grading.submission import Submission
+from emulators.inspection.comparison import are_alike
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
@@ -29,130 +33,199 @@ if TYPE_CHECKING:
     from emulators.grading.series.schedules import Schedules
 
 _Search = TypeVar("_Search", "Schedules", Stress)
-_RUNS, _STATES = 1, 20
-"""What a brief test has in place of each series of runs, and of a search that it begins with."""
+_BRIEF_RUN_COUNT = 1
+_BRIEF_STATE_COUNT = 20
 
 
 class NeedsFullTest(Exception):
-    """Raised where a brief test is not enough, or where it cannot be told whether it is."""
+    """Raised if a brief test is not enough, or if we cannot tell whether it is."""
 
 
-def unchanged_classes(submission: Submission, names: Iterable[str]) -> list[str]:
-    """Return those of some classes that are as in the template, with all that they can reach.
+class _LoadedExercise(NamedTuple):
+    """An exercise file that has been executed."""
 
-    Both files are loaded, and what they hold is compared. In doubt a class counts as changed.
+    module: ModuleType
+    lecture_inputs: list[object]
+    """What the lecture takes from it besides a class: the network, and the names that it reads."""
+
+
+class _NamespaceSnapshot(NamedTuple):
+    """A module or a class, and the members that it had at some time."""
+
+    owner: Any
+    members: dict[str, Any]
+
+
+def find_unchanged_classes(submission: Submission, names: Iterable[str]) -> list[str]:
+    """Return those of the named classes that equal the template's, in all that they can reach.
+
+    This loads both files, and compares the resulting objects.
     """
     config = RunConfig(submission.lecture, "", exercises=submission.folder)
-    template = current_course().template_path(submission.lecture)
-    loading = SimpleNamespace(progress=lambda: len(sys.modules))
+    template_file = current_course().template_path(submission.lecture)
     scheduler = config.create_scheduler(Seeded(0))
-    with suppress(Exception, SystemExit, Unresponsive):  # the cases say what is wrong with the file
-        file = submission.file
-        with capture_output(), activate_scheduler(scheduler), Watchdog(loading):
-            ours = Loader(template.parent, _GivenProgram(submission.lecture, file.parent))
-            given, given_setting = ours.load(template.stem), _setting(config, ours)
-            before = _shared()
-            theirs = Loader(file.parent)
-            own, own_setting = theirs.load(file.stem), _setting(config, theirs)
-            if scheduler.input_count or scheduler.tasks or scheduler.timers or _is_patched(before):
-                return []  # the next run may load something else, or run beside something else
+    # For the watchdog, a file that is still importing modules is making progress.
+    import_monitor = SimpleNamespace(progress=lambda: len(sys.modules))
+
+    # If the file does not load, the test cases will report why.
+    with suppress(Exception, SystemExit, Unresponsive):
+        student_file = submission.file
+        with capture_output(), activate_scheduler(scheduler), Watchdog(import_monitor):
+            provided_code = _ProvidedCodeTable(submission.lecture, student_file.parent)
+            template_loader = Loader(template_file.parent, provided_code)
+            template = _load_exercise(template_loader, template_file, config)
+            snapshots = _snapshot_shared_namespaces()
+            work = _load_exercise(Loader(student_file.parent), student_file, config)
+
+            # After a random draw, the next load may differ. Threads, timers and patches can affect
+            # a class without being reachable from it.
+            has_side_effects = scheduler.input_count or scheduler.tasks or scheduler.timers
+            if has_side_effects or any(_was_patched(snapshot) for snapshot in snapshots):
+                return []
             return [
                 name
                 for name in names
-                if are_alike(
-                    (getattr(given, name, False), given_setting),
-                    (getattr(own, submission.name_of(name), None), own_setting),
-                )
+                if _is_same_class(template, name, work, submission.name_of(name))
             ]
     return []
 
 
-def _setting(config: RunConfig, loader: Loader) -> list[object]:
-    """Return what a lecture takes from a program beside the class: network, and what it `reads`."""
-    namespaces = [vars(module) for module in loader.modules()]
-    read = (
-        next((namespace[name] for namespace in namespaces if name in namespace), None)
-        for name in config.declared_lecture.reads
+def _load_exercise(loader: Loader, file: Path, config: RunConfig) -> _LoadedExercise:
+    """Execute an exercise file, and collect what the lecture would take from it for a run."""
+    module = loader.load(file.stem)
+    modules = list(loader.modules())
+    network = build_network(config, loader)
+    values = [_find_global(modules, name) for name in config.declared_lecture.reads]
+    return _LoadedExercise(module, [network, *values])
+
+
+def _find_global(modules: Iterable[ModuleType], name: str) -> object:
+    """Return the value of a name in the first module that has it, or None if none does."""
+    for module in modules:
+        if name in vars(module):
+            return vars(module)[name]
+    return None
+
+
+def _is_same_class(
+    template: _LoadedExercise, published_name: str, work: _LoadedExercise, student_name: str
+) -> bool:
+    """Return whether a class of the template and one of the student's work would run the same."""
+    provided_class = getattr(template.module, published_name, None)
+    student_class = getattr(work.module, student_name, None)
+    if provided_class is None:
+        return False
+    return are_alike(
+        (provided_class, template.lecture_inputs), (student_class, work.lecture_inputs)
     )
-    return [build_network(config, loader), *read]
 
 
-class _GivenProgram(dict[Path, CodeType]):
-    """The code of a course's exercise files as they were given to whoever works in `folder`."""
+class _ProvidedCodeTable(dict[Path, CodeType]):
+    """A `Loader`'s table of code, with the exercise files as they were given to the student.
 
-    def __init__(self, lecture: int, folder: Path) -> None:
-        self._homes, self._folder = current_course().roots_of(lecture), folder
+    The course's folder of exercises cannot be trusted for that: the student may work in it.
+    """
+
+    def __init__(self, lecture: int, student_folder: Path) -> None:
+        self._lecture_roots = current_course().roots_of(lecture)
+        self._student_folder = student_folder
 
     def __contains__(self, path: Any) -> bool:
-        folders = (Path(home, "exercises").resolve() for home in current_course().roots)
-        for folder in filter(path.is_relative_to, folders):
-            name = path.relative_to(folder).as_posix()
-            own = self._folder / name
-            text = provided_template_text(name, own if own.exists() else self._folder, self._homes)
-            if text is None:  # the student's file may be all that is left of it
-                raise NeedsFullTest
-            self[path] = compile(text, path, "exec", dont_inherit=True)
+        """Add the code of an exercise file when it is first needed. Raises `NeedsFullTest`."""
+        for root in current_course().roots:
+            exercises_folder = Path(root, "exercises").resolve()
+            if path.is_relative_to(exercises_folder):
+                text = self._read_provided_text(path.relative_to(exercises_folder).as_posix())
+                self[path] = compile(text, path, "exec", dont_inherit=True)
         return super().__contains__(path)
 
+    def _read_provided_text(self, name: str) -> bytes:
+        """Return the edition of an exercise file that the student started from."""
+        student_file = self._student_folder / name
+        location = student_file if student_file.exists() else self._student_folder
+        text = provided_template_text(name, location, self._lecture_roots)
+        if text is None:  # The student's edited file may be the only copy that is left.
+            raise NeedsFullTest
+        return text
 
-def _shared() -> list[tuple[Any, dict[str, Any]]]:
-    """Return the modules and classes that all programs share, each with what it holds now."""
+
+def _snapshot_shared_namespaces() -> list[_NamespaceSnapshot]:
+    """Record the members of every imported module and its classes, which all programs share."""
     modules = [module for module in list(sys.modules.values()) if type(module) is ModuleType]
-    values = (value for module in modules for value in vars(module).values())
-    classes = {id(value): value for value in values if issubclass(type(value), type)}
-    return [(owner, dict(vars(owner))) for owner in (*modules, *classes.values())]
+    classes_by_id = {}
+    for module in modules:
+        for value in vars(module).values():
+            if issubclass(type(value), type):  # Unlike `isinstance`, this runs no code of `value`.
+                classes_by_id[id(value)] = value
+    owners = [*modules, *classes_by_id.values()]
+    return [_NamespaceSnapshot(owner, dict(vars(owner))) for owner in owners]
 
 
-def _is_patched(before: list[tuple[Any, dict[str, Any]]]) -> bool:
-    """Return whether a shared module or class has changed; an import is no change."""
-    return any(
-        held.keys() - vars(owner).keys()
-        or any(
-            held[name] is not value if name in held else type(value) is not ModuleType
-            for name, value in vars(owner).items()
-        )
-        for owner, held in before
-    )
+def _was_patched(snapshot: _NamespaceSnapshot) -> bool:
+    """Return whether a module or class has lost, gained or replaced a member since a snapshot."""
+    old_members = snapshot.members
+    new_members = vars(snapshot.owner)
+    if old_members.keys() - new_members.keys():
+        return True
+    for name, value in new_members.items():
+        if name in old_members:
+            if old_members[name] is not value:
+                return True
+        elif type(value) is not ModuleType:  # An import adds a submodule to its package.
+            return True
+    return False
 
 
 @dataclass(frozen=True)
 class BriefTest(Submission):
-    """Submission of which a case gets few runs and states, and only of `unchanged` classes."""
+    """A submission that gives each test case only a few runs and states.
+
+    It raises `NeedsFullTest` as soon as a case involves a class that is not among the `unchanged`.
+    """
 
     unchanged: tuple[str, ...] = ()
 
     @classmethod
-    def of(cls, submission: Submission, unchanged: Iterable[str]) -> BriefTest:
-        """Return the brief test of a submission. It shows no evidence: a full one follows then."""
-        kept = {field.name: getattr(submission, field.name) for field in fields(Submission)}
-        kept |= {"seeds": _RUNS, "in_turns": True, "evidence": False, "out": None}
-        return cls(**kept, unchanged=tuple(map(submission.name_of, unchanged)))
+    def from_submission(cls, submission: Submission, unchanged: Iterable[str]) -> BriefTest:
+        """Return the brief test of a submission, given the published names of `unchanged` classes.
+
+        It collects no evidence, because a full test follows if it fails.
+        """
+        values = {field.name: getattr(submission, field.name) for field in fields(Submission)}
+        values.update(seeds=_BRIEF_RUN_COUNT, in_turns=True, evidence=False, out=None)
+        student_names = tuple(submission.name_of(name) for name in unchanged)
+        return cls(**values, unchanged=student_names)
 
     def runs(self, algorithm: str = "", **options: Any) -> Runs:
-        """Return the first run. Raises `NeedsFullTest` if another class takes part in it."""
+        """Return only the first run of a series. Raises `NeedsFullTest`."""
         runs = super().runs(algorithm, **options)
         for config in runs.configs:
             self._require_unchanged(config)
         return runs
 
     def schedules(self, algorithm: str = "", **options: Any) -> Schedules:
-        """Return a short search. Raises `NeedsFullTest` if it is about another class."""
-        schedules = super().schedules(algorithm, **options | {"states": _STATES, "moves": 0})
+        """Return a search of only a few states. Raises `NeedsFullTest`."""
+        options.update(states=_BRIEF_STATE_COUNT, moves=0)
+        schedules = super().schedules(algorithm, **options)
         self._require_unchanged(schedules.config)
-        return self._unless_tested(schedules)
+        return self._skip_if_covered(schedules)
 
     def stress(self, algorithm: str = "", **options: Any) -> Stress:
-        """Return one run against the adversary. Raises `NeedsFullTest` as `runs` does."""
+        """Return a single run against the adversary. Raises `NeedsFullTest`."""
         stress = super().stress(algorithm, **options)
         for model in stress.models:
             self._require_unchanged(model.config)
-        return self._unless_tested(stress)
+        return self._skip_if_covered(stress)
 
-    def _unless_tested(self, search: _Search) -> _Search:
-        """Return a search, or leave it out if the case has looked at something already."""
-        left_out = SimpleNamespace(satisfy=lambda *judgements, **options: None)
-        return cast("_Search", left_out) if str(self.coverage) else search
+    def _skip_if_covered(self, search: _Search) -> _Search:
+        """Return a search, or a dummy that always passes if the case has already run something."""
+        if not str(self.coverage):
+            return search
+        dummy_search = SimpleNamespace(satisfy=lambda *checks, **options: None)
+        return cast("_Search", dummy_search)
 
     def _require_unchanged(self, config: RunConfig) -> None:
-        if config.algorithm not in self.unchanged or (config.network and config.network.byzantine):
+        """Raise `NeedsFullTest` if a run may involve any class other than the unchanged ones."""
+        has_byzantine_devices = bool(config.network and config.network.byzantine)
+        if config.algorithm not in self.unchanged or has_byzantine_devices:
             raise NeedsFullTest

@@ -1,4 +1,4 @@
-"""The functions of an exercise file that a run has called."""
+"""Finds the functions of an exercise file that a run calls."""
 
 from __future__ import annotations
 
@@ -10,18 +10,22 @@ from emulators.grading.execution.run_execution import Repair, graded_run
 from emulators.runs.config import RunConfig, exercise_file
 
 
-def reached_lines(config: RunConfig, repair: Repair | None = None) -> set[int]:
-    """Repeat a run, and return the first line of each function of its file that it calls."""
-    called: set[tuple[str, int]] = set()
+def trace_called_functions(config: RunConfig, repair: Repair | None = None) -> set[int]:
+    """Repeat a run, and return the first line of each function that it calls in the exercise file.
 
-    def note(frame: FrameType, event: str, argument: object) -> None:
-        called.add((frame.f_code.co_filename, frame.f_code.co_firstlineno))
+    `repair` is passed on to the run.
+    """
+    function_locations: set[tuple[str, int]] = set()
 
-    before = sys.gettrace()
-    sys.settrace(note)
+    def record_call(frame: FrameType, event: str, argument: object) -> None:
+        # This returns None, so Python reports only calls, and not the lines within them.
+        function_locations.add((frame.f_code.co_filename, frame.f_code.co_firstlineno))
+
+    previous_tracer = sys.gettrace()
+    sys.settrace(record_call)
     try:
         graded_run(config, repair=repair)
     finally:
-        sys.settrace(before)
-    name = exercise_file(config).name
-    return {line for file, line in called if Path(file).name == name}
+        sys.settrace(previous_tracer)
+    file_name = exercise_file(config).name
+    return {line for path, line in function_locations if Path(path).name == file_name}

@@ -1,13 +1,14 @@
-"""Stand-ins: own classes of a student that are judged in the place of missing published ones.
+"""Finds stand-ins: a student's own classes that are graded in place of missing published ones.
 
-What a class does decides, never what it is called.
+Students sometimes solve a task in a class with a name of their own. We try each such class on each
+missing algorithm, so its behavior decides, and never its name.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
 
 from emulators.grading.cases.current_case import CurrentCase
 from emulators.inspection.class_source import is_runnable_class, used_classes
@@ -15,70 +16,104 @@ from emulators.inspection.class_source import is_runnable_class, used_classes
 if TYPE_CHECKING:
     from typing_extensions import Self
 
-_MOST_CLASSES = 8
-"""So many of a student's own classes are tried."""
-Trial = Callable[[str, str], float]
-"""Given a published name and a class, returns the share of the points that the class earns."""
+_MAX_TRIED_CLASSES = 8
+ClassTrial = Callable[[str, str], float]
+"""Takes an algorithm and a student's class, and returns the share of its points that it earns."""
 
 
-class Classes(Protocol):
-    """Interface of a submission as a file with device classes."""
+class ClassProvider(Protocol):
+    """The part of a `Submission` that describes the device classes in its file."""
 
     @property
     def file(self) -> Path:
         """The exercise file."""
 
     def list_classes(self) -> list[str]:
-        """Return its device classes."""
+        """Return the names of all device classes in the file."""
 
     def list_student_classes(self) -> list[str]:
-        """Return those that the student has written and named."""
+        """Return the device classes that the student has written and named."""
 
     def list_missing_algorithms(self, published: Iterable[str]) -> list[str]:
-        """Return the published algorithms for which it has no finished class."""
+        """Return the `published` algorithms for which the file has no finished class."""
 
     def with_stand_ins(self, found: Mapping[str, str], others: Sequence[str]) -> Self:
-        """Return a copy with classes that stand for published ones, and those left over."""
+        """Return a copy with the stand-ins `found` for algorithms, and the unmatched `others`."""
 
 
-_Classes = TypeVar("_Classes", bound=Classes)
+_Submission = TypeVar("_Submission", bound=ClassProvider)
 
 
-def with_stand_ins(submission: _Classes, cases: Sequence[CurrentCase], trial: Trial) -> _Classes:
-    """Return the submission with the classes that stand for missing ones. Raises `CouldNotRun`.
+class _Assignment(NamedTuple):
+    """A choice of stand-ins, and the sum of the shares of points that they earn."""
 
-    Each class takes at most one place, so that all together earn most. The only class that is left
-    stands for the first task of the full grade, even if it earns nothing.
+    total_share: float
+    class_by_algorithm: dict[str, str]
+
+
+def assign_stand_ins(
+    submission: _Submission, cases: Sequence[CurrentCase], trial: ClassTrial
+) -> _Submission:
+    """Return the submission with stand-ins for its missing algorithms. Raises `CouldNotRun`.
+
+    Each class stands in for at most one algorithm, so that together they earn as much as possible.
+    If a single class is left over, it is graded for the first required task even if it earns
+    nothing, so that the student gets feedback on it.
     """
-    asked = [case for case in cases if not case.given]
-    published = list(dict.fromkeys(case.algorithm for case in asked))
-    missing = submission.list_missing_algorithms(published)
-    if not missing:
+    task_cases = [case for case in cases if not case.given]
+    algorithms = list(dict.fromkeys(case.algorithm for case in task_cases))
+    missing_algorithms = submission.list_missing_algorithms(algorithms)
+    if not missing_algorithms:
         return submission
-    file = submission.file
-    own = [name for name in submission.list_student_classes() if name not in published]
-    runnable = [name for name in own if is_runnable_class(file, name)][:_MOST_CLASSES]
-    shares = {name: {kind: trial(name, kind) for kind in runnable} for name in missing}
-    found = _best_places(missing, shares, frozenset())[1]
-    used = {part for name in submission.list_classes() for part in used_classes(file, name)}
-    left = [name for name in own if name not in used and name not in found.values()]
-    first = next((case.algorithm for case in asked if not case.bonus), "")
-    if first in missing and first not in found and len(left) == 1:
-        found[first] = left.pop()
-    return submission.with_stand_ins(found, left if set(missing) - set(found) else ())
+
+    student_classes = [name for name in submission.list_student_classes() if name not in algorithms]
+    runnable_classes = [
+        name for name in student_classes if is_runnable_class(submission.file, name)
+    ]
+    shares = {}
+    for algorithm in missing_algorithms:
+        shares[algorithm] = {
+            name: trial(algorithm, name) for name in runnable_classes[:_MAX_TRIED_CLASSES]
+        }
+    stand_ins = _find_best_assignment(missing_algorithms, shares).class_by_algorithm
+
+    classes_in_use = _find_supporting_classes(submission).union(stand_ins.values())
+    spare_classes = [name for name in student_classes if name not in classes_in_use]
+    unmatched_algorithms = set(missing_algorithms) - stand_ins.keys()
+    first_task = next((case.algorithm for case in task_cases if not case.bonus), "")
+    if first_task in unmatched_algorithms and len(spare_classes) == 1:
+        stand_ins[first_task] = spare_classes.pop()
+        unmatched_algorithms.remove(first_task)
+    # Spare classes are worth mentioning only while an algorithm has none.
+    return submission.with_stand_ins(stand_ins, spare_classes if unmatched_algorithms else ())
 
 
-def _best_places(
-    missing: Sequence[str], shares: Mapping[str, Mapping[str, float]], taken: frozenset[str]
-) -> tuple[float, dict[str, str]]:
-    """Return the best sum of shares, and who stands for whom; among equals, the earlier class."""
-    if not missing:
-        return 0, {}
-    name, *rest = missing
-    choices = []
-    for kind, share in shares[name].items():
-        if share and kind not in taken:
-            total, places = _best_places(rest, shares, taken | {kind})
-            choices.append((total + share, {name: kind, **places}))
-    choices.append(_best_places(rest, shares, taken))
-    return max(choices, key=lambda choice: choice[0])
+def _find_supporting_classes(submission: ClassProvider) -> set[str]:
+    """Return the classes that some other device class of a submission extends or uses."""
+    names: set[str] = set()
+    for device_class in submission.list_classes():
+        names |= used_classes(submission.file, device_class)
+    return names
+
+
+def _find_best_assignment(
+    algorithms: Sequence[str],
+    shares: Mapping[str, Mapping[str, float]],
+    busy_classes: frozenset[str] = frozenset(),
+) -> _Assignment:
+    """Try all ways to give algorithms distinct classes, and return the one that earns the most.
+
+    ``shares[algorithm][class_name]`` is what a class earns. In a tie, the earlier class wins.
+    """
+    if not algorithms:
+        return _Assignment(0, {})
+    algorithm, *remaining_algorithms = algorithms
+    assignments = []
+    for name, share in shares[algorithm].items():
+        if share and name not in busy_classes:
+            rest = _find_best_assignment(remaining_algorithms, shares, busy_classes | {name})
+            class_by_algorithm = {algorithm: name, **rest.class_by_algorithm}
+            assignments.append(_Assignment(rest.total_share + share, class_by_algorithm))
+    # The algorithm may also go without a class.
+    assignments.append(_find_best_assignment(remaining_algorithms, shares, busy_classes))
+    return max(assignments, key=lambda assignment: assignment.total_share)

@@ -1,6 +1,7 @@
-"""Folders and archives as one kind of tree, whose files are read only when they are needed.
+"""Presents folders and archives as one kind of tree, whose files are read only on demand.
 
-Nothing is ever unpacked by the path that an archive gives, so nothing can leave its place.
+Nothing is ever extracted to a path that an archive supplies, so a hostile archive cannot write
+outside its folder.
 """
 
 from __future__ import annotations
@@ -19,180 +20,228 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import IO
+from typing import IO, NamedTuple
 
+from emulators.base.input_limits import MB
 from emulators.grading.batch.submitted_files import Unreadable
 
-MOST_PACKED = 2_000_000_000
-"""Bytes of an archive inside another one, and of what a tar archive holds."""
-_TAR = (".tar", ".tar.gz", ".tgz", ".tar.bz2", ".tar.xz")
-_UNKNOWN = (".7z", ".rar", ".gz", ".bz2", ".xz", ".zst")
-_LITTER = frozenset({"__MACOSX", ".DS_Store", "Thumbs.db", "desktop.ini"})
-_DEEPEST = 40
-_ENCRYPTED, _IN_UTF8 = 0x1, 0x800
+MAX_PACKED_BYTES = 2000 * MB
+"""The limit for an archive inside another one, and for the contents of a tar archive."""
+_SUPPORTED_SUFFIXES = (".zip", ".tar", ".tar.gz", ".tgz", ".tar.bz2", ".tar.xz")
+_UNSUPPORTED_SUFFIXES = (".7z", ".rar", ".gz", ".bz2", ".xz", ".zst")
+_JUNK_NAMES = frozenset({"__MACOSX", ".DS_Store", "Thumbs.db", "desktop.ini"})
+_JUNK_PREFIXES = ("._", "~$")
+"""How the names of macOS's metadata files and of Word's lock files begin."""
+_MAX_FOLDER_DEPTH = 40
+_DOTS_OR_DRIVE = re.compile(r"\.*|\w:")
+_ZIP_ENCRYPTED_FLAG = 0x1
+_ZIP_UTF8_FLAG = 0x800
 
 
 @dataclass(frozen=True, slots=True)
-class File:
-    """A file in a folder or an archive. `is_old`: the student has uploaded it again since."""
+class DownloadFile:
+    """A file on a disk or in an archive."""
 
     name: str
     size: int
     open: Callable[[], IO[bytes]]
     is_old: bool = False
+    """Whether the student has uploaded a newer version of the file."""
 
     @classmethod
-    def of(cls, name: str, content: bytes) -> File:
-        """Return a file with this content."""
+    def from_bytes(cls, name: str, content: bytes) -> DownloadFile:
+        """Return a file that exists only in memory."""
         return cls(name, len(content), partial(io.BytesIO, content))
 
     def read(self) -> bytes:
-        """Return the content, up to the size that is declared. Raises `Unreadable`."""
-        with _reading(), self.open() as stream:
+        """Return the content, but never more than the declared size. Raises `Unreadable`."""
+        with _translate_read_errors(), self.open() as stream:
             return stream.read(self.size)
 
 
 @dataclass(frozen=True, slots=True)
-class Folder:
-    """A folder on a disk or in an archive. `items` lists it, and raises `Unreadable`."""
+class DownloadFolder:
+    """A folder on a disk or in an archive."""
 
     name: str
-    items: Callable[[], list[Item]]
+    list_items: Callable[[], list[DownloadItem]]
+    """Returns the files and folders inside it. Raises `Unreadable`."""
 
 
-Item = File | Folder
+DownloadItem = DownloadFile | DownloadFolder
 
 
-def on_disk(path: Path, follows_links: bool = False) -> Item:
-    """Return a file or folder of this computer. Links inside it are left out, unless followed."""
-    name = _normal(os.fsencode(path.name).decode("utf-8", "replace"))
-    if path.is_dir():
-        return Folder(name, partial(_listed, path, follows_links))
-    return File(name, path.stat().st_size, partial(_opened, path))
+class _ArchiveMember(NamedTuple):
+    """An entry of a zip or tar archive. The last part of a folder's path is empty."""
 
-
-def _opened(path: Path) -> IO[bytes]:
-    return path.open("rb")
-
-
-def _listed(folder: Path, follows_links: bool) -> list[Item]:
-    with _reading():
-        paths = [path for path in folder.iterdir() if follows_links or not path.is_symlink()]
-        return _sorted(on_disk(path) for path in paths if path.is_dir() or path.is_file())
-
-
-def _sorted(items: Iterable[Item]) -> list[Item]:
-    """Sort files and folders by name, and leave out what systems and editors have added."""
-    kept = (item for item in items if not item.name.startswith(("._", "~$")))
-    return sorted((item for item in kept if item.name not in _LITTER), key=lambda item: item.name)
-
-
-def _normal(name: str) -> str:
-    return unicodedata.normalize("NFC", name)  # macOS writes a letter and its accent apart
+    path_parts: list[str]
+    size: int
+    open: Callable[[], IO[bytes]]
 
 
 def is_archive(name: str) -> bool:
-    """Return whether a file has the name of an archive, of a kind that can be read or not."""
-    return name.lower().endswith((".zip", *_TAR, *_UNKNOWN))
+    """Return whether a file is named like an archive, even of a kind that we cannot read."""
+    return name.lower().endswith(_SUPPORTED_SUFFIXES + _UNSUPPORTED_SUFFIXES)
 
 
-def stem_of(name: str) -> str:
-    """Return the name of a file without its ending, which may be a double one."""
+def strip_suffix(name: str) -> str:
+    """Return a file name without its suffix, which may be a double one such as ``.tar.gz``."""
     return re.sub(r"(?i)(?<=.)(\.tar|\.py)?\.\w+$", "", name)
 
 
-def unpacked(file: File, opened: contextlib.ExitStack) -> list[Item]:
-    """Return what an archive has, to be read until `opened` is closed. Raises `Unreadable`."""
-    name = file.name.lower()
-    if not name.endswith((".zip", *_TAR)):
-        raise Unreadable("is a kind of archive that cannot be read here: unpack it")
-    with _reading():
-        stream = opened.enter_context(_seekable(file))
-        if name.endswith(".zip"):
-            return _tree(_in_zip(opened.enter_context(zipfile.ZipFile(stream))))
-        return _tree(_in_tar(opened.enter_context(tarfile.open(fileobj=stream))))
+# -- files on a disk
+
+
+def wrap_path(path: Path, follows_links: bool = False) -> DownloadItem:
+    """Return the file or folder at a path.
+
+    A folder leaves out symbolic links. With `follows_links`, it lists those directly inside it.
+    """
+    name = _normalize_name(_replace_undecodable(path.name))
+    if path.is_dir():
+        return DownloadFolder(name, partial(_list_disk_folder, path, follows_links))
+    return DownloadFile(name, path.stat().st_size, lambda: path.open("rb"))
+
+
+def _list_disk_folder(folder: Path, follows_links: bool) -> list[DownloadItem]:
+    """Return the subfolders and regular files of a folder. Raises `Unreadable`."""
+    items = []
+    with _translate_read_errors():
+        for path in folder.iterdir():
+            if not follows_links and path.is_symlink():
+                continue
+            if path.is_dir() or path.is_file():
+                items.append(wrap_path(path))
+    return _sort_without_junk(items)
+
+
+def _sort_without_junk(items: Iterable[DownloadItem]) -> list[DownloadItem]:
+    """Sort files and folders by name, without those that operating systems and editors add."""
+    return sorted((item for item in items if not _is_junk(item.name)), key=lambda item: item.name)
+
+
+def _is_junk(name: str) -> bool:
+    return name in _JUNK_NAMES or name.startswith(_JUNK_PREFIXES)
+
+
+def _normalize_name(name: str) -> str:
+    """Join each letter with its accent. macOS stores them as separate characters."""
+    return unicodedata.normalize("NFC", name)
+
+
+def _replace_undecodable(name: str) -> str:
+    """Return a file name with a replacement character wherever it is not valid UTF-8."""
+    return os.fsencode(name).decode("utf-8", "replace")
 
 
 @contextlib.contextmanager
-def _seekable(file: File) -> Iterator[IO[bytes]]:
-    """Context manager: open a file, or a copy of it where going back would be slow."""
-    with file.open() as stream:
-        if type(stream) is io.BufferedReader:
-            yield stream
-            return
-        _check_size(file.size)
-        with tempfile.TemporaryFile() as copy:
-            shutil.copyfileobj(stream, copy)
-            copy.seek(0)
-            yield copy
-
-
-def _check_size(size: int) -> None:
-    if size > MOST_PACKED:
-        raise Unreadable(f"is larger than {MOST_PACKED // 1000000:,} MB: unpack it")
-
-
-@contextlib.contextmanager
-def _reading() -> Iterator[None]:
-    """Context manager: raise `Unreadable` for whatever a disk or a broken archive raises."""
+def _translate_read_errors() -> Iterator[None]:
+    """Turn any error of a disk or a damaged archive into `Unreadable`."""
     try:
         yield
     except Unreadable:
         raise
-    except NotImplementedError:
+    except NotImplementedError:  # `zipfile` does not know the compression method.
         raise Unreadable("is packed in a way that cannot be read here: unpack it") from None
     except Exception as error:
         reason = getattr(error, "strerror", None)
         raise Unreadable(f"cannot be read: {reason}" if reason else "is damaged") from None
 
 
-_Member = tuple[list[str], int, Callable[[], IO[bytes]]]
-"""A member of an archive: its path, its size, what opens it. A folder's path ends with ``""``."""
+# -- archives
 
 
-def _in_zip(archive: zipfile.ZipFile) -> Iterator[_Member]:
+def open_archive(file: DownloadFile, opened: contextlib.ExitStack) -> list[DownloadItem]:
+    """Return the top-level files and folders of an archive. Raises `Unreadable`.
+
+    They can be read until the exit stack `opened` is closed.
+    """
+    name = file.name.lower()
+    if not name.endswith(_SUPPORTED_SUFFIXES):
+        raise Unreadable("is a kind of archive that cannot be read here: unpack it")
+    with _translate_read_errors():
+        stream = opened.enter_context(_open_seekable(file))
+        if name.endswith(".zip"):
+            members = _list_zip_members(opened.enter_context(zipfile.ZipFile(stream)))
+        else:
+            tar_archive = tarfile.open(fileobj=stream)  # noqa: SIM115 - the exit stack closes it
+            members = _list_tar_members(opened.enter_context(tar_archive))
+        return _build_tree(members)
+
+
+@contextlib.contextmanager
+def _open_seekable(file: DownloadFile) -> Iterator[IO[bytes]]:
+    """Open a file for random access. One inside an archive is copied, as seeking there is slow."""
+    with file.open() as stream:
+        is_on_disk = type(stream) is io.BufferedReader  # A member of a tar archive is a subclass.
+        if is_on_disk:
+            yield stream
+            return
+        _check_packed_size(file.size)
+        with tempfile.TemporaryFile() as copy:
+            shutil.copyfileobj(stream, copy)
+            copy.seek(0)
+            yield copy
+
+
+def _check_packed_size(size: int) -> None:
+    if size > MAX_PACKED_BYTES:
+        raise Unreadable(f"is larger than {MAX_PACKED_BYTES // MB:,} MB: unpack it")
+
+
+def _list_zip_members(archive: zipfile.ZipFile) -> Iterator[_ArchiveMember]:
     for member in archive.infolist():
         name = member.filename
-        if not member.flag_bits & _IN_UTF8:
-            with contextlib.suppress(UnicodeError):  # many write UTF-8, and do not say so
+        if not member.flag_bits & _ZIP_UTF8_FLAG:
+            # Many programs write UTF-8 without setting the flag, and Python decodes it as cp437.
+            with contextlib.suppress(UnicodeError):
                 name = name.encode("cp437").decode()
-        yield _parts(name), member.file_size, partial(_zipped, archive, member)
+        open_member = partial(_open_zip_member, archive, member)
+        yield _ArchiveMember(_split_member_path(name), member.file_size, open_member)
 
 
-def _zipped(archive: zipfile.ZipFile, member: zipfile.ZipInfo) -> IO[bytes]:
-    if member.flag_bits & _ENCRYPTED:
+def _open_zip_member(archive: zipfile.ZipFile, member: zipfile.ZipInfo) -> IO[bytes]:
+    if member.flag_bits & _ZIP_ENCRYPTED_FLAG:
         raise Unreadable("is in a password-protected archive")
     return archive.open(member)
 
 
-def _in_tar(archive: tarfile.TarFile) -> Iterator[_Member]:
+def _list_tar_members(archive: tarfile.TarFile) -> Iterator[_ArchiveMember]:
+    """Yield the regular files of a tar archive. Raises `Unreadable` if it expands too far."""
     for member in archive:
-        _check_size(member.offset + member.size)
+        _check_packed_size(member.offset + member.size)
         if member.isfile():
-            name = os.fsencode(member.name).decode("utf-8", "replace")
-            yield _parts(name), member.size, partial(_tarred, archive, member)
+            path_parts = _split_member_path(_replace_undecodable(member.name))
+            open_member = partial(_open_tar_member, archive, member)
+            yield _ArchiveMember(path_parts, member.size, open_member)
 
 
-def _tarred(archive: tarfile.TarFile, member: tarfile.TarInfo) -> IO[bytes]:
+def _open_tar_member(archive: tarfile.TarFile, member: tarfile.TarInfo) -> IO[bytes]:
     return archive.extractfile(member) or io.BytesIO()
 
 
-def _parts(path: str) -> list[str]:
-    """Split a path in an archive into its names, without those that lead upwards."""
-    *folders, name = re.split(r"[/\\]", _normal(path))
-    named = [folder for folder in folders if not re.fullmatch(r"\.*|\w:", folder)]
-    return [*named[:_DEEPEST], name]
+def _split_member_path(path: str) -> list[str]:
+    """Split a path in an archive into names, without folders such as ``..`` and ``C:``."""
+    *folders, name = re.split(r"[/\\]", _normalize_name(path))
+    safe_folders = [folder for folder in folders if not _DOTS_OR_DRIVE.fullmatch(folder)]
+    return [*safe_folders[:_MAX_FOLDER_DEPTH], name]
 
 
-def _tree(members: Iterable[_Member], depth: int = 0) -> list[Item]:
-    """Return the files and folders that the members of an archive form at one depth."""
-    files: dict[str, File] = {}
-    below: dict[str, list[_Member]] = defaultdict(list)
+def _build_tree(members: Iterable[_ArchiveMember], depth: int = 0) -> list[DownloadItem]:
+    """Return the items of one folder, from the archive members whose paths lead through it.
+
+    `depth` is the number of parts in that folder's own path. Subfolders are built on demand.
+    """
+    files: dict[str, DownloadFile] = {}
+    members_by_subfolder: dict[str, list[_ArchiveMember]] = defaultdict(list)
     for member in members:
-        path, size, opener = member
-        if len(path) > depth + 1:
-            below[path[depth]].append(member)
-        elif name := path[depth]:
-            files[name] = File(name, size, opener)
-    folders = (Folder(name, partial(_tree, inner, depth + 1)) for name, inner in below.items())
-    return _sorted([*files.values(), *folders])
+        name, *deeper_parts = member.path_parts[depth:]
+        if deeper_parts:
+            members_by_subfolder[name].append(member)
+        elif name:
+            files[name] = DownloadFile(name, member.size, member.open)
+    folders = [
+        DownloadFolder(name, partial(_build_tree, inner_members, depth + 1))
+        for name, inner_members in members_by_subfolder.items()
+    ]
+    return _sort_without_junk([*files.values(), *folders])

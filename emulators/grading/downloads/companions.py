@@ -1,139 +1,237 @@
-"""The files that go with a program into its grading: helper modules and data."""
+"""Finds the files that a program needs when it is graded: its helper modules and its data.
+
+Students may have uploaded these under other names, or written them from a notebook's cells.
+"""
 
 from __future__ import annotations
 
-import contextlib
 import re
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import PurePosixPath
 
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
 from emulators.grading.batch import submitted_files
 from emulators.grading.batch.submitted_files import Unreadable
-from emulators.grading.downloads.contents import Contents
-from emulators.grading.downloads.file_names import REPEATED, earlier_names
-from emulators.grading.downloads.programs import Program
+from emulators.grading.downloads.contents import SubmissionContents
+from emulators.grading.downloads.file_names import REPEAT_SUFFIX, list_earlier_names
+from emulators.grading.downloads.programs import SubmittedProgram
 
-_FOR_PEOPLE = re.compile(r"(?i)\.(mp[34]|m4[av]|mov|avi|mkv|webm|wav|gif|pdf|docx?|pptx?|od[tp])")
-"""Endings of files that no program of a lecture reads."""
-_INSTALLED = frozenset(
-    {
-        *sys.stdlib_module_names,
-        *AUTO_INSTALLED_PACKAGES,
-        "emulators",
-        "exercises",
-        "lectures",
-        "numpy",
-    }
+_DOCUMENT_OR_MEDIA_SUFFIX = re.compile(
+    r"(?i)\.(mp[34]|m4[av]|mov|avi|mkv|webm|wav|gif|pdf|docx?|pptx?|od[tp])"
 )
-_RENAMED_IMPORTS = (
+_INSTALLED_MODULES = sys.stdlib_module_names.union(
+    AUTO_INSTALLED_PACKAGES, ["emulators", "exercises", "lectures", "numpy"]
+)
+"""The modules that a program can import without handing them in."""
+_IMPORT_REWRITES = (
     (r"from[ \t]+(?:exercises)?\.?{old}(?=[ \t]+import\b)", "from {new}"),
     (r"import[ \t]+(?:exercises\.)?{old}(?=[ \t]+as\b)", "import {new}"),
     (r"import[ \t]+{old}\b", "import {new} as {old}"),
 )
+"""Patterns for the ways to import the module `old`, each with its replacement for `new`."""
 
 
-def is_for_people(path: PurePosixPath) -> bool:
-    """Return whether a file is a document or a video, which no program of a lecture reads."""
-    return bool(_FOR_PEOPLE.fullmatch(path.suffix))
+def is_document_or_media(path: PurePosixPath) -> bool:
+    """Return whether a file is a document, a sound or a video, which no exercise reads."""
+    return bool(_DOCUMENT_OR_MEDIA_SUFFIX.fullmatch(path.suffix))
 
 
-def paths_beside(program: Program, contents: Contents) -> dict[str, PurePosixPath]:
-    """Return the files in a program's folder, and in the packages above that it imports.
-
-    Python comes first, and as many follow as may be. What the program's own notebook writes takes
-    the place of a file that was handed in; what another one writes does not.
-    """
-    own = contents.origin(program.path)
-    ranked = sorted(
-        contents.files,
-        key=lambda path: (contents.origin(path) == own, contents.origin(path) == path),
-    )
-    places = {contents.place(path): path for path in ranked}
-    home = contents.place(program.path).parent
-    names = {place: place.relative_to(home) for place in places if home in place.parents}
-    for above in home.parents:
-        packages = {above / module for module in program.imports - _INSTALLED} - {home}
-        inside = (place for place in places if not packages.isdisjoint(place.parents))
-        names = {place: place.relative_to(above) for place in inside} | names
-    sizes = {place: contents.files[places[place]].size for place in names}
-    paths: dict[str, PurePosixPath] = {}
-    room = submitted_files.MOST_BYTES
-    for place in sorted(
-        names, key=lambda place: (place.suffix != ".py", len(place.parts), sizes[place])
-    ):
-        if (
-            sizes[place] <= room
-            and len(paths) < submitted_files.MOST_FILES
-            and not is_for_people(place)
-        ):
-            with contextlib.suppress(Unreadable):  # an obstacle, if it is Python
-                contents.read(places[place])
-                paths[names[place].as_posix()] = places[place]
-                room -= sizes[place]
-    return paths
+# -- files near the program
 
 
-def renamed_data(
-    paths: Mapping[str, PurePosixPath], programs: Sequence[Program], contents: Contents
+def select_companion_files(
+    program: SubmittedProgram, contents: SubmissionContents
 ) -> dict[str, PurePosixPath]:
-    """Return the data files that were uploaded again, by the earlier names that programs have."""
-    found: dict[str, PurePosixPath] = {}
-    current = {name: path for name, path in paths.items() if not contents.files[path].is_old}
-    for name in sorted(current, key=_uploads):
-        for earlier in earlier_names(name)[1:] if "/" not in name else ():
-            is_free = earlier not in current and not earlier.endswith(".py")
-            if is_free and any(earlier in program.text for program in programs):
-                found[earlier] = current[name]
-    return found
+    """Return the files to grade along with a program: their new names, and their present paths.
 
-
-def _uploads(name: str) -> tuple[int, ...]:
-    """Return a value that is greater for the name of a later upload. A UUID follows the numbers."""
-    endings = re.findall(REPEATED, name)
-    numbers = (ending.strip(" -()") for ending in endings)
-    return tuple(int(number) if number.isdecimal() else sys.maxsize for number in numbers)
-
-
-def in_place_of(template: Program, program: Program, files: dict[str, bytes]) -> dict[str, bytes]:
-    """Return files among which a program is the exercise file.
-
-    If it imports the file whose place it takes, it gets that under another name; or the course's
-    template, if that is the same.
+    These are the files in the program's folder, and in the packages above it that it imports. If
+    they exceed the limits for a submission, Python files come first, then shallow and small ones.
     """
-    file, old, source = template.path.name, template.path.stem, program.source
-    if program.path.name == file or file not in files:
-        return {**files, file: source}
-    is_untouched = Program(template.path, files[file]).shape == template.shape
-    new = f"exercises.{old}" if is_untouched else f"own_{old}"
-    for statement, renamed in _RENAMED_IMPORTS:
-        pattern = rf"(?m)^([ \t]*){statement.format(old=old)}"
-        source = re.sub(pattern.encode(), rf"\1{renamed.format(old=old, new=new)}".encode(), source)
-    is_needed = source != program.source and not is_untouched
-    return {**files, file: source, **({f"{new}.py": files[file]} if is_needed else {})}
+    paths_by_location = _map_locations_to_paths(program, contents)
+    names = _name_nearby_files(program, contents.locate(program.path).parent, paths_by_location)
+    sizes = {location: contents.files[paths_by_location[location]].size for location in names}
+
+    def rank(location: PurePosixPath) -> tuple[bool, int, int]:
+        return location.suffix != ".py", len(location.parts), sizes[location]
+
+    companions: dict[str, PurePosixPath] = {}
+    remaining_bytes = submitted_files.MOST_BYTES
+    for location in sorted(names, key=rank):
+        if len(companions) >= submitted_files.MOST_FILES:
+            break
+        if sizes[location] > remaining_bytes or is_document_or_media(location):
+            continue
+        path = paths_by_location[location]
+        try:
+            contents.read(path)
+        except Unreadable:  # For a Python file, this has already been noted as an obstacle.
+            continue
+        companions[names[location]] = path
+        remaining_bytes -= sizes[location]
+    return companions
 
 
-def helpers_of(program: Program, others: Sequence[Program]) -> Iterator[tuple[str, Program]]:
-    """Return the modules that a program imports, directly or not, each with the file that is meant.
+def _map_locations_to_paths(
+    program: SubmittedProgram, contents: SubmissionContents
+) -> dict[PurePosixPath, PurePosixPath]:
+    """Return the file that a program would find at each location, after notebooks have run.
 
-    A system or a browser may have put something before its name, or endings after it.
+    A file that the program's own notebook writes replaces one that was handed in. A file that
+    another notebook writes does not.
     """
-    waiting, seen = [program], {program.path.stem, *_INSTALLED}
-    while waiting:
-        for module in sorted(waiting.pop().imports - seen):
-            seen.add(module)
-            name = re.compile(rf"(.*[ _-])?{module}(?:{REPEATED})*\.(py|py\.txt|ipynb)")
-            fitting = [other for other in others if name.fullmatch(other.path.name)]
-            if fitting := [other for other in fitting if other is not program]:
-                fitting.sort(key=lambda other: _uploads(other.path.name), reverse=True)
-                helper = min(fitting, key=lambda other: _rank(other, module, program.path))
-                waiting.append(helper)
+    program_origin = contents.get_origin(program.path)
+
+    def priority(path: PurePosixPath) -> tuple[bool, bool]:
+        origin = contents.get_origin(path)
+        was_handed_in = origin == path
+        return origin == program_origin, was_handed_in
+
+    # Files with a higher priority come later, and overwrite the others.
+    return {contents.locate(path): path for path in sorted(contents.files, key=priority)}
+
+
+def _name_nearby_files(
+    program: SubmittedProgram, folder: PurePosixPath, locations: Collection[PurePosixPath]
+) -> dict[PurePosixPath, str]:
+    """Return the relative name of each file that a program in `folder` may use, by its location.
+
+    A package from a folder further up is named as if it were beside the program.
+    """
+    names = {
+        location: location.relative_to(folder).as_posix()
+        for location in locations
+        if folder in location.parents
+    }
+    modules = program.imports - _INSTALLED_MODULES
+    for ancestor in folder.parents:
+        packages = {ancestor / module for module in modules} - {folder}
+        names_in_packages = {
+            location: location.relative_to(ancestor).as_posix()
+            for location in locations
+            if not packages.isdisjoint(location.parents)
+        }
+        names = names_in_packages | names
+    return names
+
+
+def find_renamed_data(
+    companions: Mapping[str, PurePosixPath],
+    programs: Sequence[SubmittedProgram],
+    contents: SubmissionContents,
+) -> dict[str, PurePosixPath]:
+    """Return the data files that a repeated upload has renamed, by the names that programs use.
+
+    For example, a program may open ``graph.txt``, whose latest upload is called ``graph-2.txt``.
+    """
+    current_files = {
+        name: path for name, path in companions.items() if not contents.files[path].is_old
+    }
+    top_level_names = [name for name in current_files if "/" not in name]
+    renamed_files: dict[str, PurePosixPath] = {}
+    for name in sorted(top_level_names, key=_get_upload_order):
+        for earlier_name in list_earlier_names(name):
+            if earlier_name in current_files or earlier_name.endswith(".py"):
+                continue
+            if any(earlier_name in program.text for program in programs):
+                renamed_files[earlier_name] = current_files[name]
+    return renamed_files
+
+
+def _get_upload_order(name: str) -> tuple[int, ...]:
+    """Return a sort key that is greater for the file name of a later upload."""
+    order = []
+    for suffix in re.findall(REPEAT_SUFFIX, name):
+        counter = suffix.strip(" -()")
+        # Canvas appends a UUID once it has run out of numbers.
+        order.append(int(counter) if counter.isdecimal() else sys.maxsize)
+    return tuple(order)
+
+
+# -- the exercise file
+
+
+def install_as_exercise_file(
+    template: SubmittedProgram, program: SubmittedProgram, files: dict[str, bytes]
+) -> dict[str, bytes]:
+    """Return a copy of `files` in which `program` has the name of the exercise file.
+
+    The program may import the file that it replaces. That file is then kept under another name, or,
+    if it is the untouched template, the program imports the course's template instead.
+    """
+    exercise_file = template.path.name
+    module = template.path.stem
+    if program.path.name == exercise_file or exercise_file not in files:
+        return files | {exercise_file: program.source}
+
+    displaced_source = files[exercise_file]
+    if SubmittedProgram(template.path, displaced_source).fingerprint == template.fingerprint:
+        source = _redirect_imports(program.source, module, f"exercises.{module}")
+        return files | {exercise_file: source}
+
+    source = _redirect_imports(program.source, module, f"own_{module}")
+    new_files = files | {exercise_file: source}
+    if source != program.source:
+        new_files[f"own_{module}.py"] = displaced_source
+    return new_files
+
+
+def _redirect_imports(source: bytes, old_module: str, new_module: str) -> bytes:
+    """Make a source import `new_module` wherever it imports `old_module`."""
+    for old_import, new_import in _IMPORT_REWRITES:
+        pattern = r"(?m)^([ \t]*)" + old_import.format(old=old_module)
+        replacement = r"\1" + new_import.format(old=old_module, new=new_module)
+        source = re.sub(pattern.encode(), replacement.encode(), source)
+    return source
+
+
+# -- helper modules
+
+
+def find_helpers(
+    program: SubmittedProgram, others: Sequence[SubmittedProgram]
+) -> Iterator[tuple[str, SubmittedProgram]]:
+    """Yield the modules among `others` that a program imports, directly or not.
+
+    Each comes with the file name that the import expects. Its own name may differ, because a course
+    system or a browser may have added a prefix or a suffix.
+    """
+    candidates = [other for other in others if other is not program]
+    seen_modules = {program.path.stem, *_INSTALLED_MODULES}
+    pending = [program]
+    while pending:
+        importer = pending.pop()
+        for module in sorted(importer.imports - seen_modules):
+            seen_modules.add(module)
+            helper = _choose_helper(module, candidates, program.path)
+            if helper is not None:
+                pending.append(helper)
                 yield f"{module}.py", helper
 
 
-def _rank(helper: Program, module: str, user: PurePosixPath) -> tuple[bool, ...]:
-    """Return a value that is lower for a better helper. A notebook's own files come first."""
-    name, folder = helper.path.name, helper.path.parent
-    has_prefix = not earlier_names(name)[-1].startswith(f"{module}.")
-    return helper.is_old, folder != user, folder != user.parent, has_prefix, name != f"{module}.py"
+def _choose_helper(
+    module: str, candidates: Sequence[SubmittedProgram], program_path: PurePosixPath
+) -> SubmittedProgram | None:
+    """Return the file that the program at `program_path` most likely means by a module's name."""
+
+    def list_drawbacks(helper: SubmittedProgram) -> tuple[bool, ...]:
+        """Return what speaks against a file, the most serious first."""
+        name = helper.path.name
+        original_name = list_earlier_names(name)[-1]
+        has_prefix = not original_name.startswith(f"{module}.")
+        is_written_by_program = helper.path.parent == program_path  # The program is a notebook.
+        is_beside_program = helper.path.parent == program_path.parent
+        is_renamed = name != f"{module}.py"
+        return (
+            helper.is_old,
+            not is_written_by_program,
+            not is_beside_program,
+            has_prefix,
+            is_renamed,
+        )
+
+    name_pattern = re.compile(rf"(.*[ _-])?{module}(?:{REPEAT_SUFFIX})*\.(py|py\.txt|ipynb)")
+    helpers = [helper for helper in candidates if name_pattern.fullmatch(helper.path.name)]
+    # In a tie, the latest upload wins.
+    helpers.sort(key=lambda helper: _get_upload_order(helper.path.name), reverse=True)
+    return min(helpers, key=list_drawbacks, default=None)

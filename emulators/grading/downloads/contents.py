@@ -1,4 +1,8 @@
-"""The contents of one submission: all files that are the student's own, archives included."""
+"""Lists the files of one submission, including those in archives.
+
+Students often hand in their whole project folder. So we skip what is not their work: virtual
+environments, hidden files, and the folders that came with the course.
+"""
 
 from __future__ import annotations
 
@@ -10,123 +14,155 @@ from pathlib import PurePosixPath
 
 from emulators.bootstrap.file_locations import RUNNER_SCRIPT
 from emulators.grading.batch.submitted_files import Unreadable
-from emulators.grading.downloads.archives import File, Folder, Item, is_archive, unpacked
-from emulators.grading.downloads.programs import NUMBERED
-
-MOST_LISTED = 20_000
-MOST_ARCHIVES = 20
-_NOT_THEIRS = frozenset({"__pycache__", "venv", "node_modules", "site-packages"})
-_OF_ENVIRONMENTS = frozenset({"pyvenv.cfg", "conda-meta"})
-_IN_ENVIRONMENTS = frozenset(
-    {
-        "bin",
-        "scripts",
-        "lib",
-        "lib64",
-        "libs",
-        "library",
-        "dlls",
-        "include",
-        "share",
-        "etc",
-        "tools",
-    }
+from emulators.grading.downloads.archives import (
+    DownloadFile,
+    DownloadFolder,
+    DownloadItem,
+    is_archive,
+    open_archive,
 )
-_OF_PROJECT = frozenset({"tests", "lectures", "docs", "benchmarks", "site", "player", "grading"})
-"""Folders that came with the project, or that its commands write: they may have solutions."""
+from emulators.grading.downloads.programs import EXERCISE_NUMBER
+
+MAX_LISTED_FILES = 20_000
+MAX_ARCHIVES = 20
+_ZIP_SIGNATURE = b"PK\3\4"
+_TOOL_FOLDERS = frozenset({"__pycache__", "venv", "node_modules", "site-packages"})
+_ENVIRONMENT_MARKERS = frozenset({"pyvenv.cfg", "conda-meta"})
+"""The names that identify a folder as a virtual environment."""
+_ENVIRONMENT_NAMES = _ENVIRONMENT_MARKERS.union(
+    ["bin", "scripts", "lib", "lib64", "libs", "library", "dlls"],
+    ["include", "share", "etc", "tools"],
+)
+_PROJECT_FOLDERS = frozenset(
+    {"tests", "lectures", "docs", "benchmarks", "site", "player", "grading"}
+)
+"""The folders that come with the project, or that its commands write. They may hold solutions."""
 
 
-class Contents:
-    """The files of a submission by their paths, the uppermost first; an archive is a folder.
+class SubmissionContents:
+    """The files of a submission. An archive counts as a folder with the archive's name.
 
-    `obstacles` are sentences about what could not be read. `is_plain`: nothing was unpacked or
-    skipped. The files can be read until `opened` is closed.
+    The files can be read until the exit stack `opened` is closed.
     """
 
-    def __init__(self, items: Sequence[Item], opened: contextlib.ExitStack) -> None:
-        self.files: dict[PurePosixPath, File] = {}
+    def __init__(self, items: Sequence[DownloadItem], opened: contextlib.ExitStack) -> None:
+        self.files: dict[PurePosixPath, DownloadFile] = {}
+        """The files by their paths, the shallowest first."""
         self.obstacles: list[str] = []
-        self.is_plain = True
-        self._notebooks: dict[PurePosixPath, PurePosixPath] = {}
-        self._opened = opened
-        self._archives = 0
-        self._read: dict[PurePosixPath, bytes] = {}
-        only_archive = items[0] if len(items) == 1 and _is_packed(items[0]) else None
-        waiting = deque((PurePosixPath(), item) for item in items)
-        while waiting and len(self.files) < MOST_LISTED:
-            folder, item = waiting.popleft()
-            is_whole = item is only_archive  # its name would only make all paths longer
-            path = folder if is_whole else self._free(folder / item.name)
+        """A sentence about each thing that could not be read."""
+        self.is_verbatim = True
+        """Whether the files are exactly those handed in, with nothing unpacked or skipped."""
+        self._exit_stack = opened
+        self._archive_count = 0
+        self._notebook_by_written_file: dict[PurePosixPath, PurePosixPath] = {}
+        self._content_cache: dict[PurePosixPath, bytes] = {}
+        self._add_items(items)
+
+    def _add_items(self, items: Sequence[DownloadItem]) -> None:
+        """Add some files and folders with all that is inside them, breadth first."""
+        is_single_archive = len(items) == 1 and _is_nonempty_archive(items[0])
+        pending = deque((PurePosixPath(), item) for item in items)
+        while pending and len(self.files) < MAX_LISTED_FILES:
+            folder, item = pending.popleft()
+            if is_single_archive and item is items[0]:
+                path = folder  # The archive's name would only make all paths longer.
+            else:
+                path = self._find_unused_path(folder / item.name)
             try:
-                inside = self._inside(path, item)
-                own = _own(inside)
-                self.is_plain &= len(own) == len(inside) and not self._archives
-                waiting.extend((path, inner) for inner in own)
+                children = self._add_or_expand(path, item)
             except Unreadable as error:
-                self.obstacles.append(f"{path if path.name else item.name} {error}")
-        if waiting:
-            self.obstacles.append(f"only {MOST_LISTED:,} of its files were looked at")
+                label = path if path.name else item.name
+                self.obstacles.append(f"{label} {error}")
+                continue
+            student_items = _select_student_items(children)
+            if self._archive_count or len(student_items) < len(children):
+                self.is_verbatim = False
+            pending.extend((path, child) for child in student_items)
+        if pending:
+            self.obstacles.append(f"only {MAX_LISTED_FILES:,} of its files were looked at")
 
-    def _free(self, path: PurePosixPath) -> PurePosixPath:
-        """Return a path, or a numbered one if it is taken: members of a team may use one name."""
-        free, number = path, 1
-        while free in self.files:
+    def _find_unused_path(self, path: PurePosixPath) -> PurePosixPath:
+        """Return a path, with a number added if it is taken. Members of a team may use one name."""
+        candidate = path
+        number = 1
+        while candidate in self.files:
             number += 1
-            free = path.with_name(f"{path.stem} ({number}){path.suffix}")
-        return free
+            candidate = path.with_name(f"{path.stem} ({number}){path.suffix}")
+        return candidate
 
-    def _inside(self, path: PurePosixPath, item: Item) -> list[Item]:
-        """Return what a folder or archive has; take any other file."""
-        if isinstance(item, Folder):
-            is_framework = item.name == "emulators"
-            return [part for part in item.items() if not is_framework or NUMBERED.match(part.name)]
-        if _is_nameless_zip(item):
+    def _add_or_expand(self, path: PurePosixPath, item: DownloadItem) -> list[DownloadItem]:
+        """Return the items inside a folder or an archive. Add any other file to `files` instead."""
+        if isinstance(item, DownloadFolder):
+            children = item.list_items()
+            if item.name == "emulators":  # In our own package, only a stray exercise can be work.
+                return [child for child in children if EXERCISE_NUMBER.match(child.name)]
+            return children
+        if _is_zip_without_suffix(item):
             item = replace(item, name=f"{item.name}.zip")
-        if not _is_packed(item):
+        if not _is_nonempty_archive(item):
             self.files[path] = item
             return []
-        self._archives += 1
-        if self._archives > MOST_ARCHIVES:
-            raise Unreadable(f"was not opened: there are more than {MOST_ARCHIVES} archives")
-        return unpacked(item, self._opened)
+        self._archive_count += 1
+        if self._archive_count > MAX_ARCHIVES:
+            raise Unreadable(f"was not opened: there are more than {MAX_ARCHIVES} archives")
+        return open_archive(item, self._exit_stack)
 
-    def add_written(self, notebook: PurePosixPath, name: PurePosixPath, content: bytes) -> None:
-        """Add a file that a cell writes. Its path is below that of the notebook."""
-        is_old = self.files[notebook].is_old
-        self.files[notebook / name] = replace(File.of(name.name, content), is_old=is_old)
-        self._notebooks[notebook / name] = notebook
+    def add_written_file(
+        self, notebook: PurePosixPath, name: PurePosixPath, content: bytes
+    ) -> None:
+        """Add a file that a notebook's cell writes. Its path treats the notebook as a folder."""
+        path = notebook / name
+        file = DownloadFile.from_bytes(name.name, content)
+        self.files[path] = replace(file, is_old=self.files[notebook].is_old)
+        self._notebook_by_written_file[path] = notebook
 
-    def origin(self, path: PurePosixPath) -> PurePosixPath:
-        """Return the file that was handed in: the notebook that writes a file, or else itself."""
-        return self._notebooks.get(path, path)
+    def has_written_files(self, notebook: PurePosixPath) -> bool:
+        """Return whether a notebook's cells write any file."""
+        return notebook in self._notebook_by_written_file.values()
 
-    def place(self, path: PurePosixPath) -> PurePosixPath:
-        """Return where a file is, once all notebooks have written theirs."""
-        origin = self.origin(path)
-        return path if origin == path else origin.parent / path.relative_to(origin)
+    def get_origin(self, path: PurePosixPath) -> PurePosixPath:
+        """Return the notebook that writes a file, or the file itself if it was handed in."""
+        return self._notebook_by_written_file.get(path, path)
+
+    def locate(self, path: PurePosixPath) -> PurePosixPath:
+        """Return where a file would be on the student's disk, after the notebooks have run."""
+        origin = self.get_origin(path)
+        if origin == path:
+            return path
+        return origin.parent / path.relative_to(origin)
 
     def read(self, path: PurePosixPath) -> bytes:
         """Return the content of a file. Raises `Unreadable`."""
-        if path not in self._read:
-            self._read[path] = self.files[path].read()
-        return self._read[path]
+        if path not in self._content_cache:
+            self._content_cache[path] = self.files[path].read()
+        return self._content_cache[path]
 
 
-def _is_packed(item: Item) -> bool:
-    return isinstance(item, File) and is_archive(item.name) and item.size > 0
+def _is_nonempty_archive(item: DownloadItem) -> bool:
+    return isinstance(item, DownloadFile) and is_archive(item.name) and item.size > 0
 
 
-def _is_nameless_zip(file: File) -> bool:
-    return "." not in file.name and replace(file, size=4).read() == b"PK\3\4"
+def _is_zip_without_suffix(file: DownloadFile) -> bool:
+    """Return whether a file has no suffix, but begins like a zip archive."""
+    if "." in file.name:
+        return False
+    first_bytes = replace(file, size=len(_ZIP_SIGNATURE)).read()
+    return first_bytes == _ZIP_SIGNATURE
 
 
-def _own(items: list[Item]) -> list[Item]:
-    """Return what a folder has, without hidden files, environments and the project's own."""
+def _select_student_items(items: list[DownloadItem]) -> list[DownloadItem]:
+    """Return the items of a folder, without hidden ones and those of tools or of the project."""
     names = {item.name for item in items}
-    if names & _OF_ENVIRONMENTS:  # somebody may have made one in the folder of the work
-        added = _OF_ENVIRONMENTS | _IN_ENVIRONMENTS
-        items = [item for item in items if item.name.lower() not in added]
+    # A student may have created a virtual environment in the very folder that holds the work.
+    is_environment = not names.isdisjoint(_ENVIRONMENT_MARKERS)
     is_project = RUNNER_SCRIPT in names or {"emulators", "exercises"} <= names
-    others = _NOT_THEIRS | _OF_PROJECT if is_project else _NOT_THEIRS
-    items = [item for item in items if not item.name.startswith(".")]
-    return [item for item in items if isinstance(item, File) or item.name not in others]
+    skipped_folders = _TOOL_FOLDERS | _PROJECT_FOLDERS if is_project else _TOOL_FOLDERS
+
+    def is_skipped(item: DownloadItem) -> bool:
+        if item.name.startswith("."):
+            return True
+        if is_environment and item.name.lower() in _ENVIRONMENT_NAMES:
+            return True
+        return isinstance(item, DownloadFolder) and item.name in skipped_folders
+
+    return [item for item in items if not is_skipped(item)]

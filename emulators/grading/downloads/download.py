@@ -1,4 +1,8 @@
-"""The download of a class: which system it comes from, and everybody who has handed in."""
+"""Reads the download of a class: which course system it comes from, and who has handed in what.
+
+No download says where it comes from, so we recognize a system by how it names files. The students
+may be up to a few folders deep, for example if the instructor has zipped the download again.
+"""
 
 from __future__ import annotations
 
@@ -10,9 +14,16 @@ from pathlib import Path, PurePosixPath
 
 from emulators.base.errors import UsageError
 from emulators.grading.batch.submitted_files import Unreadable
-from emulators.grading.downloads.archives import File, Folder, Item, is_archive, on_disk, unpacked
+from emulators.grading.downloads.archives import (
+    DownloadFile,
+    DownloadFolder,
+    DownloadItem,
+    is_archive,
+    open_archive,
+    wrap_path,
+)
 from emulators.grading.downloads.extraction import is_python
-from emulators.grading.downloads.hand_in import HandIn, Upload, hand_ins, items_of
+from emulators.grading.downloads.hand_in import HandIn, Upload, group_uploads, list_folder_items
 from emulators.grading.downloads.systems import (
     blackboard,
     brightspace,
@@ -24,155 +35,253 @@ from emulators.grading.downloads.systems import (
 )
 from emulators.grading.grades import System
 
-_SYSTEMS = (gradescope, moodle, blackboard, brightspace, canvas, ilias)
-"""The most distinctive names first: a name of Moodle could be taken for one of Canvas."""
-_LEVELS = 3
-"""Folders around the students that are looked through."""
-_FEW = 3
-_OF_ONE_STUDENT = re.compile(r"(?i)exercises|src|exercise(_runner|[ _-]?\d+)\.(py|ipynb)")
-_OF_SYSTEMS = frozenset({gradescope.METADATA, "index.html", "scores.csv"})
-_NOT_IN_NAMES = re.compile(r"[\x00-\x1f/]|^\.")
-_LONGEST_NAME = 200
-"""Bytes; most file systems allow 255."""
+_SYSTEM_READERS = (gradescope, moodle, blackboard, brightspace, canvas, ilias)
+"""The system with the most distinctive names comes first: Moodle's could pass for Canvas's."""
+_MAX_WRAPPER_DEPTH = 3
+"""The number of nested folders around the students that we look through."""
+_MAX_WRAPPERS = 3
+"""With more items than this in a folder, they are probably students, and we open no archives."""
+_MIN_CLASS_SIZE = 3
+_MIN_ARCHIVED_CLASS_SIZE = 2
+_SINGLE_SUBMISSION_MARKER = re.compile(r"(?i)exercises|src|exercise(_runner|[ _-]?\d+)\.(py|ipynb)")
+"""The names that are found in one student's folder, but not in a folder of several students."""
+_SYSTEM_FILES = frozenset({gradescope.METADATA_FILE, "index.html", "scores.csv"})
+_UNSAFE_IN_NAME = re.compile(r"[\x00-\x1f/]|^\.")
+_MAX_NAME_BYTES = 200
+"""Most file systems allow 255, and we add suffixes."""
 
 
 @dataclass(frozen=True)
 class Download:
-    """The submissions of a class, in the order of their names. `left_out` are nobody's files."""
+    """The submissions of a class."""
 
     system: System
     hand_ins: Sequence[HandIn]
+    """One for each student, sorted by name."""
     left_out: Sequence[str] = ()
+    """The names of the files that belong to no student."""
 
 
 def read_download(path: Path, opened: contextlib.ExitStack, own: Collection[Path] = ()) -> Download:
-    """Read a folder or an archive; its files can be read until `opened` is closed.
+    """Read a folder or an archive with the submissions of a class. Raises `UsageError`.
 
-    `own` are files and folders of the grader, which may lie in it. Raises `UsageError`.
+    Its files can be read until the exit stack `opened` is closed. `own` lists the grader's own
+    files and folders, which are ignored if they are in the download.
     """
-    names = {file.name for file in own if file.resolve().parent == path.resolve()}
-    items = [item for item in _top(path, opened) if item.name not in names]
-    items = _of_a_system(items, opened, _LEVELS) or _of_a_class(items, path.is_dir()) or items
-    uploads = _uploads(items)
-    system = uploads[0].student.system if uploads else System.FOLDERS
-    taken = {upload.source for upload in uploads}
-    added = [item for item in items if item.name not in taken and (_is_work(item) or not uploads)]
-    others = list(folders.uploads(added))
-    found = [*hand_ins(uploads), *hand_ins(others)]
-    if not found:
+    items = _list_student_level(path, opened, own)
+    system_uploads = _find_system_uploads(items)
+    claimed_names = {upload.source for upload in system_uploads}
+    other_items = [item for item in items if item.name not in claimed_names]
+    if system_uploads:  # The instructor may have added work that came in by other ways.
+        other_items = [item for item in other_items if _may_hold_program(item)]
+    other_uploads = list(folders.find_uploads(other_items))
+    claimed_names.update(upload.source for upload in other_uploads)
+
+    hand_ins = [*group_uploads(system_uploads), *group_uploads(other_uploads)]
+    if not hand_ins:
         raise UsageError(
             f"{path} has no submissions: expected a folder or a zip archive for each student"
         )
-    taken |= {upload.source for upload in others} | _OF_SYSTEMS
-    taken |= {item.name for item in items if item.name.startswith(".")}
-    found.sort(key=lambda hand_in: hand_in.student.submission)
-    return Download(
-        system, [*_unique(found)], [item.name for item in items if item.name not in taken]
-    )
+    hand_ins.sort(key=lambda hand_in: hand_in.student.submission)
+
+    system = system_uploads[0].student.system if system_uploads else System.FOLDERS
+    unclaimed_names = [item.name for item in items if item.name not in claimed_names]
+    left_out = [name for name in unclaimed_names if not _is_hidden_or_system_file(name)]
+    return Download(system, list(_make_names_unique(hand_ins)), left_out)
 
 
-def _top(path: Path, opened: contextlib.ExitStack) -> list[Item]:
+def _is_hidden_or_system_file(name: str) -> bool:
+    return name.startswith(".") or name in _SYSTEM_FILES
+
+
+def _list_student_level(
+    path: Path, exit_stack: contextlib.ExitStack, ignored_paths: Collection[Path]
+) -> list[DownloadItem]:
+    """Return the items of a download at the depth at which each student has some of their own."""
+    ignored_names = {file.name for file in ignored_paths if file.resolve().parent == path.resolve()}
+    items = [item for item in _open_download(path, exit_stack) if item.name not in ignored_names]
+    if system_items := _unwrap_system_download(items, exit_stack, _MAX_WRAPPER_DEPTH):
+        return system_items
+    if class_items := _unwrap_class_folder(items, is_on_disk=path.is_dir()):
+        return class_items
+    return items
+
+
+def _open_download(path: Path, exit_stack: contextlib.ExitStack) -> list[DownloadItem]:
+    """Return the top-level items of a folder or an archive. Raises `UsageError`."""
     if not path.exists():
-        raise UsageError(f"there is no {'file' if is_archive(path.name) else 'folder'} {path}")
-    if not path.is_dir() and not (path.is_file() and is_archive(path.name)):
+        kind = "file" if is_archive(path.name) else "folder"
+        raise UsageError(f"there is no {kind} {path}")
+    is_archive_file = path.is_file() and is_archive(path.name)
+    if not path.is_dir() and not is_archive_file:
         raise UsageError(f"{path} is neither a folder nor a zip archive")
-    top = on_disk(path, follows_links=True)
+    root = wrap_path(path, follows_links=True)
     try:
-        return top.items() if isinstance(top, Folder) else unpacked(top, opened)
+        if isinstance(root, DownloadFolder):
+            return root.list_items()
+        return open_archive(root, exit_stack)
     except Unreadable as error:
         advice = ": download it again" if str(error) == "is damaged" else ""
         raise UsageError(f"{path} {error}{advice}") from None
 
 
-def _of_a_system(items: list[Item], opened: contextlib.ExitStack, levels: int) -> list[Item]:
-    """Return the items of a system's students, out of the folders around them; or nothing.
-
-    There may be several such folders, one for each section. A folder with one student in it is
-    rather that student's own.
-    """
-    uploads, people = _uploads(items), [*filter(folders.is_handed_in, items)]
-    if levels and _count(uploads) < 2 and not any(upload.student.group for upload in uploads):
-        are_few = len(people) <= _FEW  # or else each archive of a class would be opened
-        inside = {
-            item.name: _inside(item, opened) if are_few else items_of(item) for item in people
-        }
-        inner = {
-            name: _of_a_system(below, opened, levels - 1 if are_few else 0)
-            for name, below in inside.items()
-            if not _are_of_one_student(below)
-        }
-        most = max((_count(_uploads(below)) for below in inner.values()), default=0)
-        joined = [part for item in items for part in inner.get(item.name) or [item]]
-        if (most > 1 or (most and len(people) == 1 and not uploads)) and _uploads(joined):
-            return joined
-    return items if uploads else []
+# -- downloads from a course system
 
 
-def _are_of_one_student(items: list[Item]) -> bool:
-    return any(_OF_ONE_STUDENT.fullmatch(item.name) for item in items)
-
-
-def _count(uploads: list[Upload]) -> int:
-    return len({upload.student.submission for upload in uploads})
-
-
-def _uploads(items: list[Item]) -> list[Upload]:
-    """Return the uploads of the first system whose names at least half of the work has."""
-    work = {item.name for item in items if _is_work(item)}
-    for system in _SYSTEMS:
-        uploads = list(system.uploads(items))
-        taken = {upload.source for upload in uploads}
-        if taken and len(taken) >= len(work - taken):
+def _find_system_uploads(items: list[DownloadItem]) -> list[Upload]:
+    """Return the uploads of the first system whose naming scheme covers at least half the work."""
+    work_names = {item.name for item in items if _may_hold_program(item)}
+    for reader in _SYSTEM_READERS:
+        uploads = list(reader.find_uploads(items))
+        claimed_names = {upload.source for upload in uploads}
+        if claimed_names and len(claimed_names) >= len(work_names - claimed_names):
             return uploads
     return []
 
 
-def _is_work(item: Item) -> bool:
-    """Return whether an item may hold a program."""
-    return folders.is_handed_in(item) and (
-        _holds_files(item) or is_python(PurePosixPath(item.name))
-    )
+def _unwrap_system_download(
+    items: list[DownloadItem], exit_stack: contextlib.ExitStack, max_depth: int
+) -> list[DownloadItem]:
+    """Return the items that a course system has named, from up to `max_depth` folders further down.
 
-
-def _holds_files(item: Item) -> bool:
-    return isinstance(item, Folder) or is_archive(item.name)
-
-
-def _inside(item: Item, opened: contextlib.ExitStack) -> list[Item]:
-    if isinstance(item, File) and is_archive(item.name):
-        with contextlib.suppress(Unreadable):  # its row says why
-            return unpacked(item, opened)
-    return items_of(item)
-
-
-def _of_a_class(items: list[Item], is_unpacked: bool, levels: int = _LEVELS) -> list[Item]:
-    """Return what is in the one folder around a class; nothing if that may be one student's.
-
-    Archives mostly have such a folder. In a folder that was named, it takes more to believe it.
+    There may be several folders around them, such as one for each section of the class. Return an
+    empty list if no system is recognized.
     """
-    work = [*filter(_is_work, items)]
-    inner = items_of(work[0]) if len(work) == 1 and levels else []
-    if not inner or _are_of_one_student(inner):
-        return []
-    pieces = [*filter(_is_work, inner)]
-    holders = sum(map(_holds_files, pieces))
-    least = 2 if holders and not is_unpacked else _FEW
-    if len(pieces) == 1:
-        inner = _of_a_class(inner, is_unpacked, levels - 1)
-    elif len(pieces) < least or (is_unpacked and holders < len(pieces)):
-        return []
-    return inner and [*inner, *(item for item in items if item is not work[0])]
+    uploads = _find_system_uploads(items)
+    wrappers = [item for item in items if folders.is_handed_in(item)]
+    has_team = any(upload.student.group for upload in uploads)
+    if max_depth > 0 and _count_students(uploads) <= 1 and not has_team:
+        items_by_wrapper = _search_wrappers(wrappers, exit_stack, max_depth)
+        class_sizes = [
+            _count_students(_find_system_uploads(inner_items))
+            for inner_items in items_by_wrapper.values()
+        ]
+        # A folder with one student in it is that student's own, unless there is nothing else.
+        min_size = 1 if len(wrappers) == 1 and not uploads else 2
+        if any(size >= min_size for size in class_sizes):
+            unwrapped_items = _replace_wrappers(items, items_by_wrapper)
+            if _find_system_uploads(unwrapped_items):
+                return unwrapped_items
+    return items if uploads else []
 
 
-def _unique(found: Iterable[HandIn]) -> Iterator[HandIn]:
-    """Give each submission a name that is no path, and that no other has in any case."""
-    taken: set[str] = set()
-    for hand_in in found:
-        name = _NOT_IN_NAMES.sub("_", hand_in.student.submission)
-        name = first = name.encode()[:_LONGEST_NAME].decode(errors="ignore")
+def _search_wrappers(
+    wrappers: list[DownloadItem], exit_stack: contextlib.ExitStack, max_depth: int
+) -> dict[str, list[DownloadItem]]:
+    """Look for a system's download inside some folders and archives, and return it by their names.
+
+    Many wrappers are probably the students themselves. Opening all their archives would be slow, so
+    we then look only into folders, and only one level down.
+    """
+    if len(wrappers) <= _MAX_WRAPPERS:
+        children = {item.name: _list_folder_or_archive(item, exit_stack) for item in wrappers}
+        remaining_depth = max_depth - 1
+    else:
+        children = {item.name: list_folder_items(item) for item in wrappers}
+        remaining_depth = 0
+    return {
+        name: _unwrap_system_download(items, exit_stack, remaining_depth)
+        for name, items in children.items()
+        if not _is_single_submission(items)
+    }
+
+
+def _replace_wrappers(
+    items: list[DownloadItem], items_by_wrapper: dict[str, list[DownloadItem]]
+) -> list[DownloadItem]:
+    """Replace each folder or archive in which a download was found by the items of that."""
+    unwrapped_items = []
+    for item in items:
+        if inner_items := items_by_wrapper.get(item.name):
+            unwrapped_items += inner_items
+        else:
+            unwrapped_items.append(item)
+    return unwrapped_items
+
+
+def _list_folder_or_archive(
+    item: DownloadItem, exit_stack: contextlib.ExitStack
+) -> list[DownloadItem]:
+    """Return the items inside a folder or an archive, or none if it cannot be read."""
+    if isinstance(item, DownloadFile) and is_archive(item.name):
+        with contextlib.suppress(Unreadable):  # The student's row in the results will say why.
+            return open_archive(item, exit_stack)
+    return list_folder_items(item)
+
+
+def _count_students(uploads: list[Upload]) -> int:
+    return len({upload.student.submission for upload in uploads})
+
+
+# -- plain folders
+
+
+def _unwrap_class_folder(
+    items: list[DownloadItem], is_on_disk: bool, max_depth: int = _MAX_WRAPPER_DEPTH
+) -> list[DownloadItem]:
+    """If a single folder among `items` holds a whole class, return them with that folder unwrapped.
+
+    Return an empty list if there is no such folder, or if it may be that of one student.
+    `is_on_disk` is true if the download is a folder, and false if it is an archive.
+    """
+    candidates = [item for item in items if _may_hold_program(item)]
+    if len(candidates) != 1 or max_depth == 0:
+        return []
+    [wrapper] = candidates
+    inner_items = list_folder_items(wrapper)
+    if _is_single_submission(inner_items):
+        return []
+
+    submissions = [item for item in inner_items if _may_hold_program(item)]
+    if len(submissions) == 1:  # This may be yet another folder around the class.
+        inner_items = _unwrap_class_folder(inner_items, is_on_disk, max_depth - 1)
+        is_class = bool(inner_items)
+    else:
+        is_class = _is_plausible_class(submissions, is_on_disk)
+    if not is_class:
+        return []
+    return inner_items + [item for item in items if item is not wrapper]
+
+
+def _is_plausible_class(submissions: list[DownloadItem], is_on_disk: bool) -> bool:
+    """Return whether the items in a download's only folder belong to several students.
+
+    Most archives have one folder around their contents. A folder on the disk is usually the class
+    itself, so there we need more evidence.
+    """
+    if is_on_disk:
+        return len(submissions) >= _MIN_CLASS_SIZE and all(map(_is_folder_or_archive, submissions))
+    if any(map(_is_folder_or_archive, submissions)):
+        return len(submissions) >= _MIN_ARCHIVED_CLASS_SIZE
+    return len(submissions) >= _MIN_CLASS_SIZE
+
+
+def _is_single_submission(items: list[DownloadItem]) -> bool:
+    """Return whether the items of a folder look like the work of one student."""
+    return any(_SINGLE_SUBMISSION_MARKER.fullmatch(item.name) for item in items)
+
+
+def _may_hold_program(item: DownloadItem) -> bool:
+    """Return whether an item may be a student's Python file, notebook, folder or archive."""
+    if not folders.is_handed_in(item):
+        return False
+    return _is_folder_or_archive(item) or is_python(PurePosixPath(item.name))
+
+
+def _is_folder_or_archive(item: DownloadItem) -> bool:
+    return isinstance(item, DownloadFolder) or is_archive(item.name)
+
+
+def _make_names_unique(hand_ins: Iterable[HandIn]) -> Iterator[HandIn]:
+    """Give each submission a name that is safe as a file name, and unique even if case is lost."""
+    used_names: set[str] = set()
+    for hand_in in hand_ins:
+        safe_name = _UNSAFE_IN_NAME.sub("_", hand_in.student.submission)
+        base_name = safe_name.encode()[:_MAX_NAME_BYTES].decode(errors="ignore")
+        name = base_name
         number = 1
-        while name.casefold() in taken:
+        while name.casefold() in used_names:
             number += 1
-            name = f"{first} ({number})"
-        taken.add(name.casefold())
+            name = f"{base_name} ({number})"
+        used_names.add(name.casefold())
         yield replace(hand_in, student=replace(hand_in.student, submission=name))

@@ -1,4 +1,8 @@
-"""What one student has handed in, as the reader of a course system finds it."""
+"""What the readers of course systems return, and the helpers that they share.
+
+A reader returns an `Upload` for each file or folder that it recognizes. `group_uploads` turns these
+into one `HandIn` for each student.
+"""
 
 from __future__ import annotations
 
@@ -9,67 +13,83 @@ from typing import NamedTuple
 from emulators.base.input_limits import MAX_TEXT_BYTES
 from emulators.base.usage_error import decode_text
 from emulators.grading.batch.submitted_files import Unreadable
-from emulators.grading.downloads.archives import File, Folder, Item
+from emulators.grading.downloads.archives import DownloadFile, DownloadFolder, DownloadItem
 from emulators.grading.grades import Student
 
-TYPED_TEXT = "onlinetext.html"
-"""The name of the file with what a student has typed into a form."""
+TYPED_TEXT_FILE = "onlinetext.html"
+"""The name of the file that holds what a student has typed into a form."""
 
 
 class Upload(NamedTuple):
-    """A file or folder of a download, with the student whom its name tells.
-
-    `source` is its name in the download. The `items` have the names that the student gave them.
-    `order` is equal within an attempt, and grows from one to the next.
-    """
+    """A file or folder of a download, and the student to whom it belongs."""
 
     source: str
+    """Its name in the download."""
     student: Student
-    items: Sequence[Item]
-    order: str = ""
+    items: Sequence[DownloadItem]
+    """What the student has uploaded, under the names that the student chose."""
+    attempt_key: str = ""
+    """A text that sorts a student's attempts by time. It is empty if the system has no attempts."""
 
 
 @dataclass(frozen=True, slots=True)
 class HandIn:
-    """A student with the files of all their attempts, the newest last."""
+    """A student with the files of each of their attempts, the newest attempt last."""
 
     student: Student
-    attempts: Sequence[Sequence[Item]]
+    attempts: Sequence[Sequence[DownloadItem]]
 
 
-def hand_ins(uploads: Iterable[Upload]) -> Iterator[HandIn]:
-    """Gather uploads by student and attempt. What is told of the newest attempt counts."""
+def group_uploads(uploads: Iterable[Upload]) -> Iterator[HandIn]:
+    """Group uploads by student and attempt. The newest attempt provides the student's details."""
     students: dict[str, Student] = {}
-    attempts: dict[str, dict[str, list[Item]]] = {}
-    for upload in sorted(uploads, key=lambda upload: upload.order):
-        key = upload.student.submission
-        students[key] = upload.student
-        attempts.setdefault(key, {}).setdefault(upload.order, []).extend(upload.items)
-    for key, student in students.items():
-        count = "" if "" in attempts[key] else str(len(attempts[key]))
-        yield HandIn(replace(student, attempt=student.attempt or count), [*attempts[key].values()])
+    attempts_by_student: dict[str, dict[str, list[DownloadItem]]] = {}
+    for upload in sorted(uploads, key=lambda upload: upload.attempt_key):
+        name = upload.student.submission
+        students[name] = upload.student
+        attempts = attempts_by_student.setdefault(name, {})
+        attempts.setdefault(upload.attempt_key, []).extend(upload.items)
+
+    for name, attempts in attempts_by_student.items():
+        student = students[name]
+        can_count_attempts = "" not in attempts
+        if can_count_attempts and not student.attempt:
+            student = replace(student, attempt=str(len(attempts)))
+        yield HandIn(student, list(attempts.values()))
 
 
-def named(item: Item, name: str | None) -> list[Item]:
-    """Return a file under the name that its student gave it; a folder may do without one."""
-    return [replace(item, name=name or ("" if isinstance(item, Folder) else item.name))]
+def restore_name(item: DownloadItem, original_name: str | None = None) -> DownloadItem:
+    """Return an item under the name that the student gave it, instead of the system's name.
+
+    If that is unknown, a file keeps its name. A folder gets an empty one, so that its contents
+    appear at the top level of the submission.
+    """
+    if original_name:
+        return replace(item, name=original_name)
+    if isinstance(item, DownloadFolder):
+        return replace(item, name="")
+    return item
 
 
-def items_of(item: Item) -> list[Item]:
-    """Return what a folder has; nothing for a file, or a folder that cannot be read."""
+def list_folder_items(item: DownloadItem) -> list[DownloadItem]:
+    """Return the items in a folder. A file, or a folder that cannot be read, has none."""
+    if not isinstance(item, DownloadFolder):
+        return []
     try:
-        return item.items() if isinstance(item, Folder) else []
+        return item.list_items()
     except Unreadable:
         return []
 
 
-def text_of(item: Item) -> str:
-    """Return the text of a small file that a system has added, or else an empty text."""
+def read_text_leniently(item: DownloadItem) -> str:
+    """Return the text of a file, or ``""`` if it is a folder, too large, or unreadable."""
+    if not isinstance(item, DownloadFile) or item.size > MAX_TEXT_BYTES:
+        return ""
     try:
-        is_small = isinstance(item, File) and item.size <= MAX_TEXT_BYTES
-        content = item.read() if isinstance(item, File) and is_small else b""
+        content = item.read()
+    except Unreadable:
+        return ""
+    try:
         return decode_text(content)
     except UnicodeError:
         return content.decode("cp1252", "replace")
-    except Unreadable:
-        return ""

@@ -1,4 +1,8 @@
-"""A notebook as Python: its device classes with what they need, and the files that it writes."""
+"""Converts a notebook to a Python program, and finds the files that its cells write.
+
+A notebook usually tries its classes out as well. That code would run whenever the program is
+loaded, so we keep only the slice that the device classes need.
+"""
 
 from __future__ import annotations
 
@@ -7,145 +11,260 @@ import json
 import re
 import shlex
 import textwrap
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from pathlib import PurePosixPath
+from typing import NamedTuple
 
 from emulators.grading.batch.submitted_files import Unreadable
-from emulators.grading.downloads.needed_statements import needed_statements
-from emulators.grading.downloads.programs import Template
-from emulators.grading.downloads.sources import parsed
+from emulators.grading.downloads.programs import ExerciseTemplate
+from emulators.grading.downloads.sources import try_parse
+from emulators.grading.downloads.statement_effects import (
+    ANY_NAME,
+    DYNAMIC_LOOKUPS,
+    StatementEffects,
+)
+from emulators.inspection.slicing import Slice, build_writer_lookup
 from emulators.inspection.syntax_trees import first_line
 
 _LINE_MAGIC = re.compile(
-    r"^([ \t]*)(?:%time (?=\S)(.*)|"
-    r"(?:\w+ *= *(?=[%!]))?(?:%[a-z]\w*(?=\s|$)|!(?!=)|pip install ).*|[\w.]+\?\??$)",
+    r"^(?P<indent>[ \t]*)(?:"
+    r"%time (?=\S)(?P<timed_code>.*)"
+    r"|(?:\w+ *= *(?=[%!]))?(?:%[a-z]\w*(?=\s|$)|!(?!=)|pip install ).*"  # a magic or shell command
+    r"|[\w.]+\?\??$"  # a request for help
+    r")",
     re.MULTILINE,
 )
-_CELL_MAGIC = re.compile(r"(?:[ \t]*(?:#.*)?\n)*([ \t]*)%%(\w+)(.*)\n")
-_OF_PYTHON = ("time", "capture", "prun")
-"""Magic commands whose cell is run all the same."""
-_WRITING = ("writefile", "file")
-_IS_MAIN = ("__name__ == '__main__'", "'__main__' == __name__")
-_ENV = re.compile(r"^([ \t]*)%(?:set_)?env +(\w+)(?: *= *| +)(.*\S)", re.MULTILINE)
-_APPEND = re.compile(r"-a|--a(p(p(e(nd?)?)?)?)?")
+_ENV_MAGIC = re.compile(
+    r"^(?P<indent>[ \t]*)%(?:set_)?env +(?P<name>\w+)(?: *= *| +)(?P<value>.*\S)", re.MULTILINE
+)
+_CELL_MAGIC = re.compile(
+    r"(?:[ \t]*(?:#.*)?\n)*(?P<indent>[ \t]*)%%(?P<magic>\w+)(?P<arguments>.*)\n"
+)
+_TRANSPARENT_MAGICS = ("time", "capture", "prun")
+"""The cell magics that run the rest of their cell as usual."""
+_WRITING_MAGICS = ("writefile", "file")
+_APPEND_OPTION = re.compile(r"-a|--a(p(p(e(nd?)?)?)?)?")
+_ESCAPING_PATH_PART = re.compile(r"\.*|~|\w:")
+_MAIN_GUARDS = ("__name__ == '__main__'", "'__main__' == __name__")
 
 
-def cells_of(content: bytes) -> list[str]:
-    """Return the cells of code in a notebook, from the top. Raises `Unreadable`."""
+class _Cell(NamedTuple):
+    """A code cell. Its `magic`, such as ``writefile``, is empty if the `body` is run as Python."""
+
+    body: str
+    magic: str = ""
+    arguments: str = ""
+
+
+class _NotebookSlice(NamedTuple):
+    """The statements of a notebook that go into its program."""
+
+    essential: set[ast.stmt]
+    """Those that assign a variable that the program reads."""
+    optional: set[ast.stmt]
+    """The others that may change such a variable."""
+
+
+def read_code_cells(content: bytes) -> list[str]:
+    """Return the text of each code cell in a notebook, from the top. Raises `Unreadable`."""
     try:
-        code = [cell for cell in json.loads(content)["cells"] if cell["cell_type"] == "code"]
-        cells = [re.sub(r"\r\n?", "\n", "".join(cell["source"])) for cell in code]
+        cells = json.loads(content)["cells"]
+        texts = ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
     except (ValueError, LookupError, TypeError, RecursionError):
         raise Unreadable("is a damaged notebook") from None
-    return [cell.removesuffix("\n").encode(errors="replace").decode() + "\n" for cell in cells]
+    return [_normalize_cell(text) for text in texts]
 
 
-def written_files(
-    cells: Sequence[str], existing: Callable[[PurePosixPath], bytes]
+def _normalize_cell(text: str) -> str:
+    """End each line of a cell with a line feed, and replace characters that UTF-8 cannot encode."""
+    text = re.sub(r"\r\n?", "\n", text).removesuffix("\n") + "\n"
+    return text.encode(errors="replace").decode()
+
+
+def _parse_cell(text: str) -> _Cell:
+    """Split a cell into its cell magic and its body, skipping magics that only wrap the cell."""
+    while match := _CELL_MAGIC.match(text):
+        text = re.sub(rf"(?m)^{match['indent']}", "", text[match.end() :])
+        if match["magic"] not in _TRANSPARENT_MAGICS:
+            return _Cell(text, match["magic"], match["arguments"])
+    return _Cell(text)
+
+
+# -- files that cells write
+
+
+def find_written_files(
+    cells: Sequence[str], read_existing_file: Callable[[PurePosixPath], bytes]
 ) -> dict[PurePosixPath, bytes]:
-    """Return the files that ``%%writefile`` leaves, when all cells are run from the top.
+    """Return the files that ``%%writefile`` leaves behind if all cells run from the top.
 
-    `existing` returns a file that was handed in beside the notebook, to which a cell may append.
+    `read_existing_file` returns a file that was handed in beside the notebook, or ``b""``. A cell
+    may append to such a file.
     """
     files: dict[PurePosixPath, bytes] = {}
-    for magic, line, body in map(_split, cells):
-        words = _words(line) if magic in _WRITING else []
-        names = [word for word in words if not _APPEND.fullmatch(word)]
-        if len(names) != 1 or not (path := _path(names[0])).name:
+    for cell in map(_parse_cell, cells):
+        if cell.magic not in _WRITING_MAGICS:
             continue
-        before = files.get(path) if len(words) > 1 else b""
-        if before is None:  # if the cell was run, the file has its text already
-            before = existing(path).replace(b"\r\n", b"\n").partition(body.encode() or b"\0")[0]
-        files[path] = before + body.encode()
+        arguments = _split_arguments(cell.arguments)
+        names = [argument for argument in arguments if not _APPEND_OPTION.fullmatch(argument)]
+        if len(names) != 1:
+            continue
+        path = _parse_file_argument(names[0])
+        if not path.name:
+            continue
+
+        body = cell.body.encode()
+        is_appending = len(arguments) > len(names)
+        if not is_appending:
+            files[path] = body
+        elif path in files:
+            files[path] += body
+        else:
+            files[path] = _append_once(read_existing_file(path), body)
     return files
 
 
-def _split(cell: str) -> tuple[str, str, str]:
-    """Return the magic command of a cell, or an empty text; the rest of its line; and its body."""
-    while found := _CELL_MAGIC.match(cell):
-        cell = re.sub(rf"(?m)^{found[1]}", "", cell[found.end() :])
-        if found[2] not in _OF_PYTHON:
-            return found[2], found[3], cell
-    return "", "", cell
+def _append_once(content: bytes, addition: bytes) -> bytes:
+    """Append a cell's text to a file. If the student has run the cell, first undo what it did."""
+    content = content.replace(b"\r\n", b"\n")
+    if not addition:
+        return content
+    original_content, _, _ = content.partition(addition)
+    return original_content + addition
 
 
-def _words(line: str) -> list[str]:
+def _split_arguments(line: str) -> list[str]:
+    """Split the arguments of a magic as IPython does, keeping quotes. Return none if it fails."""
     try:
         return [word for word in shlex.split(line, posix=False) if word != "--"]
     except ValueError:
         return []
 
 
-def _path(word: str) -> PurePosixPath:
-    """Return the path of a written file, without its quotes and what leads out of the folder."""
-    name = word[1:-1] if word[0] == word[-1] and word[0] in "'\"" else word
-    parts = re.split(r"[/\\]", name)
-    return PurePosixPath(*(part for part in parts if not re.fullmatch(r"\.*|~|\w:", part)))
+def _parse_file_argument(argument: str) -> PurePosixPath:
+    """Return the path in a magic's argument, without quotes and parts that leave the folder."""
+    is_quoted = argument.startswith(("'", '"')) and argument.endswith(argument[0])
+    name = argument[1:-1] if is_quoted else argument
+    parts = [part for part in re.split(r"[/\\]", name) if not _ESCAPING_PATH_PART.fullmatch(part)]
+    return PurePosixPath(*parts)
 
 
-def program_of(cells: Sequence[str], template: Template) -> tuple[bytes, list[str]]:
-    """Return the program of a notebook, and the first line of each statement that is left out.
+# -- the program
 
-    What only tries the classes out is left out: it would run whenever the file is loaded. A cell
-    with a syntax error counts only if no other has its device classes.
+
+def convert_to_program(cells: Sequence[str], template: ExerciseTemplate) -> tuple[bytes, list[str]]:
+    """Return the program in a notebook, and the first line of each statement that it leaves out.
+
+    A cell with a syntax error is left out too, unless it has a device class that no valid cell has.
+    Then the program keeps the error, so that the student hears of it. Raises `Unreadable`.
     """
-    code = [_python(body) for magic, _, body in map(_split, cells) if not magic]
-    devices = template.devices_in("\n".join(filter(parsed, code)))
-    broken = [cell for cell in code if not (parsed(cell) or template.devices_in(cell) - devices)]
-    source = "\n".join(cell for cell in code if cell not in broken)
-    tree, lines = parsed(source), source.split("\n")
+    python_cells = [
+        _remove_line_magics(cell.body) for cell in map(_parse_cell, cells) if not cell.magic
+    ]
+    valid_cells = [cell for cell in python_cells if try_parse(cell)]
+    device_classes = template.find_device_classes("\n".join(valid_cells))
+    skipped_cells = [
+        cell
+        for cell in python_cells
+        if cell not in valid_cells and template.find_device_classes(cell) <= device_classes
+    ]
+    source = "\n".join(cell for cell in python_cells if cell not in skipped_cells)
+    tree = try_parse(source)
     if tree is None:
         return source.encode(), []
-    statements = [*_as_in_a_notebook(tree.body)]
+
+    lines = source.split("\n")
+    statements = list(_unwrap_main_guards(tree.body))
     try:
-        needed, perhaps = needed_statements(statements, devices, template.names)
-        parts = [*_texts(statements, lines, needed, perhaps)]
+        notebook_slice = _slice_notebook(statements, device_classes, template.names)
+        program = "\n\n".join(_format_slice(notebook_slice, statements, lines))
     except RecursionError:
         raise Unreadable("has a statement that is nested too deeply") from None
-    left = (part for part in statements if part not in needed and part not in perhaps)
-    firsts = [lines[part.lineno - 1].strip() for part in left if not _is_idle(part)]
-    firsts += [cell.strip().partition("\n")[0] for cell in broken]
-    return "\n\n".join(parts).encode() + b"\n", firsts
+
+    included_statements = notebook_slice.essential | notebook_slice.optional
+    omitted_lines = [
+        lines[statement.lineno - 1].strip()
+        for statement in statements
+        if statement not in included_statements and not _is_trivial(statement)
+    ]
+    omitted_lines += [cell.strip().partition("\n")[0] for cell in skipped_cells]
+    return program.encode() + b"\n", omitted_lines
 
 
-def _as_in_a_notebook(statements: list[ast.stmt]) -> Iterator[ast.stmt]:
-    """Return some statements with those under ``if __name__ == "__main__"``, which holds there."""
+def _remove_line_magics(cell: str) -> str:
+    """Return a cell as plain Python: without IPython's commands, and not indented as a whole."""
+
+    def translate_env_magic(match: re.Match[str]) -> str:
+        return f"{match['indent']}import os; os.environ[{match['name']!r}] = {match['value']!r}"
+
+    def translate_other_magic(match: re.Match[str]) -> str:
+        statement = match["timed_code"] or "pass"
+        return match["indent"] + statement
+
+    if try_parse(cell):
+        return cell
+    cell = _ENV_MAGIC.sub(translate_env_magic, textwrap.dedent(cell))
+    return _LINE_MAGIC.sub(translate_other_magic, cell)
+
+
+def _unwrap_main_guards(statements: list[ast.stmt]) -> Iterator[ast.stmt]:
+    """Replace each ``if __name__ == "__main__"`` by its body, which always runs in a notebook."""
     for statement in statements:
-        if isinstance(statement, ast.If) and ast.unparse(statement.test) in _IS_MAIN:
+        if isinstance(statement, ast.If) and ast.unparse(statement.test) in _MAIN_GUARDS:
             yield from statement.body
         else:
             yield statement
 
 
-def _is_idle(statement: ast.stmt) -> bool:
+def _slice_notebook(
+    statements: Sequence[ast.stmt], device_classes: Collection[str], template_names: Collection[str]
+) -> _NotebookSlice:
+    """Return the statements needed by the device classes and by the names in the template."""
+    effects = StatementEffects(statements, device_classes)
+    assignments = Slice(build_writer_lookup(effects.assigned_names))
+    assignments.add_names([ANY_NAME, *device_classes, *template_names])
+    essential = set(assignments.statements)
+    essential.update(statement for statement in statements if _is_future_import(statement))
+
+    changes = Slice(build_writer_lookup(effects.changed_names))
+    changes.add_names(assignments.names)
+    if assignments.names & DYNAMIC_LOOKUPS:  # The program may read any variable at all.
+        for names in effects.assigned_names.values():
+            changes.add_names(names)
+    return _NotebookSlice(essential, optional=set(changes.statements) - essential)
+
+
+def _format_slice(
+    notebook_slice: _NotebookSlice, statements: list[ast.stmt], lines: list[str]
+) -> Iterator[str]:
+    """Yield the source of each statement in a slice. `lines` is the source of all `statements`."""
+    # These lines are indented or have a second statement, so they cannot be copied as they are.
+    irregular_lines = {statement.lineno for statement in statements if statement.col_offset}
+    # Python requires future imports to come first.
+    for statement in sorted(statements, key=lambda statement: not _is_future_import(statement)):
+        if statement in notebook_slice.optional:
+            yield _format_ignoring_errors(statement)
+        elif statement in notebook_slice.essential:
+            if irregular_lines & {statement.lineno, statement.end_lineno}:
+                yield ast.unparse(statement)
+            else:
+                yield "\n".join(lines[first_line(statement) - 1 : statement.end_lineno])
+
+
+def _format_ignoring_errors(statement: ast.stmt) -> str:
+    """Return a statement inside a ``try``, because a failing cell does not stop a notebook."""
+    handler = ast.ExceptHandler(
+        type=ast.Name("Exception", ast.Load()), name=None, body=[ast.Pass()]
+    )
+    return ast.unparse(ast.Try(body=[statement], handlers=[handler], orelse=[], finalbody=[]))
+
+
+def _is_future_import(statement: ast.stmt) -> bool:
+    return isinstance(statement, ast.ImportFrom) and statement.module == "__future__"
+
+
+def _is_trivial(statement: ast.stmt) -> bool:
     """Return whether nobody would miss a statement, such as a docstring or an unused import."""
     if isinstance(statement, ast.Expr):
         return isinstance(statement.value, (ast.Constant, ast.Name))
     return isinstance(statement, (ast.Pass, ast.Import, ast.ImportFrom))
-
-
-def _python(cell: str) -> str:
-    """Return a cell without magic commands, and without an indentation of the whole."""
-    if parsed(cell):
-        return cell
-    cell = _ENV.sub(
-        lambda found: f"{found[1]}import os; os.environ[{found[2]!r}] = {found[3]!r}",
-        textwrap.dedent(cell),
-    )
-    return _LINE_MAGIC.sub(lambda found: found[1] + (found[2] or "pass"), cell)
-
-
-def _texts(
-    statements: list[ast.stmt], lines: list[str], needed: set[ast.stmt], perhaps: set[ast.stmt]
-) -> Iterator[str]:
-    """Return the source of statements. As in a notebook, one that is perhaps needed may fail."""
-    shared = {part.lineno for part in statements if part.col_offset}
-    for part in sorted(statements, key=lambda part: getattr(part, "module", "") != "__future__"):
-        if part in perhaps:
-            ignored = ast.ExceptHandler(ast.Name("Exception", ast.Load()), None, [ast.Pass()])
-            yield ast.unparse(ast.Try([part], [ignored], [], []))
-        elif part in needed and shared & {part.lineno, part.end_lineno}:
-            yield ast.unparse(part)
-        elif part in needed:
-            first = first_line(part)
-            yield "\n".join(lines[first - 1 : part.end_lineno])

@@ -1,4 +1,4 @@
-"""The submissions in a folder as paths, for programs that grade them one by one."""
+"""Finds and reads submissions by their paths, for callers that grade them one at a time."""
 
 from __future__ import annotations
 
@@ -8,35 +8,45 @@ from pathlib import Path
 
 from emulators.base.errors import UsageError
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.downloads.archives import on_disk, stem_of
-from emulators.grading.downloads.hand_in import HandIn, named
+from emulators.grading.downloads.archives import strip_suffix, wrap_path
+from emulators.grading.downloads.hand_in import HandIn, restore_name
 from emulators.grading.downloads.systems.folders import is_handed_in
-from emulators.grading.downloads.work_detection import work_of
+from emulators.grading.downloads.work_detection import find_work
 from emulators.grading.grades import Student
 
 
-def entries(folder: Path) -> Iterator[Path]:
-    """Return the folders and files of the students, sorted by name. Raises `UsageError`."""
+def list_submissions(folder: Path) -> Iterator[Path]:
+    """Return the students' folders and files in a folder, sorted by name. Raises `UsageError`."""
     if not folder.is_dir():
         raise UsageError(f"there is no folder {folder}")
-    there = (path for path in folder.iterdir() if path.exists() and not path.name.startswith("."))
-    found = sorted((path for path in there if is_handed_in(on_disk(path))), key=name_of)
-    if not found:
+    submissions = [path for path in folder.iterdir() if _is_submission(path)]
+    if not submissions:
         raise UsageError(
             f"{folder} has no submissions: expected a folder or a zip archive for each student"
         )
-    return iter(found)
+    return iter(sorted(submissions, key=get_submission_name))
 
 
-def name_of(path: Path) -> str:
-    """Return the name of a submission, from the name of its folder or file."""
+def _is_submission(path: Path) -> bool:
+    if not path.exists() or path.name.startswith("."):  # It may be a dangling link.
+        return False
+    return is_handed_in(wrap_path(path))
+
+
+def get_submission_name(path: Path) -> str:
+    """Return the name of a submission: that of its folder, or of its file without the suffix."""
     name = path.name.encode(errors="surrogateescape").decode(errors="replace")
-    return name if path.is_dir() else stem_of(name)
+    return name if path.is_dir() else strip_suffix(name)
 
 
-def read(path: Path, file: str) -> Entry:
-    """Return what is to be graded of one folder, archive or file."""
+def read_submission(path: Path, file: str) -> Entry:
+    """Return the work to grade in a folder, an archive or a single file.
+
+    `file` is the name of the lecture's exercise file.
+    """
+    name = get_submission_name(path)
     if not path.exists():
-        return Entry(name_of(path), problem=f"there is no {path.name}")
-    hand_in = HandIn(Student(name_of(path)), [named(on_disk(path), "")])
-    return replace(work_of(hand_in, file), name=name_of(path))
+        return Entry(name, problem=f"there is no {path.name}")
+    only_attempt = [restore_name(wrap_path(path))]
+    entry = find_work(HandIn(Student(name), [only_attempt]), file)
+    return replace(entry, name=name)

@@ -1,4 +1,8 @@
-"""A program among a student's files, and how well it fits the lecture that is graded."""
+"""A program among a student's files, and how well it fits the lecture that is being graded.
+
+A program may have a syntax error and still be the student's work. So we find its classes and
+imports with regular expressions, and not with the parser.
+"""
 
 from __future__ import annotations
 
@@ -15,136 +19,172 @@ from emulators.inspection.device_classes import find_algorithms, find_bases
 from emulators.inspection.fingerprints import loose_fingerprint
 from emulators.inspection.source import decode_source_leniently
 
-_CLASS = re.compile(r"^[ \t]*class[ \t]+(\w+)[ \t]*(?:\(([^()]{0,300})\))?", re.MULTILINE)
+EXERCISE_NUMBER = re.compile(r"(?i)exercise[\s_-]*0*(?P<number>\d{1,4})(?!\d)")
+"""Matches the number in a file name such as ``exercise1.py`` or ``Exercise_01 (2).py``."""
+_CLASS_AND_BASES = re.compile(r"^[ \t]*class[ \t]+(\w+)[ \t]*(?:\(([^()]{0,300})\))?", re.MULTILINE)
 _IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+)?import[ \t]+([\w., ]*)", re.MULTILINE)
-_DEFINED = re.compile(r"^(?:(?:class|def) +(\w+)|([A-Z_]+) *[:=])", re.MULTILINE)
-NUMBERED = re.compile(r"(?i)exercise[\s_-]*0*(\d{1,4})(?!\d)")
+_DEFINITION_OR_CONSTANT = re.compile(r"^(?:(?:class|def) +(\w+)|([A-Z_]+) *[:=])", re.MULTILINE)
 
 
-class Fit(IntEnum):
-    """Why a file may be the work; the lower the number, the better the reason."""
+class LectureFit(IntEnum):
+    """Why a file may be the work for a lecture. A lower number is a better reason."""
 
-    NAME = 0
-    """It is called as the template."""
-    CLASSES = 1
-    """It has classes of the lecture."""
-    LIKE = 2
-    """It has device classes, and a name like the template's."""
-    PERHAPS = 3
-    """It has only one of these two."""
-    PYTHON = 4
-    NONE = 5
-    """It belongs to another lecture, or to the project."""
+    SAME_NAME = 0
+    """It has the name of the template."""
+    LECTURE_CLASSES = 1
+    """It defines one of the lecture's algorithms."""
+    SIMILAR_NAME_AND_DEVICES = 2
+    """It has a name like the template's, and defines a device class."""
+    SIMILAR_NAME_OR_DEVICES = 3
+    """Only one of these two is true."""
+    ANY_PYTHON = 4
+    UNRELATED = 5
+    """It belongs to another lecture, or to the framework."""
 
 
 @dataclass(frozen=True)
-class Program:
-    """A file of a submission as Python source. `is_old`: it was uploaded again later.
-
-    `left_out` has the first line of each statement of a notebook that is not in the source.
-    """
+class SubmittedProgram:
+    """A file of a submission, converted to Python source."""
 
     path: PurePosixPath
     source: bytes
     is_old: bool = False
-    left_out: tuple[str, ...] = ()
+    """Whether the student has uploaded a newer version of the file."""
+    omitted_lines: tuple[str, ...] = ()
+    """For a notebook, the first line of each statement that is not in the source."""
 
     @cached_property
     def text(self) -> str:
-        """Its source as a text, to look for lines in: it may not parse."""
+        """The decoded source, which need not be valid Python."""
         return decode_source_leniently(self.source)
 
     @cached_property
     def classes(self) -> frozenset[str]:
-        """The names of all its classes."""
-        return frozenset(name for name, _ in _CLASS.findall(self.text))
+        """The names of all classes that the program defines."""
+        return frozenset(name for name, _ in _CLASS_AND_BASES.findall(self.text))
 
     @cached_property
     def imports(self) -> frozenset[str]:
-        """The names of the modules that it imports, as files beside it would be called."""
-        names: set[str] = set()
-        for package, modules in _IMPORT.findall(self.text):
-            for module in modules.split(",") if package in ("", ".", "exercises") else [package]:
-                names.update(re.findall(r"^\w+", module.strip(" .").removeprefix("exercises.")))
-        return frozenset(names)
+        """The names of the imported modules, as files or folders beside the program would have."""
+        dotted_names: list[str] = []
+        for package, imported_names in _IMPORT.findall(self.text):
+            if package in ("", ".", "exercises"):  # The names after `import` are modules.
+                dotted_names += imported_names.split(",")
+            else:
+                dotted_names.append(package)
+
+        modules = set()
+        for dotted_name in dotted_names:
+            relative_name = dotted_name.strip(" .").removeprefix("exercises.")
+            if first_word := re.match(r"\w+", relative_name):
+                modules.add(first_word.group())
+        return frozenset(modules)
 
     @property
-    def shape(self) -> str | bytes:
-        """A value that is equal for files which differ in nothing but comments and layout."""
-        return _shape(self.source)
+    def fingerprint(self) -> str | bytes:
+        """A value that is equal for programs that differ only in comments, layout and printing."""
+        return _compute_fingerprint(self.source)
 
 
-@lru_cache(maxsize=64)  # a whole class hands in the same given files
-def _shape(source: bytes) -> str | bytes:
-    tree = sources.parsed(source)
+@lru_cache(maxsize=64)  # Every student of a class hands in the same provided files.
+def _compute_fingerprint(source: bytes) -> str | bytes:
+    """Return the `loose_fingerprint` of a source, or the source itself if it cannot be parsed."""
+    tree = sources.try_parse(source)
+    if tree is None:
+        return source
     try:
-        return source if tree is None else loose_fingerprint(tree)
+        return loose_fingerprint(tree)
     except RecursionError:
         return source
 
 
 @dataclass(frozen=True)
-class Template(Program):
-    """An exercise file of the course. Its device classes are `algorithms`, which extend `bases`."""
+class ExerciseTemplate(SubmittedProgram):
+    """An exercise file of the course, as students get it."""
 
     algorithms: frozenset[str] = frozenset()
+    """The names of its device classes."""
     bases: frozenset[str] = frozenset()
+    """The names of the classes that these extend."""
 
     @cached_property
     def names(self) -> frozenset[str]:
-        """The names of its classes, functions and constants."""
-        return frozenset(map("".join, _DEFINED.findall(self.text)))
+        """The names of the template's top-level classes, functions and constants."""
+        matches = _DEFINITION_OR_CONSTANT.findall(self.text)
+        return frozenset(definition or constant for definition, constant in matches)
 
-    def devices_in(self, text: str) -> set[str]:
-        """Return the names of the classes in a text that are algorithms, or extend a device."""
-        found: set[str] = set()
-        for name, bases in _CLASS.findall(text):
-            words = {*re.findall(r"\w+", bases)}
-            is_known = words & found or words & self.bases or {name, *words} & self.algorithms
-            if is_known or any(word.endswith("Device") for word in words):
-                found.add(name)
-        return found
+    def find_device_classes(self, text: str) -> set[str]:
+        """Return the classes in a text that are this lecture's algorithms, or extend a device."""
+        device_classes = set()
+        known_devices = set(self.algorithms | self.bases)
+        for name, base_list in _CLASS_AND_BASES.findall(text):
+            bases = re.findall(r"\w+", base_list)
+            extends_device = any(base in known_devices or base.endswith("Device") for base in bases)
+            if name in self.algorithms or extends_device:
+                device_classes.add(name)
+                known_devices.add(name)
+        return device_classes
 
     def is_namesake(self, name: str) -> bool:
-        """Return whether a file name is like this template's, as in ``Exercise_01 (2).py``."""
-        if numbered := NUMBERED.search(name):
-            return f"exercise{numbered[1]}" == self.path.stem or name == self.path.name
+        """Return whether a file name is like this template's, as ``Exercise_01 (2).py`` may be."""
+        if match := EXERCISE_NUMBER.search(name):
+            return f"exercise{match['number']}" == self.path.stem or name == self.path.name
         return self.path.stem in name.lower()
 
-    def fit(self, program: Program) -> Fit:
+    def rate_fit(self, program: SubmittedProgram) -> LectureFit:
         """Return how well a program fits the lecture of this template."""
         name = program.path.name
         if name == self.path.name:
-            return Fit.NAME
-        numbered, devices = NUMBERED.search(name), self.devices_in(program.text)
-        is_like = self.is_namesake(name)
-        other = None if is_like else _given(f"exercise{numbered[1]}.py" if numbered else name)
-        if (program.classes - other.classes if other else program.classes) & self.algorithms:
-            return Fit.CLASSES
-        if is_like and devices:
-            return Fit.LIKE
-        if other or (numbered and not is_like) or name.startswith("exercise_runner"):
-            return Fit.NONE
-        return Fit.PERHAPS if devices or is_like else Fit.PYTHON
+            return LectureFit.SAME_NAME
+        has_similar_name = self.is_namesake(name)
+        other_template = None if has_similar_name else _find_template_named_like(name)
+
+        # Two lectures may use the same class name, which then says nothing about the file.
+        other_classes = other_template.classes if other_template else frozenset()
+        if (program.classes - other_classes) & self.algorithms:
+            return LectureFit.LECTURE_CLASSES
+        has_devices = bool(self.find_device_classes(program.text))
+        if has_similar_name and has_devices:
+            return LectureFit.SIMILAR_NAME_AND_DEVICES
+        has_other_number = not has_similar_name and EXERCISE_NUMBER.search(name) is not None
+        if other_template or has_other_number or name.startswith("exercise_runner"):
+            return LectureFit.UNRELATED
+        if has_similar_name or has_devices:
+            return LectureFit.SIMILAR_NAME_OR_DEVICES
+        return LectureFit.ANY_PYTHON
 
 
-def template_named(file: str) -> Template:
-    """Return the course's exercise file of this name; an empty one if it has none."""
-    return _given(file) or Template(PurePosixPath(file), b"")
+def load_template(file: str) -> ExerciseTemplate:
+    """Return the course's exercise file with the name `file`, or an empty one if there is none."""
+    return _find_template(file) or ExerciseTemplate(PurePosixPath(file), b"")
 
 
-def _given(name: str) -> Template | None:
-    for home in current_course().roots:
+def _find_template_named_like(name: str) -> ExerciseTemplate | None:
+    """Return the exercise file of the course that a student's file name refers to, if any."""
+    if match := EXERCISE_NUMBER.search(name):
+        return _find_template(f"exercise{match['number']}.py")
+    return _find_template(name)
+
+
+def _find_template(name: str) -> ExerciseTemplate | None:
+    """Return the course's exercise file with this name, or None if there is no valid one."""
+    for root in current_course().roots:
         with contextlib.suppress(OSError, ValueError, SyntaxError):
-            path = Path(home, "exercises", name)
-            if path.is_file():  # on Windows, aux.py is a device, and reading it never ends
-                return _template(path, path.read_bytes())
+            path = Path(root, "exercises", name)
+            if path.is_file():  # On Windows, aux.py is a device, and reading it would never end.
+                return _analyze_template(path, path.read_bytes())
     return None
 
 
 @lru_cache(maxsize=64)
-def _template(path: Path, source: bytes) -> Template:
-    algorithms, bases = find_algorithms(path), find_bases(path)
-    extended = (base.rpartition(".")[2] for name in algorithms for base in bases.get(name, ()))
-    name = PurePosixPath(path.name)
-    return Template(name, source, algorithms=frozenset(algorithms), bases=frozenset(extended))
+def _analyze_template(path: Path, source: bytes) -> ExerciseTemplate:
+    """Return the template at a path, with the names of its device classes and of their bases."""
+    algorithms = frozenset(find_algorithms(path))
+    bases_by_class = find_bases(path)
+    bases = set()
+    for algorithm in algorithms:
+        for dotted_name in bases_by_class.get(algorithm, ()):
+            bases.add(dotted_name.rpartition(".")[2])
+    return ExerciseTemplate(
+        PurePosixPath(path.name), source, algorithms=algorithms, bases=frozenset(bases)
+    )

@@ -31,7 +31,7 @@ from emulators.grading.cases.suite_files import check_suite_imports, list_helper
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.downloads.download import read_download
 from emulators.grading.downloads.hand_in import HandIn
-from emulators.grading.downloads.work_detection import work_of
+from emulators.grading.downloads.work_detection import find_work
 from emulators.grading.reports import html_page
 from emulators.grading.verdicts.report import Report
 
@@ -59,7 +59,7 @@ class Class:
     def job(self, hand_in: HandIn) -> Job:
         """Find the work of a student, and return the order to grade it."""
         file = current_course().template_path(self.lecture).name
-        entry = work_of(hand_in, file, self.chosen.get(hand_in.student.submission, ""))
+        entry = find_work(hand_in, file, self.chosen.get(hand_in.student.submission, ""))
         hidden = tuple(
             str(path.resolve()) for path in (self.submissions, self.results, *self.private)
         )

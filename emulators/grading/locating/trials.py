@@ -193,7 +193,7 @@ class Trials:
 
     def _verdict(self, case: Case, submission: Submission) -> Verdict:
         if case.given and case.algorithm in self._unchanged:
-            brief = grade_case(case, BriefTest.of(self._submission, self._unchanged))
+            brief = grade_case(case, BriefTest.from_submission(self._submission, self._unchanged))
             if brief.has_full_points:
                 return brief
         return grade_case(case, submission)

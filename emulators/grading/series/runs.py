@@ -18,7 +18,7 @@ from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_path
 from emulators.course.unfinished import UNTOUCHED, format_with_location, unfinished_parts_with_lines
 from emulators.grading.cases.current_case import CurrentCase
-from emulators.grading.classes.reached_code import reached_lines
+from emulators.grading.classes.reached_code import trace_called_functions
 from emulators.grading.execution.graded_run import FAILS, Answer, GradedRun, Judgement
 from emulators.grading.execution.resource_limits import REASONABLE_EFFORT, too_slow
 from emulators.grading.execution.run_execution import Repair, graded_run
@@ -632,7 +632,7 @@ def _missing(
         ]
 
     found = needed()
-    return found if found and needed(reached_lines(run.config, repair)) else []
+    return found if found and needed(trace_called_functions(run.config, repair)) else []
 
 
 def _is_in(failure: Failure, parts: Sequence[str]) -> bool:

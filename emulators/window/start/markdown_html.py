@@ -14,7 +14,7 @@ from markdown_it import MarkdownIt, rules_block
 from markdown_it.rules_block import StateBlock
 from markdown_it.token import Token
 
-from emulators.handout.markdown import ATTRIBUTES, anchors_of_headings
+from emulators.handout.markdown import HTML_ATTRIBUTES, make_heading_anchors
 
 COMMAND, FOLD = "command", "fold"
 """The schemes of links that do a command, and that open or close the details with a number."""
@@ -37,8 +37,8 @@ _NEED_NO_END_TAG = ("br", "hr", "img", "li", "dd", "dt", "td", "th", "tr")
 _HTML = re.compile(rf"<(?:!--|/?(?P<name>{_TAGS})(?=[\s/>]|$))", re.IGNORECASE)
 _COMMENT = re.compile(r"<!--.*?-->", re.DOTALL)
 _DETAILS_TAG = re.compile(
-    rf"(?:<p>)?<details{ATTRIBUTES}>"
-    rf"(?:(?:\s|</?p>)*<summary{ATTRIBUTES}>(?P<summary>.*?)</summary\s*>)?"
+    rf"(?:<p>)?<details{HTML_ATTRIBUTES}>"
+    rf"(?:(?:\s|</?p>)*<summary{HTML_ATTRIBUTES}>(?P<summary>.*?)</summary\s*>)?"
     r"|(?P<end></details\s*>)",
     re.DOTALL | re.IGNORECASE,
 )
@@ -49,7 +49,7 @@ def html_of(markdown: str, unfolded: Collection[int] = (), is_task: bool = False
     parser = _parser()
     tokens = parser.parse(markdown)
     headings = (token for token in tokens if token.type == "heading_open")
-    for heading, anchor in zip(headings, [*anchors_of_headings(tokens)], strict=True):
+    for heading, anchor in zip(headings, [*make_heading_anchors(tokens)], strict=True):
         heading.attrSet("id", anchor)
     context = {"is_task": is_task, "source": markdown.lower()}
     html = _COMMENT.sub("", parser.renderer.render(tokens, parser.options, context))

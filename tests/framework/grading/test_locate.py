@@ -18,7 +18,7 @@ from emulators.grading.locating import edits, search
 from emulators.grading.locating.edited_program import EditableProgram, Meter
 from emulators.grading.locating.judge import EditJudge
 from emulators.grading.submission import Submission
-from emulators.handout.front_pages import front_pages
+from emulators.handout.front_pages import build_front_pages
 from emulators.simulation import watchdog
 
 TEMPLATE = """from emulators.api.students import Device, MessageStub, todo
@@ -217,7 +217,7 @@ def test_nothing_that_an_edited_program_prints_is_shown(program, capfd, monkeypa
 def test_a_handout_keeps_it_turned_off(program, tmp_path):
     (tmp_path / "course.toml").write_text("locate = false\n", encoding="utf-8")
     with using_course(tmp_path) as course:
-        assert "locate = false" in front_pages(course, [42], {}, False)["course.toml"]
+        assert "locate = false" in build_front_pages(course, [42], {}, False)["course.toml"]
 
 
 def test_a_course_can_turn_it_off(program, tmp_path):

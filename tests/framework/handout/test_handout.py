@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from emulators.course.catalog import using_course
-from emulators.handout.student_files import student_files
+from emulators.handout.student_files import collect_student_files
 from tests.framework.command_line import ROOT, command, refusal
 from tests.framework.handout.courses import (
     OWN_COURSE,
@@ -111,7 +111,7 @@ def test_what_only_looks_like_a_link_a_picture_or_a_case_is_not_mistaken(course)
     append(course / "docs/lectures/answers.md", "42")
     append(course / "tests/lectures/test_lecture42.py", '# @case("Largest",\n#   hidden=True)\n')
     with using_course(course):
-        files, (case, link) = student_files([42])
+        files, (case, link) = collect_student_files([42])
     assert files["docs/lectures/42.md"].rstrip().endswith(b"V[i](e) grows. Answers")
     assert "looks like a hidden case" in case
     assert "answers.md, which is not handed out" in link
@@ -122,7 +122,7 @@ def test_a_missing_picture_and_a_run_that_does_not_play_are_named(course, out):
     watched = 'algorithm = "Largest"\ndevices = 3\ntype = "async"\nseed = 77\n'
     with using_course(course) as own:
         own.captioned_run_paths(42)[0].write_text(watched)
-        picture, run = sorted(student_files([42]).warnings)
+        picture, run = sorted(collect_student_files([42]).warnings)
     assert "shows docs/lectures/pictures/ring.png, but there is no such file" in picture
     assert "students cannot watch" in run
     assert "watch.toml" in run

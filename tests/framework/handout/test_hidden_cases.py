@@ -5,7 +5,7 @@ import json
 import pytest
 
 from emulators.course.catalog import using_course
-from emulators.handout.student_files import student_files
+from emulators.handout.student_files import collect_student_files
 from tests.framework.command_line import command, refusal
 from tests.framework.handout.courses import SUITE, append, files_in, hand_out, own_course, typed_in
 
@@ -62,7 +62,7 @@ def test_a_helper_package_goes_out_without_the_modules_that_only_they_import(cou
         append(course / package / f"{module}.py", "SEEDS = 1\n")
     append(course / SUITE, WITH_HELPERS)
     with using_course(course):
-        files, warnings = student_files([42])
+        files, warnings = collect_student_files([42])
     helpers = {name for name in files if name.startswith("tests/lectures/lecture")}
     assert helpers == {f"{package}/__init__.py", f"{package}/runs.py"}
     assert not any(package in warning for warning in warnings)
@@ -167,5 +167,7 @@ def test_one_in_a_module_that_goes_out_is_refused_even_if_no_suite_has_it(course
 def test_only_a_grader_gets_the_data_beside_the_suites(course):
     append(course / "tests/lectures/secret.json", "[]")
     with using_course(course):
-        copies = [student_files([42], with_hidden).contents for with_hidden in (False, True)]
+        copies = [
+            collect_student_files([42], with_hidden).contents for with_hidden in (False, True)
+        ]
     assert ["tests/lectures/secret.json" in files for files in copies] == [False, True]

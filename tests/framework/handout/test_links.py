@@ -4,13 +4,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from emulators.handout.links import targets, without_dead_links
+from emulators.handout.links import find_link_targets, remove_dead_links
 
 NAME = "docs/text.md"
 
 
 def handed_out(text, **others):
-    return without_dead_links(NAME, {NAME: text.encode(), **others}).decode()
+    return remove_dead_links(NAME, {NAME: text.encode(), **others}).decode()
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,7 @@ def test_a_link_to_a_section_stays_if_the_page_has_it():
     ],
 )
 def test_a_picture_is_found_in_every_form(text):
-    assert [*targets(NAME, text.encode())] == [("docs/p/a (1).png", True)]
+    assert [*find_link_targets(NAME, text.encode())] == [("docs/p/a (1).png", True)]
 
 
 PIECES = [

@@ -16,13 +16,13 @@ from emulators.events.statistics import estimated_size
 from emulators.events.value_text import format_value
 from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import fingerprint
-from emulators.grading.classes.code_comparison import are_alike
 from emulators.inspection.attributes import (
     UNKNOWN,
     attributes_of,
     get_static_attribute,
     variables_of,
 )
+from emulators.inspection.comparison import are_alike
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.inspection.tolerant_readers import parts
 from emulators.Medium import Medium

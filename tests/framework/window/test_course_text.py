@@ -3,7 +3,7 @@
 import pytest
 from PyQt6.QtGui import QTextDocument
 
-from emulators.handout.task_texts import tasks_in
+from emulators.handout.task_texts import parse_tasks
 from emulators.window.start.markdown_html import html_of
 
 HINTS = [
@@ -52,6 +52,6 @@ def test_details_are_folded_until_they_are_opened(hint):
 
 @pytest.mark.parametrize("hint", HINTS)
 def test_a_hint_is_taken_out_of_its_task_however_it_is_written(hint):
-    [task] = tasks_in(f"## Tasks\n\n### 1. Tell\n\nDo it.\n\n{hint}\n")
+    [task] = parse_tasks(f"## Tasks\n\n### 1. Tell\n\nDo it.\n\n{hint}\n")
     assert task.text == "Do it."
     assert "SPOILER" in task.hints[0]

@@ -1,60 +1,112 @@
-"""Downloads of Blackboard: ``Title_iholm_attempt_2026-12-01-10-00-00_name.py``, and a receipt."""
+"""Reads downloads from Blackboard.
+
+A file is named like ``Title_iholm_attempt_2026-12-01-10-00-00_name.py``. Each attempt also has a
+receipt: a text file with the student's name, the original file names, and any typed text.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from html import escape
-from itertools import takewhile
+from typing import NamedTuple
 
-from emulators.grading.downloads.archives import File, Item
-from emulators.grading.downloads.hand_in import TYPED_TEXT, Upload, named, text_of
+from emulators.grading.downloads.archives import DownloadFile, DownloadItem
+from emulators.grading.downloads.hand_in import (
+    TYPED_TEXT_FILE,
+    Upload,
+    read_text_leniently,
+    restore_name,
+)
 from emulators.grading.grades import Student, System
 
-_NAME = re.compile(
-    r"(?P<attempt>(?P<who>.+?_.+?)_[^_]+_(?P<day>\d{4}-\d\d-\d\d)-(?P<time>\d\d-\d\d-\d\d))"
-    r"(?:_(?P<own>.+)|\.txt)"
+_ITEM_NAME = re.compile(
+    r"(?P<attempt>(?P<title_and_login>.+?_.+?)_[^_]+"
+    r"_(?P<day>\d{4}-\d\d-\d\d)-(?P<time>\d\d-\d\d-\d\d))"
+    r"(?:_(?P<file_name>.+)|\.txt)"
 )
-_STUDENT = re.compile(r"\A[^:\n]*: *(?P<name>.*?)(?: \((?P<login>[^()\n]+)\))?\s*$", re.MULTILINE)
-_RENAMED = re.compile(r"Original filename: *(.+?)\s*\n\s*Filename: *(.+?)\s*$", re.MULTILINE)
-_TYPED = re.compile(r"^Submission Field:\s*(.*?)\s*^Comments:", re.MULTILINE | re.DOTALL)
+"""Matches the name of an uploaded file, or of a receipt, which has no `file_name`."""
+_STUDENT_LINE = re.compile(
+    r"\A[^:\n]*: *(?P<name>.*?)(?: \((?P<login>[^()\n]+)\))?\s*$", re.MULTILINE
+)
+_FILE_LINES = re.compile(r"Original filename: *(.+?)\s*\n\s*Filename: *(.+?)\s*$", re.MULTILINE)
+_TYPED_TEXT = re.compile(r"^Submission Field:\s*(.*?)\s*^Comments:", re.MULTILINE | re.DOTALL)
 _NOTHING_TYPED = "There is no student submission text"
 
 
-def uploads(items: Sequence[Item]) -> Iterator[Upload]:
-    """Return the uploads that are named as Blackboard does it."""
-    known = [(item, found) for item in items if (found := _NAME.fullmatch(item.name))]
-    receipts = {found["attempt"]: text_of(item) for item, found in known if not found["own"]}
-    people = {
-        found["who"]: line.groupdict("")
-        for _, found in known
-        if (line := _STUDENT.match(receipts.get(found["attempt"], "")))
-    }
-    title = _title([found["who"] for _, found in known], people)
-    for item, found in known:
-        told = people.get(found["who"], {})
-        login = told.get("login") or found["who"].removeprefix(title)
-        time = f"{found['day']} {found['time'].replace('-', ':')}"
-        student = Student(login, System.BLACKBOARD, told.get("name", ""), login=login, time=time)
-        receipt = receipts.get(found["attempt"], "")
-        originals = {given: own for own, given in _RENAMED.findall(receipt)}
-        own = originals.get(item.name, found["own"])
-        yield Upload(item.name, student, named(item, own) if own else _typed(receipt), time)
+class _Identity(NamedTuple):
+    """What a receipt says about its student. Either field may be empty."""
+
+    name: str = ""
+    login: str = ""
 
 
-def _title(prefixes: list[str], people: dict[str, dict[str, str]]) -> str:
-    """Return what stands before the user names, which may have underscores just as the title."""
-    for prefix, told in people.items():
-        if told["login"] and prefix.endswith(told["login"]):
-            return prefix.removesuffix(told["login"])
-    words = zip(*(prefix.split("_")[:-1] for prefix in prefixes), strict=False)
-    return "".join(f"{same[0]}_" for same in takewhile(lambda same: len(set(same)) == 1, words))
+def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
+    """Yield an upload for each item that follows Blackboard's naming scheme."""
+    matches = []
+    receipts: dict[str, str] = {}
+    for item in items:
+        if match := _ITEM_NAME.fullmatch(item.name):
+            matches.append((item, match))
+            if not match["file_name"]:
+                receipts[match["attempt"]] = read_text_leniently(item)
+    students = _identify_students([match for _, match in matches], receipts)
+
+    for item, match in matches:
+        name, login = students[match["title_and_login"]]
+        time = f"{match['day']} {match['time'].replace('-', ':')}"
+        student = Student(login, System.BLACKBOARD, name, login=login, time=time)
+        files = _list_uploaded_files(item, match["file_name"], receipts.get(match["attempt"], ""))
+        yield Upload(item.name, student, files, attempt_key=time)
 
 
-def _typed(receipt: str) -> list[Item]:
-    """Return the text that a receipt quotes from the form, as a file."""
-    found = _TYPED.search(receipt)
-    if not found or not found[1] or found[1].startswith(_NOTHING_TYPED):
+def _identify_students(
+    name_matches: Sequence[re.Match[str]], receipts: Mapping[str, str]
+) -> dict[str, _Identity]:
+    """Return the student for each prefix of title and login, given the receipt of each attempt."""
+    identities = {}
+    for match in name_matches:
+        if line := _STUDENT_LINE.match(receipts.get(match["attempt"], "")):
+            identities[match["title_and_login"]] = _Identity(**line.groupdict(default=""))
+
+    prefixes = [match["title_and_login"] for match in name_matches]
+    title = _find_title(prefixes, identities)
+    for prefix in prefixes:
+        identity = identities.get(prefix, _Identity())
+        if not identity.login:
+            identities[prefix] = _Identity(identity.name, login=prefix.removeprefix(title))
+    return identities
+
+
+def _find_title(prefixes: list[str], identities: Mapping[str, _Identity]) -> str:
+    """Return the assignment's title and the underscore after it, given prefixes of title and login.
+
+    Both may contain underscores. If no receipt names a login, the title is what all prefixes share.
+    """
+    for prefix, identity in identities.items():
+        if identity.login and prefix.endswith(identity.login):
+            return prefix.removesuffix(identity.login)
+
+    title = ""
+    word_lists = [prefix.split("_")[:-1] for prefix in prefixes]  # The last word is of the login.
+    for words in zip(*word_lists, strict=False):
+        if len(set(words)) > 1:
+            break
+        title += f"{words[0]}_"
+    return title
+
+
+def _list_uploaded_files(
+    item: DownloadItem, file_name: str | None, receipt: str
+) -> list[DownloadItem]:
+    """Return an item under its original name. For a receipt, return any typed text instead."""
+    original_names = {stored: original for original, stored in _FILE_LINES.findall(receipt)}
+    if original_name := original_names.get(item.name, file_name):
+        return [restore_name(item, original_name)]
+
+    match = _TYPED_TEXT.search(receipt)
+    text = match.group(1) if match else ""
+    if not text or text.startswith(_NOTHING_TYPED):
         return []
-    page = found[1] if found[1].startswith("<") else f"<pre>{escape(found[1])}</pre>"
-    return [File.of(TYPED_TEXT, page.encode())]
+    page = text if text.startswith("<") else f"<pre>{escape(text)}</pre>"
+    return [DownloadFile.from_bytes(TYPED_TEXT_FILE, page.encode())]

@@ -1,69 +1,107 @@
-"""Downloads of Brightspace: ``5120-880 - Ida Holm - Dec 1, 2026 1205 PM``, a folder or a prefix."""
+"""Reads downloads from Brightspace.
+
+An attempt's folder is named like ``5120-880 - Ida Holm - Dec 1, 2026 1205 PM``, with the date in
+the instructor's language. In a download without folders, that is the prefix of each file's name.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 
-from emulators.grading.downloads.archives import Folder, Item
-from emulators.grading.downloads.hand_in import Upload, named
+from emulators.grading.downloads.archives import DownloadFolder, DownloadItem
+from emulators.grading.downloads.hand_in import Upload, restore_name
 from emulators.grading.grades import Student, System
 
-_NAME = re.compile(
-    r"(?P<number>\d+)-\d+ ?- (?P<who>.+?) ?- (?P<date>(?:(?! - ).)*\b20\d\d\b.*?)"
-    r"(?: - (?P<own>.+))?"
+_ITEM_NAME = re.compile(
+    r"(?P<number>\d+)-\d+ ?- (?P<student>.+?) ?- (?P<date>(?:(?! - ).)*\b20\d\d\b.*?)"
+    r"(?: - (?P<file_name>.+))?"
 )
-_MONTHS = (
-    *("jan|ene", "feb|fév|fev", "mar|mär|mrt|maa", "apr|avr|abr", "may|mai|maj|mei", "jun|juin"),
-    *("jul|juil", "aug|aoû|ago", "sep|set", "oct|okt|out", "nov", "dec|dez|déc|dic|des"),
+_MONTH_PREFIXES = (
+    "jan|ene",
+    "feb|fév|fev",
+    "mar|mär|mrt|maa",
+    "apr|avr|abr",
+    "may|mai|maj|mei",
+    "jun|juin",
+    "jul|juil",
+    "aug|aoû|ago",
+    "sep|set",
+    "oct|okt|out",
+    "nov",
+    "dec|dez|déc|dic|des",
 )
-"""How the names of the months begin, in the languages of western Europe."""
-_CLOCK = re.compile(r"[\s,]+(\d\d?)[_:.h]?(\d\d)(?:[_:.]?(\d\d))?\s?(?:([ap])\.?m\.?)?$")
+"""How the name of each month begins, in the languages of western Europe."""
+_TIME_OF_DAY = re.compile(r"[\s,]+(\d\d?)[_:.h]?(\d\d)(?:[_:.]?(\d\d))?\s?(?:([ap])\.?m\.?)?$")
 
 
-def uploads(items: Sequence[Item]) -> Iterator[Upload]:
-    """Return the uploads that are named as Brightspace does it.
+def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
+    """Yield an upload for each item that follows Brightspace's naming scheme."""
+    matches = []
+    undated_students = set()
+    for item in items:
+        if match := _ITEM_NAME.fullmatch(item.name):
+            matches.append((item, match))
+            if not _parse_timestamp(match["date"]):
+                undated_students.add(match["number"])
 
-    Where a date cannot be read, no attempt is the newest: each becomes a folder of one attempt.
-    """
-    known = [(item, found) for item in items if (found := _NAME.fullmatch(item.name))]
-    undated = {found["number"] for _, found in known if not _time(found["date"])}
-    for item, found in known:
-        login, name = _login_and_name(found["who"])
-        number, time = found["number"], _time(found["date"])
-        student = Student(f"{name}_{number}", System.BRIGHTSPACE, name, number, login)
-        student, own = replace(student, time=time or found["date"]), named(item, found["own"])
-        if number in undated:
-            yield Upload(item.name, student, [Folder(found["date"], own.copy)])
+    for item, match in matches:
+        login, name = _split_login_and_name(match["student"])
+        number = match["number"]
+        time = _parse_timestamp(match["date"]) or match["date"]
+        student = Student(f"{name}_{number}", System.BRIGHTSPACE, name, number, login, time=time)
+        files = [restore_name(item, match["file_name"])]
+        if number in undated_students:
+            # We cannot tell which attempt is the newest, so each becomes a folder of a single one.
+            folder = DownloadFolder(match["date"], list_items=files.copy)
+            yield Upload(item.name, student, [folder])
         else:
-            yield Upload(item.name, student, own, time)
+            yield Upload(item.name, student, files, attempt_key=time)
 
 
-def _login_and_name(who: str) -> tuple[str, str]:
-    """Split what stands for a student; some sites put a login before the name, or after it."""
-    first, _, second = who.partition(" - ")
-    if not second:
-        return "", who
-    return (second, first) if " " in first and " " not in second else (first, second)
+def _split_login_and_name(text: str) -> tuple[str, str]:
+    """Return a student's login and name. A site may put the login first, last, or leave it out."""
+    first_part, _, second_part = text.partition(" - ")
+    if not second_part:
+        return "", text
+    is_name_first = " " in first_part and " " not in second_part
+    if is_name_first:
+        return second_part, first_part
+    return first_part, second_part
 
 
-def _time(date: str) -> str:
-    """Return a date as ``2026-12-01 12:05``, or an empty text for one that cannot be read."""
-    clock = _CLOCK.search(date.lower())
-    if not clock:
+def _parse_timestamp(text: str) -> str:
+    """Convert a date and time to the form ``2026-12-01 12:05``. Return ``""`` if that fails."""
+    text = text.lower()
+    match = _TIME_OF_DAY.search(text)
+    if not match:
         return ""
-    hour, minute, second, half = clock.groups("")
-    hours = int(hour) % 12 + 12 * (half == "p") if half else int(hour)
-    day = _day(date.lower()[: clock.start()])
-    return day and f"{day} {hours:02}:{minute}{second and ':'}{second}"
+    day = _parse_day(text[: match.start()])
+    if not day:
+        return ""
+
+    hour_digits, minutes, seconds, half_of_day = match.groups(default="")
+    hour = int(hour_digits)
+    if half_of_day == "a":
+        hour %= 12
+    elif half_of_day == "p":
+        hour = hour % 12 + 12
+    timestamp = f"{day} {hour:02}:{minutes}"
+    return f"{timestamp}:{seconds}" if seconds else timestamp
 
 
-def _day(date: str) -> str:
-    if re.fullmatch(r"\d{4}-\d\d-\d\d", date):
-        return date
-    months = [n for n, names in enumerate(_MONTHS, 1) if re.search(rf"\b({names})", date)]
-    numbers = sorted(map(int, re.findall(r"\d+", date)))
+def _parse_day(text: str) -> str:
+    """Convert a date in lower case to the form ``2026-12-01``. Return ``""`` if that fails."""
+    if re.fullmatch(r"\d{4}-\d\d-\d\d", text):
+        return text
+    months = [
+        month
+        for month, prefixes in enumerate(_MONTH_PREFIXES, start=1)
+        if re.search(rf"\b({prefixes})", text)
+    ]
+    numbers = [int(digits) for digits in re.findall(r"\d+", text)]
     if len(months) != 1 or len(numbers) != 2:
         return ""
-    return f"{numbers[1]}-{months[0]:02}-{numbers[0]:02}"
+    [month] = months
+    day, year = sorted(numbers)
+    return f"{year}-{month:02}-{day:02}"

@@ -1,49 +1,112 @@
-"""Downloads of Canvas: ``holmida_LATE_4021_99310_name.py``, with ids of the user and the file."""
+"""Reads downloads from Canvas.
+
+A file is named like ``holmida_LATE_4021_99310_name.py``: the student, an optional mark for a late
+upload, the ids of the user and of the file, and the original name.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
-from emulators.grading.downloads.archives import File, Item
-from emulators.grading.downloads.file_names import earlier_names
+from emulators.grading.downloads.archives import DownloadFile, DownloadItem
+from emulators.grading.downloads.file_names import list_earlier_names
 from emulators.grading.downloads.hand_in import Upload
 from emulators.grading.grades import Student, System
 
-_OWN = r"(?:(?P<id>\d+)_(?P<own>.+)|(?P<typed>text|link)\.html)"
-_AFTER_NAME = re.compile(rf"_(?P<late>LATE_|late_)?(?P<number>[1-9]\d*)_{_OWN}")
-_ANONYMOUS = re.compile(rf"(?P<late>LATE_)?(?P<name>anon_[^_]+)(?P<number>)_{_OWN}")
-_NO_USER = re.compile(r"\d\d?|20\d\d")
-"""What is rather the number of an exercise or a year, if all files have it."""
-_MOST_OF_ONE = 8
+_FILE_PART = r"(?:(?P<file_id>\d+)_(?P<file_name>.+)|(?P<form_file>(?:text|link)\.html))"
+_AFTER_STUDENT_NAME = re.compile(rf"_(?P<late>LATE_|late_)?(?P<user_id>[1-9]\d*)_{_FILE_PART}")
+_ANONYMOUS_NAME = re.compile(rf"(?P<late>LATE_)?(?P<student>anon_[^_]+)_{_FILE_PART}")
+_IMPLAUSIBLE_STUDENT_NAME = re.compile(r"[\s.]|^20\d\d(_|$)")
+"""Canvas removes spaces and dots from names, and no student is named after a year."""
+_EXERCISE_OR_YEAR = re.compile(r"\d\d?|20\d\d")
+_MAX_FILES_OF_ONLY_STUDENT = 8
 
 
-def uploads(items: Sequence[Item]) -> Iterator[Upload]:
-    """Return the uploads that are named as Canvas does it; of a repeated one, all are kept."""
-    known = [
-        (item, told) for item in items if isinstance(item, File) and (told := _told(item.name))
-    ]
-    numbers = {told["number"] or told["name"] for _, told in known}
-    is_of_one = len(numbers) == 1 and len(known) > 1
-    if is_of_one and (len(known) > _MOST_OF_ONE or _NO_USER.fullmatch(numbers.pop())):
-        return  # as in sheet_1_20261234_anna.py
-    seen = set()
-    for file, told in sorted(known, key=lambda pair: -int(pair[1]["id"] or 0)):
-        key = "_".join(filter(None, (told["name"], told["number"])))
-        own = told["own"] or f"{told['typed']}.html"
-        first_name = key, earlier_names(own)[-1]
-        late = "yes" if told["late"] else "no"
-        student = Student(key, System.CANVAS, told["name"], told["number"], late=late)
-        yield Upload(file.name, student, [replace(file, name=own, is_old=first_name in seen)])
-        seen.add(first_name)
+class _CanvasName(NamedTuple):
+    """The parts of a file's name. An anonymous student has no user id, and a form no file id."""
+
+    student: str
+    user_id: str
+    is_late: bool
+    file_id: str
+    file_name: str
 
 
-def _told(name: str) -> dict[str, str]:
-    """Return the parts of a file's name; among several numbers, the ids are the long ones."""
-    if found := _ANONYMOUS.fullmatch(name):
-        return found.groupdict("")
-    splits = (_AFTER_NAME.fullmatch(name, at) for at in range(len(name)))
-    readings = [{"name": name[: found.start()], **found.groupdict("")} for found in splits if found]
-    readings = [told for told in readings if not re.search(r"[\s.]|^20\d\d(_|$)", told["name"])]
-    return max(readings, key=lambda told: len(min(told["number"], told["id"], key=len)), default={})
+def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
+    """Yield an upload for each file that follows Canvas's naming scheme, the newest first.
+
+    If a student has uploaded a file several times, all but the newest are marked as old.
+    """
+    named_files = list(_find_named_files(items))
+    if _is_false_match([parts for _, parts in named_files]):
+        return
+
+    seen_uploads = set()
+    for file, parts in sorted(named_files, key=_get_file_id, reverse=True):
+        submission = "_".join(part for part in (parts.student, parts.user_id) if part)
+        late = "yes" if parts.is_late else "no"
+        student = Student(submission, System.CANVAS, parts.student, parts.user_id, late=late)
+        original_name = list_earlier_names(parts.file_name)[-1]
+        is_old = (submission, original_name) in seen_uploads
+        seen_uploads.add((submission, original_name))
+        yield Upload(file.name, student, [replace(file, name=parts.file_name, is_old=is_old)])
+
+
+def _find_named_files(items: Sequence[DownloadItem]) -> Iterator[tuple[DownloadFile, _CanvasName]]:
+    """Yield each file whose name looks like one from Canvas, with the parts of that name."""
+    for item in items:
+        if not isinstance(item, DownloadFile):
+            continue
+        if parts := _parse_name(item.name):
+            yield item, parts
+
+
+def _get_file_id(named_file: tuple[DownloadFile, _CanvasName]) -> int:
+    """Return the id of a file, which is greater for a later upload, or 0 if it has none."""
+    _, parts = named_file
+    return int(parts.file_id or 0)
+
+
+def _is_false_match(names: list[_CanvasName]) -> bool:
+    """Return whether some files only happen to look like those of Canvas.
+
+    In names like ``sheet_1_20261234_anna.py``, what we take for the user id is the same everywhere.
+    """
+    users = {name.user_id or name.student for name in names}
+    if len(users) != 1 or len(names) == 1:
+        return False
+    [user] = users
+    return len(names) > _MAX_FILES_OF_ONLY_STUDENT or bool(_EXERCISE_OR_YEAR.fullmatch(user))
+
+
+def _parse_name(name: str) -> _CanvasName | None:
+    """Split a file's name into its parts, or return None if Canvas has not written it."""
+    if match := _ANONYMOUS_NAME.fullmatch(name):
+        return _build_name(match["student"], match)
+
+    # The names of the student and of the file may contain numbers too, so we try every split.
+    readings = []
+    for position in range(len(name)):
+        match = _AFTER_STUDENT_NAME.fullmatch(name, position)
+        if match and not _IMPLAUSIBLE_STUDENT_NAME.search(name[:position]):
+            readings.append(_build_name(name[:position], match))
+    # Real ids are longer than such numbers.
+    return max(readings, key=_measure_shorter_id, default=None)
+
+
+def _build_name(student: str, match: re.Match[str]) -> _CanvasName:
+    groups = match.groupdict(default="")
+    return _CanvasName(
+        student=student,
+        user_id=groups.get("user_id", ""),
+        is_late=bool(groups["late"]),
+        file_id=groups["file_id"],
+        file_name=groups["file_name"] or groups["form_file"],
+    )
+
+
+def _measure_shorter_id(name: _CanvasName) -> int:
+    return min(len(name.user_id), len(name.file_id))

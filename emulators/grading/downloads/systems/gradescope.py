@@ -1,4 +1,7 @@
-"""Exports of Gradescope: a folder ``submission_7`` each, and a file that says whose they are."""
+"""Reads exports from Gradescope.
+
+Each submission is a folder such as ``submission_7``, and a YAML file says who has submitted it.
+"""
 
 from __future__ import annotations
 
@@ -6,58 +9,85 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from emulators.base.errors import UsageError
+from emulators.base.input_limits import MB
 from emulators.grading.batch.submitted_files import Unreadable
-from emulators.grading.downloads.archives import File, Item
-from emulators.grading.downloads.hand_in import Upload, named
+from emulators.grading.downloads.archives import DownloadFile, DownloadItem
+from emulators.grading.downloads.hand_in import Upload, restore_name
 from emulators.grading.grades import Student, System
 
-METADATA = "submission_metadata.yml"
-_MOST_BYTES = 500_000_000
+METADATA_FILE = "submission_metadata.yml"
+_MAX_METADATA_BYTES = 500 * MB
+_TIMESTAMP_LENGTH = len("2026-12-01 12:05:00")
 
 
-def uploads(items: Sequence[Item]) -> Iterator[Upload]:
-    """Return an upload for each submitter of each submission. Raises `UsageError`."""
-    files = [item for item in items if isinstance(item, File) and item.name == METADATA]
-    known = _metadata(files[0]) if files else {}
-    folders = {item.name: named(item, "") for item in items}
-    for folder, told in known.items():
-        submitters = told.get(":submitters") if isinstance(told, dict) else None
-        if not isinstance(told, dict) or not isinstance(submitters, list):
+def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
+    """Yield an upload for each submitter of each submission. Raises `UsageError`."""
+    items_by_name = {item.name: item for item in items}
+    for folder_name, details in _read_metadata(items).items():
+        if not isinstance(details, dict):
             continue
-        time, earlier = str(told.get(":created_at", "")), len(told.get(":history") or ())
-        for person in (person for person in submitters if isinstance(person, dict)):
-            name, number, email = (
-                _text(person.get(key, "")) for key in (":name", ":sid", ":email")
-            )
-            student = Student(
-                f"{name}_{number or email or folder}",
-                System.GRADESCOPE,
-                name,
-                number,
-                email=email,
-                group=folder if len(submitters) > 1 else "",
-                attempt=str(earlier + 1) if earlier else "",
-                time=time[:19],
-            )
-            yield Upload(folder, student, folders.get(folder, []), time or folder)
+        files = [restore_name(items_by_name[folder_name])] if folder_name in items_by_name else []
+        attempt_key = str(details.get(":created_at", "")) or folder_name
+        for student in _list_submitters(folder_name, details):
+            yield Upload(folder_name, student, files, attempt_key)
 
 
-def _text(value: object) -> str:
+def _list_submitters(folder_name: str, details: dict[str, Any]) -> Iterator[Student]:
+    """Yield the students that the metadata of one submission names, skipping malformed entries."""
+    submitters = details.get(":submitters")
+    if not isinstance(submitters, list):
+        return
+    time = str(details.get(":created_at", ""))[:_TIMESTAMP_LENGTH]
+    earlier_attempts = details.get(":history")
+    attempt = str(len(earlier_attempts) + 1) if earlier_attempts else ""
+    group = folder_name if len(submitters) > 1 else ""
+    for submitter in submitters:
+        if not isinstance(submitter, dict):
+            continue
+        name = _get_text(submitter, ":name")
+        number = _get_text(submitter, ":sid")
+        email = _get_text(submitter, ":email")
+        identifier = number or email or folder_name
+        yield Student(
+            f"{name}_{identifier}",
+            System.GRADESCOPE,
+            name,
+            number,
+            email=email,
+            group=group,
+            attempt=attempt,
+            time=time,
+        )
+
+
+def _get_text(fields: dict[str, Any], key: str) -> str:
+    """Return a field of the metadata as text, or ``""`` if it is missing or is YAML's null."""
+    value = fields.get(key, "")
     return "" if value in ("null", "~") else str(value)
 
 
-def _metadata(file: File) -> dict[str, Any]:
+def _read_metadata(items: Sequence[DownloadItem]) -> dict[str, Any]:
+    """Return the details of each submission by folder, if the items include Gradescope's file."""
+    for item in items:
+        if isinstance(item, DownloadFile) and item.name == METADATA_FILE:
+            return _parse_metadata(item)
+    return {}
+
+
+def _parse_metadata(file: DownloadFile) -> dict[str, Any]:
+    """Return the contents of Gradescope's metadata file. Raises `UsageError`."""
     import yaml
 
-    loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)  # makes only texts, whatever their tags
+    # These loaders are safe: they create only strings, lists and dictionaries, whatever the tags.
+    loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
     try:
-        if file.size > _MOST_BYTES:
-            raise Unreadable(f"is larger than {_MOST_BYTES // 1000000} MB")
-        known = yaml.load(file.read(), loader)
+        if file.size > _MAX_METADATA_BYTES:
+            raise Unreadable(f"is larger than {_MAX_METADATA_BYTES // MB} MB")
+        metadata = yaml.load(file.read(), loader)
     except Unreadable as error:
-        raise UsageError(f"{METADATA} {error}: export the submissions again") from None
+        raise UsageError(f"{METADATA_FILE} {error}: export the submissions again") from None
     except (yaml.YAMLError, RecursionError):
-        known = None
-    if not isinstance(known, dict):
-        raise UsageError(f"{METADATA} is damaged: export the submissions again")
-    return known
+        metadata = None
+    if not isinstance(metadata, dict):
+        raise UsageError(f"{METADATA_FILE} is damaged: export the submissions again")
+    return metadata

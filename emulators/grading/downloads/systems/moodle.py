@@ -1,21 +1,26 @@
-"""Downloads of Moodle: ``Ida Holm_731_assignsubmission_file``, as a folder or as a prefix."""
+"""Reads downloads from Moodle.
+
+A student's folder is named like ``Ida Holm_731_assignsubmission_file``. In a download without
+folders, that is the prefix of each file's name.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
 
-from emulators.grading.downloads.archives import Item
-from emulators.grading.downloads.hand_in import Upload, named
+from emulators.grading.downloads.archives import DownloadItem
+from emulators.grading.downloads.hand_in import Upload, restore_name
 from emulators.grading.grades import Student, System
 
-_NAME = re.compile(r"(.+?)(?:_(\d*))?_assignsubmission(?:_[a-z0-9]*_?(.*))?", re.DOTALL)
+_ITEM_NAME = re.compile(r"(.+?)(?:_(\d*))?_assignsubmission(?:_[a-z0-9]*_?(.*))?", re.DOTALL)
 
 
-def uploads(items: Sequence[Item]) -> Iterator[Upload]:
-    """Return the uploads that are named as Moodle does it."""
+def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
+    """Yield an upload for each item that follows Moodle's naming scheme."""
     for item in items:
-        if found := _NAME.fullmatch(item.name):
-            name, number, own = found.groups("")
-            key = f"{name}_{number}" if number else name
-            yield Upload(item.name, Student(key, System.MOODLE, name, number), named(item, own))
+        if match := _ITEM_NAME.fullmatch(item.name):
+            name, number, original_name = match.groups(default="")
+            submission = f"{name}_{number}" if number else name
+            student = Student(submission, System.MOODLE, name, number)
+            yield Upload(item.name, student, [restore_name(item, original_name)])

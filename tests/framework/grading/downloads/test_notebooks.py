@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from emulators.grading.downloads.paths import read
+from emulators.grading.downloads.paths import read_submission
 
 FILE = "exercise1.py"
 WORK = "class Gossip(Device):\n    def value(self):\n        return STEPS\n"
@@ -18,7 +18,7 @@ def found(tmp_path):
     def found(*cells):
         made = [{"cell_type": "code", "source": cell.splitlines(True)} for cell in cells]
         (tmp_path / "a.ipynb").write_text(json.dumps({"cells": made}))
-        return read(tmp_path, FILE)
+        return read_submission(tmp_path, FILE)
 
     return found
 

@@ -11,8 +11,9 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.grading.batch import submitted_files
-from emulators.grading.batch.submitted_files import Entry, entries, name_of, read
-from emulators.grading.downloads.file_names import portable
+from emulators.grading.batch.submitted_files import Entry
+from emulators.grading.downloads.file_names import make_portable
+from emulators.grading.downloads.paths import get_submission_name, list_submissions, read_submission
 from tests.running import EXERCISES
 
 FILE = "exercise1.py"
@@ -36,7 +37,7 @@ def found(tmp_path):
 
     def found(members):
         (tmp_path / "a.zip").write_bytes(packed(members))
-        return read(tmp_path / "a.zip", FILE)
+        return read_submission(tmp_path / "a.zip", FILE)
 
     return found
 
@@ -49,9 +50,10 @@ def test_folders_and_files_are_listed_by_name_without_notes(tmp_path):
     for name in ("zoe.ZIP", "ben.tar.gz", "cy.docx", "notes.txt", "grades.csv", ".DS_Store"):
         (tmp_path / name).write_bytes(b"")
     (tmp_path / "anna").mkdir()
-    assert [name_of(path) for path in entries(tmp_path)] == ["anna", "ben", "cy", "zoe"]
+    names = [get_submission_name(path) for path in list_submissions(tmp_path)]
+    assert names == ["anna", "ben", "cy", "zoe"]
     with pytest.raises(UsageError, match="has no submissions"):
-        entries(tmp_path / "anna")
+        list_submissions(tmp_path / "anna")
 
 
 @pytest.mark.parametrize(
@@ -115,7 +117,7 @@ def test_work_in_an_odd_place_is_found(members, found):
 def test_the_template_of_no_lecture_wins(template, name, tmp_path):
     given = template.read_bytes()
     (tmp_path / "a.zip").write_bytes(packed({template.name: given, name: given + b"\nx = 1\n"}))
-    assert read(tmp_path / "a.zip", template.name).file == name
+    assert read_submission(tmp_path / "a.zip", template.name).file == name
 
 
 def test_typed_text_keeps_its_lines_and_their_indentation(found):
@@ -173,7 +175,7 @@ def test_whatever_was_changed_or_chosen_is_marked(members, is_changed, tmp_path)
     for name, content in members.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_bytes(content if isinstance(content, bytes) else content.encode())
-    assert read(tmp_path, FILE).is_extract == is_changed
+    assert read_submission(tmp_path, FILE).is_extract == is_changed
 
 
 @pytest.mark.parametrize(
@@ -192,15 +194,16 @@ def test_a_file_that_windows_cannot_name_is_renamed_and_still_found(line, path, 
     entry.write(tmp_path / "out")
     parts = {part for name, _ in entry.files for part in name.split("/")}
     assert path not in dict(entry.files)
-    assert all(portable(part) == part for part in parts)
+    assert all(make_portable(part) == part for part in parts)
     command = [sys.executable, "-S", FILE]
     assert subprocess.check_output(command, cwd=tmp_path / "out").split() == [b"7"]
 
 
 @pytest.mark.parametrize("name", ["con", "NUL.tar.gz", "aux .py", "lpt²", "a.", "a ", 'a"|\\b'])
 def test_a_name_that_windows_forbids_gets_one_of_its_own(name):
-    assert re.fullmatch(r"[\w ]+_[0-9a-f]{6}(\.\w+)*", portable(name))
-    assert (portable("console.py"), portable("a:b") == portable("a?b")) == ("console.py", False)
+    assert re.fullmatch(r"[\w ]+_[0-9a-f]{6}(\.\w+)*", make_portable(name))
+    assert make_portable("console.py") == "console.py"
+    assert make_portable("a:b") != make_portable("a?b")
 
 
 def test_a_helper_is_no_rival_of_the_work_and_a_test_has_less_claim(found):
@@ -284,5 +287,5 @@ def test_the_same_files_have_the_same_digest_and_links_are_left_out(found, tmp_p
     (tmp_path / "anna").mkdir()
     (tmp_path / "anna" / FILE).write_bytes(WORK.encode())
     (tmp_path / "anna" / "link").symlink_to(EXERCISES / FILE)
-    digest = read(tmp_path / "anna", FILE).digest
+    digest = read_submission(tmp_path / "anna", FILE).digest
     assert found({f"deep/{FILE}": WORK}).digest == digest != found({FILE: OTHER}).digest

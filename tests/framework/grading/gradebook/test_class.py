@@ -18,7 +18,7 @@ import pytest
 from emulators.grading.batch import isolated_process
 from emulators.grading.batch.record import Record
 from emulators.grading.cases.suites import load_cases
-from emulators.grading.downloads.file_names import portable
+from emulators.grading.downloads.file_names import make_portable
 from emulators.grading.gradebook import class_results
 from emulators.grading.gradebook.decisions import table_header
 from tests.framework.command_line import ROOT, command, refusal
@@ -408,7 +408,7 @@ def test_names_that_windows_forbids_are_shown_as_they_are_and_their_files_are_no
     names = ["NUL", "a:b", "a?b", "con", "con_", "jr."]
     assert totals({f"{name}/exercise1.py": ALL for name in names}) == dict.fromkeys(names, "13")
     files = [path.name for path in Path("grades.results").glob("*.html")]
-    assert (len(files), [*map(portable, files)]) == (len(names), files)
+    assert (len(files), [*map(make_portable, files)]) == (len(names), files)
     decide('[students.con]\nadd = -1\nreason = "late"')
     assert (grade("--again", "con").status, rows()["con"]["total"]) == (0, "12")
 
