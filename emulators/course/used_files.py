@@ -66,6 +66,19 @@ def changed_paths(
     return sorted({path for path, fingerprint in uses if now(path) != fingerprint})
 
 
+def _is_searching_for_modules(caller: FrameType) -> bool:
+    """Return whether the code that lists a folder does so for an import.
+
+    Python lists every folder on the search path, and `importing` lists all folders beside the
+    suites. A result depends only on the modules that are then read.
+    """
+    for frame, _ in walk_stack(caller):
+        module = str(frame.f_globals.get("__name__"))
+        if module != "os":  # `os.walk` lists folders on behalf of its caller.
+            return "importlib" in module or module == "emulators.course.importing"
+    return False
+
+
 class FileUseTracker:
     """Records the files that this process uses from now on, including missing ones that it tries.
 
@@ -132,8 +145,8 @@ class FileUseTracker:
         """
         caller = sys._getframe(2)  # Frame 1 is the audit hook or the wrapped existence test.
         is_listing = event != "open"
-        if is_listing and "importlib" in str(caller.f_globals.get("__name__")):
-            return  # An import lists every folder on the search path, which is not a dependency.
+        if is_listing and _is_searching_for_modules(caller):
+            return
         if self._is_called_by_submission(caller):
             return
         with contextlib.suppress(OSError, TypeError, ValueError):  # The call itself will raise it.

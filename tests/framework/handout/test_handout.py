@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from emulators.course.catalog import using_course
+from emulators.handout.missing_files import find_missing_files
 from emulators.handout.student_files import collect_student_files
 from tests.framework.command_line import ROOT, command, refusal
 from tests.framework.handout.courses import (
@@ -115,6 +116,12 @@ def test_what_only_looks_like_a_link_a_picture_or_a_case_is_not_mistaken(course)
     assert files["docs/lectures/42.md"].rstrip().endswith(b"V[i](e) grows. Answers")
     assert "looks like a hidden case" in case
     assert "answers.md, which is not handed out" in link
+
+
+@slow
+def test_the_data_and_helpers_of_other_suites_are_not_missed():
+    files, _ = collect_student_files([0, 1])
+    assert list(find_missing_files([0, 1], files)) == []
 
 
 def test_a_missing_picture_and_a_run_that_does_not_play_are_named(course, out):
