@@ -240,7 +240,7 @@ class FileSelection:
         if may_import_secrets or not self._is_secret(module.file):
             self._add_file(module.name, module.file)
             return
-        # A lecture may import its own solutions, for commands that only the instructor runs.
+        # Within the lectures, such an import is no mistake. The solution just stays behind.
         if importer.startswith(LECTURES_FOLDER) and module.name.startswith(LECTURES_FOLDER):
             return
         raise UsageError(

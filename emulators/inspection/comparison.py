@@ -137,7 +137,8 @@ class Comparer:
 
     def _compare(self, pair: ValuePair) -> list[ValuePair]:
         """Compare two values, and return the pairs of their children. Raises `_Mismatch`."""
-        first, second = pair.first, pair.second
+        first = pair.first
+        second = pair.second
         has_identity = type(first) not in _TYPES_WITHOUT_IDENTITY
         if has_identity and not self._objects.add(first, second):
             return []  # They have been compared already.
