@@ -291,6 +291,7 @@ FORMER = {
     "grading.current_case": "grading.cases.current_case",
     "grading.defined_cases": "grading.cases.uncollected_cases",
     "grading.director": "grading.stories.story_runner",
+    "grading.downloads.needed_statements": "grading.downloads.statement_effects",
     "grading.downloads.work": "grading.downloads.work_detection",
     "grading.effort": "grading.execution.resource_limits",
     "grading.error_verdicts": "grading.verdicts.error_verdicts",
