@@ -688,6 +688,8 @@ MOVED = {
     "inspection.class_source": "inspection.source",
     "inspection.device_classes": "inspection.source",
     "inspection.own_attributes": "inspection.attributes",
+    "lectures.lecture02_routing.properties": "lectures.lecture02_routing.network "
+    "lectures.lecture02_routing.tables lectures.lecture02_routing.forwarding",
     "lectures.lecture08_gfs.original": "lectures.lecture08_gfs.original_properties",
     "lectures.lecture08_gfs.properties": "lectures.lecture08_gfs.records "
     "lectures.lecture08_gfs.rules lectures.lecture08_gfs.original_properties",
@@ -2003,6 +2005,27 @@ RENAMED = {
         "secrets_in": "parse_secrets",
         "secrets_of": "get_secrets",
         "told": "get_visible_secrets",
+    },
+    "lectures.lecture02_routing.measures": {
+        "rounds_to_settle": "measure_rounds_to_settle",
+    },
+    "lectures.lecture02_routing.original": {
+        "rule_name": "find_rule_name",
+        "sizes": "choose_ring_sizes",
+        "spared_rows": "find_excused_rows",
+    },
+    "lectures.lecture02_routing.properties": {
+        "Key": "KeyFunction",
+        "distances": "compute_distances",
+        "forward_path": "read_forward_path",
+        "last_of": "get_final_destination",
+        "links_in_use": "read_working_links",
+        "network_of": "read_network",
+        "next_hops": "read_next_hops",
+        "ring_of": "build_ring",
+        "routed": "identify_routed_message",
+        "table_reader": "make_table_reader",
+        "under_way": "list_pending_messages",
     },
     "lectures.lecture08_gfs.original": {
         "Failures": "SimulatedFailures",

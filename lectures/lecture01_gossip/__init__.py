@@ -16,7 +16,8 @@ def _load_properties() -> Sequence[Declared]:
     """Return the lecture's properties. They are imported late, since many commands need none."""
     from emulators.api.lectures import PropertyFactory, configured, textbook
     from lectures.lecture01_gossip.properties import EveryoneKnowsAll, NothingInvented
-    from lectures.lecture02_routing.properties import NeighborsOnly, ring_of
+    from lectures.lecture02_routing.network import build_ring
+    from lectures.lecture02_routing.properties import NeighborsOnly
 
     def create_budget(constants: Mapping[str, Any], most: int | None = None) -> Property:
         """Create the property for a limit of `most` messages, or else for the optimum."""
@@ -25,7 +26,7 @@ def _load_properties() -> Sequence[Declared]:
     return (
         EveryoneKnowsAll,
         NothingInvented,
-        configured(NeighborsOnly, ring_of),
+        configured(NeighborsOnly, build_ring),
         PropertyFactory(textbook.MessageBudget, create_budget, numbered=True),
     )
 

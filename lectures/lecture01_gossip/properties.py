@@ -20,7 +20,7 @@ from emulators.api.lectures import (
     required,
     words,
 )
-from lectures.lecture02_routing.properties import under_way
+from lectures.lecture02_routing.network import list_pending_messages
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -85,7 +85,7 @@ class EveryoneKnowsAll(Property):
             secrets = secrets_by_device[index]
             missing_secrets = sorted(live_devices - secrets) if has_indices else []
             if missing_secrets or len(secrets) < len(live_devices):
-                if under_way(run):
+                if list_pending_messages(run):
                     self._was_stopped_early = True
                 else:
                     self._report(index, missing_secrets, len(secrets))

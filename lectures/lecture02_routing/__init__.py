@@ -1,4 +1,4 @@
-"""Declaration of lecture 2, routing with RIP."""
+"""The declaration of lecture 2, routing with RIP: devices learn routes from their neighbors."""
 
 from __future__ import annotations
 
@@ -19,48 +19,61 @@ from lectures.lecture02_routing.picture import PICTURE
 if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
+_ALLOWS_EARLY_STOP = True
+"""Wrong tables are not a violation if the user's limit stops a run while updates are in transit."""
 
-def _properties() -> Sequence[Declared]:
+# The functions below import their modules late, since many commands need none of them.
+
+
+def _load_properties() -> Sequence[Declared]:
     from emulators.api.lectures import configured
-    from lectures.lecture02_routing import properties, rules
+    from lectures.lecture02_routing.forwarding import (
+        Delivery,
+        NoLoops,
+        identify_routed_message,
+        read_next_hops,
+    )
+    from lectures.lecture02_routing.network import read_network
+    from lectures.lecture02_routing.properties import AllRoutes, ShortestRoutes
+    from lectures.lecture02_routing.rules import OfferRule, WholeMerge
 
     return (
-        configured(properties.ShortestRoutes, properties.network_of, True),
-        rules.OfferRule,
-        rules.WholeMerge,
-        properties.AllRoutes,
-        properties.Delivery,
-        configured(properties.NoLoops, properties.routed, properties.next_hops),
+        configured(ShortestRoutes, read_network, _ALLOWS_EARLY_STOP),
+        OfferRule,
+        WholeMerge,
+        AllRoutes,
+        Delivery,
+        configured(NoLoops, identify_routed_message, read_next_hops),
     )
 
 
-def _after_a_failure() -> Sequence[Declared]:
+def _load_link_failure_properties() -> Sequence[Declared]:
     from emulators.api.lectures import configured
-    from lectures.lecture02_routing.properties import ShortestRoutes, links_in_use
+    from lectures.lecture02_routing.properties import ShortestRoutes, read_working_links
 
-    return (configured(ShortestRoutes, links_in_use, True),)
-
-
-def _workload() -> Workload:
-    from lectures.lecture02_routing.workload import OF_ROUTERS
-
-    return OF_ROUTERS
+    return (configured(ShortestRoutes, read_working_links, _ALLOWS_EARLY_STOP),)
 
 
-def _workload_with_end() -> Workload:
-    from lectures.lecture02_routing.workload import OF_ROUTERS_THAT_END
+def _load_workload() -> Workload:
+    from lectures.lecture02_routing.workload import ROUTER_WORKLOAD
 
-    return OF_ROUTERS_THAT_END
-
-
-def _rounds_to_settle(run: MeasuredRun) -> float | None:
-    from lectures.lecture02_routing.measures import rounds_to_settle
-
-    return rounds_to_settle(run)
+    return ROUTER_WORKLOAD
 
 
-# Any delay is allowed. Long ones in a run that goes on to its end show who stops too soon.
-_RINGS = Assumptions(
+def _load_terminating_workload() -> Workload:
+    from lectures.lecture02_routing.workload import TERMINATING_ROUTER_WORKLOAD
+
+    return TERMINATING_ROUTER_WORKLOAD
+
+
+def _measure_rounds_to_settle(run: MeasuredRun) -> float | None:
+    from lectures.lecture02_routing.measures import measure_rounds_to_settle
+
+    return measure_rounds_to_settle(run)
+
+
+# The tasks allow any delay. Long delays expose a device that stops too soon.
+_RING_ASSUMPTIONS = Assumptions(
     longest_delay=20.0,
     devices=(3, 8),
     corners={"two_digit_indices": Corner(devices=11, share=0.05)},
@@ -72,20 +85,27 @@ LECTURE = Lecture(
         "RipCommunication": Algorithm(("shortest_routes", "offer_rule")),
         "RoutingRip": Algorithm(("shortest_routes", "delivery")),
         "TerminatingRip": Algorithm(
-            ("all_routes", "delivery", "termination"), assumes=_RINGS, workload=_workload_with_end
+            ("all_routes", "delivery", "termination"),
+            assumes=_RING_ASSUMPTIONS,
+            workload=_load_terminating_workload,
         ),
-        # It counts rounds, and brings its own fault.
+        # This class may count rounds, and simulates the failure itself, so it gets no faults.
         "LinkFailureRip": Algorithm(
-            ("shortest_routes",), survives=(), properties=_after_a_failure, assumes=_RINGS
+            ("shortest_routes",),
+            survives=(),
+            properties=_load_link_failure_properties,
+            assumes=_RING_ASSUMPTIONS,
         ),
     },
     survives=("delay",),
-    assumes=_RINGS._replace(limits=Limits(rounds=100, time=10.0, messages=4_000)),
+    assumes=_RING_ASSUMPTIONS._replace(limits=Limits(rounds=100, time=10.0, messages=4_000)),
     devices=(3, 10),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
-    properties=_properties,
+    properties=_load_properties,
     reads=("neighbors", "routing_table", "routing_table_complete", "RipMessage", "RoutableMessage"),
-    workload=_workload,
+    workload=_load_workload,
     picture=PICTURE,
-    measures={"rounds_to_settle": Measure(_rounds_to_settle, "rounds until no table changes")},
+    measures={
+        "rounds_to_settle": Measure(_measure_rounds_to_settle, "rounds until no table changes")
+    },
 )

@@ -1,99 +1,122 @@
-"""Key moments of lecture 2: a route gets shorter or longer, and a packet arrives."""
+"""The key moments of lecture 2: a route gets shorter or longer, and a packet arrives."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
-from emulators.api.lectures import Event, KeyMoments, Turn, peek
+from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
 
-Routes = dict[int, tuple[int, float]]
-"""The next hop and the distance, by destination."""
+
+class _Route(NamedTuple):
+    next_hop: int
+    distance: float
+
+
+_Routes = dict[int, _Route]
+"""The routes of a device, by destination."""
 
 
 class RoutingMoments(KeyMoments):
     """Compares a routing table before and after a turn, and counts the hops of packets."""
 
     def __init__(self) -> None:
-        self._hops: dict[int, int] = {}
-        """For each packet in transit, by its serial number: the hops that it will have made."""
+        # For each packet in transit, by serial number: the hops it will have made on arrival.
+        self._hops_by_serial: dict[int, int] = {}
 
-    def read(self, device: Any) -> Routes:
-        """Return the routes of a device."""
-        return _routes_in(peek.attribute(device, "routing_table"))
+    def read(self, device: Any) -> _Routes:
+        """Return the routes of a device. A `Turn` has them in `before` and `after`."""
+        return _parse_routes(peek.attribute(device, "routing_table"))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report the packets that arrive, and a route that a neighbor's table has changed."""
-        yield from self._follow_packets(turn)
+        """Yield captions for the packets that arrive in a turn, and for the routes that change."""
+        yield from self._describe_arrivals(turn)
         if turn.before != turn.after:
-            yield from _changed_routes(turn)
+            yield from _describe_route_changes(turn)
 
-    def _follow_packets(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        arrived: dict[tuple[object, object], int] = {}  # hops, by the ends of a packet's route
-        for event in turn.events:
-            if event.kind not in ("send", "receive") or not event.envelope.is_a("RoutableMessage"):
-                continue
+    def _describe_arrivals(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+        """Count the hops of a turn's packets, and yield a caption for each that ends its route."""
+        # The hops of the packets that were received in this turn, by their first and last node.
+        hops_by_route: dict[tuple[object, object], int] = {}
+        for event in _list_message_events(turn, "RoutableMessage"):
             envelope = event.envelope
             first = peek.whole(envelope.field("first_node"))
             last = peek.whole(envelope.field("last_node"))
+            route = (first, last)
             if event.kind == "send":
-                if (first, last) in arrived or first == turn.actor:
-                    self._hops[envelope.serial] = arrived.get((first, last), 0) + 1
-            elif hops := self._hops.pop(envelope.serial, 0):
-                arrived[first, last] = hops
+                if route in hops_by_route or first == turn.actor:
+                    self._hops_by_serial[envelope.serial] = hops_by_route.get(route, 0) + 1
+            elif envelope.serial in self._hops_by_serial:
+                hops_by_route[route] = self._hops_by_serial.pop(envelope.serial)
                 if last == turn.actor and first != last:
-                    distance = "1 hop" if hops == 1 else f"{hops} hops"
-                    yield (
-                        event,
-                        f"the packet from device {first} reaches device {last} in {distance}",
-                    )
+                    hops = words.plural(hops_by_route[route], "hop")
+                    yield event, f"the packet from device {first} reaches device {last} in {hops}"
 
 
-def _routes_in(table: object) -> Routes:
-    """Return the rows of a table that have the form of the template."""
-    routes: Routes = {}
+def _list_message_events(turn: Turn, class_name: str) -> list[Event]:
+    """Return the events of a turn in which a message of this class is sent or received."""
+    message_events = [event for event in turn.events if event.kind in ("send", "receive")]
+    return [event for event in message_events if event.envelope.is_a(class_name)]
+
+
+def _parse_routes(table: object) -> _Routes:
+    """Return those rows of a routing table that are (next hop, distance) pairs."""
+    routes: _Routes = {}
     if isinstance(table, dict):
         for destination, row in table.items():
             match destination, row:
                 case int(), (int() as next_hop, int() | float() as distance):
-                    routes[destination] = (next_hop, distance)
+                    routes[destination] = _Route(next_hop, distance)
     return routes
 
 
-def _changed_routes(turn: Turn) -> Iterator[tuple[Event, str]]:
-    """Report the tables that change a route. What a device sends shows its routes in between."""
+def _describe_route_changes(turn: Turn) -> Iterator[tuple[Event, str]]:
+    """Yield a caption for each merge in a turn that changes the distance of a route.
+
+    A turn may contain several merges. The tables that the device sends show its routes in between.
+    """
     routes = turn.before
-    receipts: dict[int, Event] = {}  # the latest from each neighbor
-    for event in turn.events:
-        if event.kind not in ("send", "receive") or not event.envelope.is_a("RipMessage"):
-            continue
+    last_receipts: dict[int, Event] = {}
+    for event in _list_message_events(turn, "RipMessage"):
+        envelope = event.envelope
         if event.kind == "receive":
-            receipts[event.envelope.sender] = event
-        elif receipts:
-            # A device may advertise a route as infinite to its next hop, although it has it.
-            advertised = _routes_in(event.envelope.field("table")).items()
-            known = {to: row for to, row in advertised if row[0] != event.envelope.destination}
-            yield from _compare(routes, known, receipts)
-            routes = routes | known
-    yield from _compare(routes, turn.after, receipts)
+            last_receipts[envelope.sender] = event
+        elif last_receipts:
+            # A device may tell the next hop of a route that it is infinite ("poisoned reverse").
+            sent_routes = {
+                destination: route
+                for destination, route in _parse_routes(envelope.field("table")).items()
+                if route.next_hop != envelope.destination
+            }
+            if moment := _describe_first_change(routes, sent_routes, last_receipts):
+                yield moment
+            routes = routes | sent_routes
+    if moment := _describe_first_change(routes, turn.after, last_receipts):
+        yield moment
 
 
-def _compare(old: Routes, new: Routes, receipts: dict[int, Event]) -> Iterator[tuple[Event, str]]:
-    """Report one changed route. That to device 0 comes first, because the picture shows it."""
-    for destination in sorted(old.keys() & new.keys()):
-        old_hop, old_distance = old[destination]
-        next_hop, distance = new[destination]
-        receipt = receipts.get(next_hop)
+def _describe_first_change(
+    old_routes: _Routes, new_routes: _Routes, last_receipts: dict[int, Event]
+) -> tuple[Event, str] | None:
+    """Return the receipt that has changed the distance of a route, and a caption for it.
+
+    `last_receipts` has the latest table from each neighbor. The route to device 0 is preferred,
+    because the picture shows it.
+    """
+    for destination in sorted(old_routes.keys() & new_routes.keys()):
+        old_hop, old_distance = old_routes[destination]
+        next_hop, distance = new_routes[destination]
+        receipt = last_receipts.get(next_hop)
         if receipt is None or destination == receipt.device:
             continue
         if distance < old_distance:
-            route = (
-                f"device {receipt.device} now reaches device {destination} via device {next_hop}"
+            return receipt, (
+                f"device {receipt.device} now reaches device {destination} via device {next_hop}: "
+                f"distance {distance:g} beats {old_distance:g}"
             )
-            yield receipt, f"{route}: distance {distance:g} beats {old_distance:g}"
-            return
         if distance > old_distance and next_hop == old_hop:
-            route = f"device {receipt.device}'s distance to device {destination}"
-            change = f"rises from {old_distance:g} to {distance:g}"
-            yield receipt, f"{route} {change}: its next hop has bad news"
-            return
+            return receipt, (
+                f"device {receipt.device}'s distance to device {destination} "
+                f"rises from {old_distance:g} to {distance:g}: its next hop has bad news"
+            )
+    return None

@@ -1,7 +1,8 @@
-"""What is special about files that rest on the original course or on an earlier release.
+"""Allowances for files that are based on the original course, or on an earlier release.
 
-Its text has a ring of 10, asks for any RoutableMessage, and shows two rules for a complete table.
-Its template has no method for the rule, and a device may have a row for itself.
+The text of the original course uses a ring of 10 devices, accepts any `RoutableMessage`, and shows
+two rules for a complete table. Its template has no method for the rule, and a device may have a
+row for itself.
 """
 
 from __future__ import annotations
@@ -14,6 +15,8 @@ from emulators.api.lectures import EarlierTemplates
 
 if TYPE_CHECKING:
     from emulators.api.suites import Submission
+
+_ORIGINAL_RING_SIZE = 10
 
 EARLIER = EarlierTemplates(
     left_open={
@@ -29,31 +32,40 @@ EARLIER = EarlierTemplates(
 )
 
 
-def sizes(submission: Submission, usual: Collection[int]) -> Collection[int]:
-    """Return the sizes of rings for a file, which may name a device of the ring of 10."""
-    return (10,) if submission.needs_devices(10, few=4) else usual
+def choose_ring_sizes(submission: Submission, usual: Collection[int]) -> Collection[int]:
+    """Return the `usual` ring sizes, unless the file names a device that a small ring lacks."""
+    if submission.needs_devices(_ORIGINAL_RING_SIZE, few=4):
+        return (_ORIGINAL_RING_SIZE,)
+    return usual
 
 
-def spared_rows(device: int, rows: Mapping[int, Any], size: int) -> set[int]:
-    """Return the row that the rules of the text do not miss: they count a device's own one, too."""
-    missing = set(range(size)) - set(rows)
-    return missing if device in rows and len(missing) == 1 else set()
+def find_excused_rows(device: int, rows: Mapping[int, Any], size: int) -> set[int]:
+    """Return the destination, if any, that a "complete" table may lack on a ring of this size.
+
+    The rules in the original text expect `size - 1` rows. If one of these is the device's row for
+    itself, they do not notice that another one is missing.
+    """
+    missing_destinations = set(range(size)) - set(rows)
+    if device in rows and len(missing_destinations) == 1:
+        return missing_destinations
+    return set()
 
 
-def rule_name(kind: type, fits: Callable[[str], bool]) -> str:
-    """Return the name of the rule in a class: that of the text, or of a method that `fits`."""
+def find_rule_name(kind: type, fits: Callable[[str], bool]) -> str:
+    """Return the name of the method of the class `kind` that says whether its table is complete.
+
+    That is `routing_table_complete`, or else the first of the student's methods and properties for
+    whose name `fits` returns True. Raises `NotYetImplemented` if there is none.
+    """
     from emulators.api.students import WorkerDevice
     from emulators.api.suites import NotYetImplemented
 
     if hasattr(kind, "routing_table_complete"):
         return "routing_table_complete"
-    own = (
-        name
-        for base in kind.__mro__
-        for name, member in vars(base).items()
-        if isinstance(member, (FunctionType, property))
-        and name not in ("run", "print_result", *dir(WorkerDevice))
-    )
-    for name in filter(fits, own):
-        return name
+    framework_names = {"run", "print_result", *dir(WorkerDevice)}
+    for base in kind.__mro__:
+        for name, member in vars(base).items():
+            is_method = isinstance(member, (FunctionType, property))
+            if is_method and name not in framework_names and fits(name):
+                return name
     raise NotYetImplemented(f"{kind.__name__} has no method routing_table_complete")

@@ -1,4 +1,4 @@
-"""The picture of routing: the route of each device to device 0, and how many routes it has."""
+"""How a run of RIP is drawn: each device's route to device 0, and how many routes it has."""
 
 from __future__ import annotations
 
@@ -8,44 +8,52 @@ from emulators.api.lectures import Picture, peek
 from lectures.lecture02_routing.key_moments import RoutingMoments
 
 Marks = dict[str, Any]
+"""The annotations of a device or a message, by their kind."""
 
 
-def _marks(device: object) -> Marks:
+def _annotate_device(device: object) -> Marks:
+    """Show how many routes a device has, and the distance and next hop of its route to device 0."""
     table = peek.attribute(device, "routing_table", dict)
-    index = peek.index(device)
     if table is None:
         return {}
-    routes = {"routes": sum(to != index and row is not None for to, row in table.items())}
+    index = peek.index(device)
+    destinations = [destination for destination, row in table.items() if row is not None]
+    route_count = sum(1 for destination in destinations if destination != index)
     if index == 0:
-        return {"values": routes}
-    if table.get(0) is None:
-        return {"values": {"to 0:": None, **routes}}
-    row = table[0]
-    neighbors = peek.attribute(device, "neighbors", peek.COLLECTIONS) or ()
-    if not isinstance(row, (tuple, list)) or len(row) != 2 or peek.whole(row[0]) not in neighbors:
-        return {"values": routes}  # the row has another form, or its link has failed
-    distance = _format_hops(row[1])
-    return {"values": {"to 0:": distance, **routes}, "points": {"next hop": peek.whole(row[0])}}
+        return {"values": {"routes": route_count}}
+    row = table.get(0)
+    if row is None:
+        return {"values": {"to 0:": None, "routes": route_count}}
+
+    if isinstance(row, (tuple, list)) and len(row) == 2:
+        next_hop, distance = row
+        neighbors = peek.attribute(device, "neighbors", peek.COLLECTIONS) or ()
+        if peek.whole(next_hop) in neighbors:
+            return {
+                "values": {"to 0:": _format_hops(distance), "routes": route_count},
+                "points": {"next hop": peek.whole(next_hop)},
+            }
+    # The row has a form of the student's own, or the link to its next hop has failed.
+    return {"values": {"routes": route_count}}
 
 
 def _format_hops(distance: object) -> str:
     return "1 hop" if distance == 1 else f"{distance} hops"
 
 
-def _message_marks(message: object) -> Marks:
-    return {"holds": ["packet"] if peek.has(message, "last_node") else []}
-
-
-# -- labels
+def _annotate_message(message: object) -> Marks:
+    """Mark a routed message as a packet, so that it stands out among the tables."""
+    is_routed = peek.has(message, "last_node")
+    return {"holds": ["packet"] if is_routed else []}
 
 
 def _label_table(message: Any) -> str:
-    """Return the size of a table, and its distance to device 0, which the picture follows."""
+    """Label a `RipMessage` with the size of its table and its distance to device 0."""
     count = len(message.table)
     routes = "1 route" if count == 1 else f"{count} routes"
     try:
         _next_hop, distance = message.table[0]
-    except (LookupError, TypeError, ValueError):  # there is no such row, or it has another form
+    except (LookupError, TypeError, ValueError):  # There is no such row, or it has another form.
         return f"Table ({routes})"
     return f"Table ({routes}, {_format_hops(distance)} to 0)"
 
@@ -55,8 +63,8 @@ def _label_packet(packet: Any) -> str:
 
 
 PICTURE = Picture(
-    marks=_marks,
-    message_marks=_message_marks,
+    marks=_annotate_device,
+    message_marks=_annotate_message,
     sentences={
         "next hop": "{device} now routes to device 0 through {value}",
         "to 0:": "{device} is now {value} from device 0",

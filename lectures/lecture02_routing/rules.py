@@ -1,18 +1,27 @@
-"""The rules of the merge: every row rests on an offer, and no better offer is skipped."""
+"""The rules of a merge in RIP: every row is backed by an offer, and no better offer is skipped.
+
+An *offer* is a row in a table that a neighbor has sent. The numbers of the rules are those in the
+lecture's text.
+"""
 
 from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from emulators.api.lectures import Event, Property, about, table
-from lectures.lecture02_routing.properties import counted
+from emulators.api.lectures import Event, Property, about, table, words
+from lectures.lecture02_routing.tables import INFINITY, get_distance
 
-Rows = dict[int, tuple[int, int]]
+_Row = tuple[int, int]
+"""A next hop and a distance."""
+_Rows = dict[int, _Row]
+"""The rows of a routing table, by destination."""
 
 
-def _is_row(destination: object, row: Any) -> bool:
-    is_pair = type(row) in (tuple, list) and len(row) == 2
-    return is_pair and type(destination) is type(row[0]) is type(row[1]) is int
+def _is_template_row(destination: object, row: Any) -> bool:
+    """Return whether an entry of a table maps an integer to a plain pair of integers."""
+    if type(row) not in (tuple, list) or len(row) != 2:
+        return False
+    return all(type(number) is int for number in (destination, *row))
 
 
 class OfferRule(Property):
@@ -30,76 +39,95 @@ class OfferRule(Property):
 
     def __init__(self) -> None:
         super().__init__()
-        self.offers: dict[int, dict[tuple[int, int], int]] = {}  # the best, by hop and destination
-        self.is_as_given: bool | None = None  # None as long as the tables fit either order of a row
-        self._tables = 0
-
-    def _rows(self, event: Event) -> Rows:
-        if self.is_as_given is False:
-            return {}
-        sent = event.envelope
-        rows = sent.fields.get("table") if sent.is_a("RipMessage") else None
-        if isinstance(rows, dict) and all(map(_is_row, rows, rows.values())):
-            return rows
-        if not sent.is_a("RoutableMessage"):  # it may carry offers in another form
-            self.is_as_given = False
-        return {}
+        # For each device, the shortest distance that it was offered, by neighbor and destination.
+        self.best_offers: dict[int, dict[tuple[int, int], int]] = {}
+        self.has_template_format: bool | None = None  # None until a table shows the format.
+        self._table_count = 0
 
     def on_receive(self, event: Event) -> None:
-        """Note the offers in a table."""
-        hop = event.envelope.sender
-        for destination, (_, distance) in self._rows(event).items():
-            offers = self.offers.setdefault(event.device, {})
-            offers[hop, destination] = min(distance, offers.get((hop, destination), distance))
+        """Remember the offers in a table that a device receives."""
+        neighbor = event.envelope.sender
+        for destination, (_, distance) in self._read_rows(event).items():
+            offers = self.best_offers.setdefault(event.device, {})
+            previous_offer = offers.get((neighbor, destination), distance)
+            offers[neighbor, destination] = min(distance, previous_offer)
 
     def on_send(self, event: Event) -> None:
-        """Report a row that no offer explains."""
-        device, rows = event.device, self._rows(event)
-        others = {to: tuple(row) for to, row in rows.items() if to != device}
-        if device not in self.offers:
-            if any(row != (to, 1) for to, row in others.items()):
-                self.is_as_given = False
-            elif others.keys() - {1}:
-                self.is_as_given = True
-        elif self.is_as_given and others:
-            self._tables += 1
-            for to, (hop, distance) in others.items():
-                is_link = (hop, distance) == (to, 1)
-                if not is_link and distance < min(self.number_of_devices, 16):  # not infinite
-                    self._judge(event, to, hop, distance)
+        """Report a row that no offer explains in a table that a device sends."""
+        rows = {
+            destination: row
+            for destination, row in self._read_rows(event).items()
+            if destination != event.device
+        }
+        if event.device not in self.best_offers:
+            self._detect_format(rows)
+        elif self.has_template_format and rows:
+            self._table_count += 1
+            infinity = min(self.number_of_devices, INFINITY)
+            for destination, (next_hop, distance) in rows.items():
+                is_direct_link = next_hop == destination and distance == 1
+                if not is_direct_link and distance < infinity:
+                    self._check_row(event, destination, next_hop, distance)
 
-    def _judge(self, event: Event, to: int, hop: int, distance: int) -> None:
-        offer = self.offers[event.device].get((hop, to))
-        if offer == distance + 1:  # the link costs -1, as in task 7
-            self.is_as_given = False
+    def _read_rows(self, event: Event) -> _Rows:
+        """Return the table in the message of an event, or no rows if it has another format.
+
+        A message in an unknown format may carry offers too, so it turns the check off.
+        """
+        if self.has_template_format is False:
+            return {}
+        envelope = event.envelope
+        rows = envelope.fields.get("table") if envelope.is_a("RipMessage") else None
+        if isinstance(rows, dict) and all(_is_template_row(*entry) for entry in rows.items()):
+            return rows
+        if not envelope.is_a("RoutableMessage"):
+            self.has_template_format = False
+        return {}
+
+    def _detect_format(self, first_rows: _Rows) -> None:
+        """Infer the format from a table that a device sends before it has received any offer.
+
+        In the template's format, each row of such a table is (neighbor, 1).
+        """
+        if any(tuple(row) != (neighbor, 1) for neighbor, row in first_rows.items()):
+            self.has_template_format = False
+        elif any(neighbor != 1 for neighbor in first_rows):  # (1, 1) would fit either order.
+            self.has_template_format = True
+
+    def _check_row(self, event: Event, destination: int, next_hop: int, distance: int) -> None:
+        """Report a row in a sent table unless its next hop has offered a shorter distance."""
+        offer = self.best_offers[event.device].get((next_hop, destination))
+        if offer == distance + 1:  # The link costs -1, as in task 7.
+            self.has_template_format = False
         elif offer is None or distance <= offer:
-            offered = "made no such offer" if offer is None else f"offered {offer} at best"
+            offer_text = "made no such offer" if offer is None else f"offered {offer} at best"
             self.violated(
-                f"device {event.device} has device {to} at distance {distance} via device "
-                f"{hop}, which {offered}",
+                f"device {event.device} has device {destination} at distance {distance} via device "
+                f"{next_hop}, which {offer_text}",
                 event,
                 hint="the next hop is the neighbor that made the offer, and the destination is "
                 "one link farther from this device than from that neighbor (rule 3)",
-                about=about.value(event.device, "routing_table", to),
+                about=about.value(event.device, "routing_table", destination),
             )
 
     def not_judged(self) -> str:
-        """Return why no table was judged."""
-        if self.is_as_given is False:
+        """Return why no table was checked, or an empty string if one was."""
+        if self.has_template_format is False:
             return "the program uses its own tables, messages or link costs"
-        return "" if self._tables else "no table was sent after an offer"
+        return "" if self._table_count else "no table was sent after an offer"
 
     def looked_at(self) -> str:
-        """Return how many tables were judged."""
-        return f"{self._tables:,} table{'s' * (self._tables > 1)}"
+        """Return how many tables were checked."""
+        noun = "tables" if self._table_count > 1 else "table"
+        return f"{self._table_count:,} {noun}"
 
 
 class _Merge(NamedTuple):
     """A table that a device has received, and the rows that the device can gain from it."""
 
-    event: Event
-    better_rows: Rows
-    unique_rows: Rows
+    receipt: Event
+    better_rows: _Rows
+    unique_rows: _Rows
     """The better rows that no earlier table has offered. Taking one proves that the merge began."""
 
 
@@ -114,83 +142,101 @@ class WholeMerge(Property):
 
     name = "whole_merge"
     sentence = "A device that merges a table takes every new or shorter route in it."
-    vacuous = ("_judged", "no merged table offered several new or shorter routes")
+    vacuous = ("_merge_count", "no merged table offered several new or shorter routes")
 
     def __init__(self) -> None:
         super().__init__()
-        self._merges: dict[int, _Merge] = {}
-        self._offered: set[tuple[int, int, tuple[int, int]]] = set()  # device, destination, row
-        self._judged = 0
+        self._open_merges: dict[int, _Merge] = {}
+        self._past_offers: set[tuple[int, int, _Row]] = set()  # A device, a destination and a row.
+        self._merge_count = 0
 
     def on_receive(self, event: Event) -> None:
-        """Judge the device's previous merge, which is over by now, and note the next one."""
-        previous = self._merges.pop(event.device, None)
-        if previous is not None:
-            self._judge(previous)
+        """Check the device's previous merge, which is over by now, and begin the next one."""
+        previous_merge = self._open_merges.pop(event.device, None)
+        if previous_merge is not None:
+            self._check_merge(previous_merge)
         if event.envelope.is_a("RipMessage"):
-            self._note_offers(event)
+            self._begin_merge(event)
 
     def on_crash(self, event: Event) -> None:
         """Forget the merge that a crash has interrupted."""
-        self._merges.pop(event.device, None)
+        self._open_merges.pop(event.device, None)
 
-    def _own_rows(self, device: int) -> Rows:
+    def _read_current_rows(self, device: int) -> _Rows:
         """Return a device's table, or no rows unless it has the template's format on a ring."""
-        rows = _as_rows(table(self.device[device], "routing_table"))
+        rows = _parse_rows(table(self.device[device], "routing_table"))
         neighbors = [(device + step) % self.number_of_devices for step in (-1, 1)]
         if all(rows.get(neighbor) == (neighbor, 1) for neighbor in neighbors):
             return rows
         return {}
 
-    def _note_offers(self, event: Event) -> None:
-        device = event.device
-        sender = event.envelope.sender
-        own_rows = self._own_rows(device)
-        better_rows: Rows = {}
-        unique_rows: Rows = {}
-        for to, (hop, distance) in _as_rows(event.envelope.fields.get("table")).items():
-            row = (sender, distance + 1)
+    def _begin_merge(self, receipt: Event) -> None:
+        """Work out what a device can gain from a table, and keep that if it is several rows."""
+        device = receipt.device
+        current_rows = self._read_current_rows(device)
+        offers = _parse_rows(receipt.envelope.fields.get("table"))
+        better_rows: _Rows = {}
+        unique_rows: _Rows = {}
+        for destination, (next_hop, distance) in offers.items():
+            row = (receipt.envelope.sender, distance + 1)
             # A route that leads to this device, or back through it, is of no use to it.
-            if device not in (to, hop) and _is_better(row, own_rows.get(to)):
-                better_rows[to] = row
-                if (device, to, row) not in self._offered:
-                    unique_rows[to] = row
-            self._offered.add((device, to, row))
-        if own_rows and len(better_rows) > 1:
-            self._merges[device] = _Merge(event, better_rows, unique_rows)
+            is_usable = device not in (destination, next_hop)
+            if is_usable and _is_better(row, current_rows.get(destination)):
+                better_rows[destination] = row
+                if (device, destination, row) not in self._past_offers:
+                    unique_rows[destination] = row
+            self._past_offers.add((device, destination, row))
+        if current_rows and len(better_rows) > 1:
+            self._open_merges[device] = _Merge(receipt, better_rows, unique_rows)
 
-    def _judge(self, merge: _Merge) -> None:
-        device = merge.event.device
-        own_rows = self._own_rows(device)
-        taken = [to for to, row in merge.unique_rows.items() if own_rows.get(to) == row]
-        if not taken:
+    def _check_merge(self, merge: _Merge) -> None:
+        """Report a finished merge in which the device took one better row and skipped another."""
+        current_rows = self._read_current_rows(merge.receipt.device)
+        updated_destinations = [
+            destination
+            for destination, row in merge.unique_rows.items()
+            if current_rows.get(destination) == row
+        ]
+        if not updated_destinations:
             return
-        self._judged += 1
-        for to, row in merge.better_rows.items():
-            sender, distance = row
-            if 2 * distance < self.number_of_devices and _is_better(row, own_rows.get(to)):
+        self._merge_count += 1
+        for destination, row in merge.better_rows.items():
+            is_less_than_halfway = 2 * get_distance(row) < self.number_of_devices
+            if is_less_than_halfway and _is_better(row, current_rows.get(destination)):
+                device = merge.receipt.device
+                improvement = "shorter" if destination in current_rows else "new"
+                skipped_row = about.value(device, "routing_table", destination)
                 self.violated(
-                    f"device {device} takes the route to device {taken[0]} from a table of device "
-                    f"{sender}, but skips the {'shorter' if to in own_rows else 'new'} route to "
-                    f"device {to} in the same table",
-                    merge.event,
+                    f"device {device} takes the route to device {updated_destinations[0]} from a "
+                    f"table of device {merge.receipt.envelope.sender}, but skips the {improvement} "
+                    f"route to device {destination} in the same table",
+                    merge.receipt,
                     hint="one table can bring several updates: go through all its rows, and "
                     "collect the changes in one table before you return it (rule 4)",
-                    about=[about.value(device, "routing_table", to), about.ignored(merge.event)],
+                    about=[skipped_row, about.ignored(merge.receipt)],
                 )
                 return
 
     def looked_at(self) -> str:
-        """Return how many merges were judged."""
-        return f"{counted(self._judged, 'table')} with several updates"
+        """Return how many merges were checked."""
+        return f"{words.plural(self._merge_count, 'table')} with several updates"
 
 
-def _as_rows(rows: object) -> Rows:
-    """Return the rows of a table that are pairs of integers."""
-    if not isinstance(rows, dict):
+def _parse_rows(routing_table: object) -> _Rows:
+    """Return those rows of a table that are pairs of integers, as tuples."""
+    if not isinstance(routing_table, dict):
         return {}
-    return {to: (row[0], row[1]) for to, row in rows.items() if _is_row(to, row)}
+    return {
+        destination: tuple(row)
+        for destination, row in routing_table.items()
+        if _is_template_row(destination, row)
+    }
 
 
-def _is_better(offered: tuple[int, int], known: tuple[int, int] | None) -> bool:
-    return known is None or offered[1] < known[1]
+def _is_better(offered_row: _Row, current_row: _Row | None) -> bool:
+    """Return whether an offered route is new, or shorter than the current one."""
+    if current_row is None:
+        return True
+    _, offered_distance = offered_row
+    _, current_distance = current_row
+    return offered_distance < current_distance

@@ -1,4 +1,4 @@
-"""Workload of lecture 2: messages that are routed to another device."""
+"""The workload of lecture 2: a user can ask a router to send a text to any other device."""
 
 from inspect import signature
 from typing import Any
@@ -6,10 +6,13 @@ from typing import Any
 from emulators.api.lectures import ClientRequest, Workload, index_of, live, table
 
 
-def _refuses(router: Any, receiver: int, text: str) -> str:
+def _check_send_request(router: Any, receiver: int, text: str) -> str:
+    """Return why a router cannot send a text to `receiver` now, or an empty string if it can."""
     index = index_of(router)
-    # This fails if the program's message takes other values, without running its constructor.
-    signature(live.defined(router, "RoutableMessage")).bind(index, index, index, receiver, text)
+    # This raises `TypeError` if the program's message class takes other arguments. It does not run
+    # the constructor, which could have side effects.
+    message_class = live.defined(router, "RoutableMessage")
+    signature(message_class).bind(index, index, index, receiver, text)
     if reason := live.not_another(router, receiver):
         return reason
     if table(router, "routing_table").get(receiver) is None:
@@ -18,15 +21,18 @@ def _refuses(router: Any, receiver: int, text: str) -> str:
 
 
 def _send(router: Any, receiver: int, text: str) -> None:
+    """Make a router start a `RoutableMessage` with a text on its way to `receiver`."""
     index = index_of(router)
-    message = live.defined(router, "RoutableMessage")(index, index, index, receiver, text)
+    message_class = live.defined(router, "RoutableMessage")
+    message = message_class(index, index, index, receiver, text)
     if hasattr(router, "use_network") and hasattr(router, "route"):
         router.route(message)
-    else:  # the original template routes only what it receives
+    else:  # The original template routes only what it receives, so the router sends it to itself.
         router.medium.send(message)
 
 
-def _stop(router: Any) -> None:
+def _disable_test_messages(router: Any) -> None:
+    """Keep a router from sending its own test messages, and from stopping."""
     live.mute(router, "use_network", "may_stop")
 
 
@@ -34,10 +40,10 @@ _SEND = ClientRequest(
     _send,
     {"receiver": live.others, "text": ("hello", "ping", "news", "bye")},
     words="send {text} to device {receiver}",
-    refuses=_refuses,
+    refuses=_check_send_request,
 )
-OF_ROUTERS = Workload({"send": _SEND}, stop=_stop)
-# They count the messages that arrive, in order to know when to stop.
-OF_ROUTERS_THAT_END = Workload(
-    {"send": _SEND._replace(only_live=True)}, stop=_stop, from_start=True
+ROUTER_WORKLOAD = Workload({"send": _SEND}, stop=_disable_test_messages)
+# A router that terminates counts the messages that arrive, so further ones would confuse it.
+TERMINATING_ROUTER_WORKLOAD = Workload(
+    {"send": _SEND._replace(only_live=True)}, stop=_disable_test_messages, from_start=True
 )

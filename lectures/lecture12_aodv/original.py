@@ -21,7 +21,9 @@ if TYPE_CHECKING:
 
 
 def _properties() -> Sequence[Declared]:
-    from lectures.lecture02_routing.properties import Delivery, NeighborsOnly, NoLoops, network_of
+    from lectures.lecture02_routing.forwarding import Delivery, NoLoops
+    from lectures.lecture02_routing.network import read_network
+    from lectures.lecture02_routing.properties import NeighborsOnly
 
     class NeighborsOnlyUntilTheEnd(NeighborsOnly):
         """Property that all but a QuitMessage goes to neighbors, as far as they are still known."""
@@ -36,9 +38,11 @@ def _properties() -> Sequence[Declared]:
 
         def end(self, run: RunView) -> None:
             """Report messages between devices that have neighbors, but not each other."""
-            alone = {index for index, near in network_of(run).items() if not near}
-            self._events = {link: at for link, at in self._events.items() if alone.isdisjoint(link)}
-            self._alone, self.used = alone, set(self._events)
+            alone = {index for index, near in read_network(run).items() if not near}
+            self._first_sends = {
+                link: at for link, at in self._first_sends.items() if alone.isdisjoint(link)
+            }
+            self._alone, self.used_links = alone, set(self._first_sends)
             super().end(run)
 
         def exempt(self) -> dict[int, str]:
@@ -149,7 +153,7 @@ def _text(event: Event) -> str:
 
 def unexcused(run: GradedRun, missing: list[Hop], deaf_to: Collection[str] = MESSAGES) -> list[Hop]:
     """Return all that is missing, and for which no device that is offline is the reason."""
-    from lectures.lecture02_routing.properties import distances
+    from lectures.lecture02_routing.network import compute_distances
     from lectures.lecture12_aodv.hops import hops, neighbors
 
     gone = offline(run, deaf_to) if missing else set()
@@ -163,7 +167,7 @@ def unexcused(run: GradedRun, missing: list[Hop], deaf_to: Collection[str] = MES
         for hop in missing
         if hop.last not in passed
         and hop.first not in gone
-        and hop.last in distances(links, hop.first)
+        and hop.last in compute_distances(links, hop.first)
     ]
 
 

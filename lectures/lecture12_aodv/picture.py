@@ -25,11 +25,11 @@ def _places(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
 @lru_cache(maxsize=4)
 def _map(neighbors: tuple[tuple[int, ...], ...]) -> Sequence[tuple[float, float]]:
     """Return places whose distances are near to the numbers of hops (stress majorization)."""
-    from lectures.lecture02_routing.properties import distances
+    from lectures.lecture02_routing.network import compute_distances
 
     count = len(neighbors)
     links = dict(enumerate(neighbors))
-    hops = [distances(links, index) for index in range(count)]
+    hops = [compute_distances(links, index) for index in range(count)]
     points = [cmath.rect(count, cmath.tau * index / count) for index in range(count)]
     for move in range(_MOVES):
         for index, here in enumerate(points):

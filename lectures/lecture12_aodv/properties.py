@@ -7,7 +7,12 @@ from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Event, about, frozen, index_of, required, words
-from lectures.lecture02_routing.properties import Delivery, distances, network_of, routed, under_way
+from lectures.lecture02_routing.forwarding import Delivery, identify_routed_message
+from lectures.lecture02_routing.network import (
+    compute_distances,
+    list_pending_messages,
+    read_network,
+)
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
@@ -64,10 +69,12 @@ class DataArrives(Delivery):
             if envelope.required("first") == device:
                 self.wanted[device] = envelope.required("last")
                 self._asked[device] = event
-        elif (key := routed(envelope)) is not None:
+        elif (key := identify_routed_message(envelope)) is not None:
             if device not in self.pieces:
-                last = self._last(envelope)
-                if (key, device) not in self.had and self.wanted.setdefault(device, last) == last:
+                last = self._get_destination(envelope)
+                if (key, device) not in self.holders and self.wanted.setdefault(
+                    device, last
+                ) == last:
                     self.pieces[device] = key
             super().on_send(event)
 
@@ -82,8 +89,8 @@ class DataArrives(Delivery):
                 self._requests.setdefault(first, event)
         super().on_receive(event)
 
-    def _count(self, event: Event, key: Hashable, change: int) -> None:
-        super()._count(event, key, change)
+    def _count_copies(self, event: Event, key: Hashable, change: int) -> None:
+        super()._count_copies(event, key, change)
         if change > 0:
             self._last_hop[key] = event
 
@@ -95,13 +102,13 @@ class DataArrives(Delivery):
         late = [
             index
             for index in run.ids
-            if index not in self.pieces or self.missing[self.pieces[index]]
+            if index not in self.pieces or self.undelivered[self.pieces[index]]
         ]
         self._arrived = len(run.ids) - len(late)
         if late and self.crashed:
             self._excuse(run, late)
         late = [index for index in late if index not in self._exempt]
-        self._is_early = bool(late and self._patient and under_way(run))
+        self._is_early = bool(late and self._patient and list_pending_messages(run))
         if not late or self._is_early:
             return
         count = f"{self._arrived} of {len(run.ids)} arrived"
@@ -110,14 +117,14 @@ class DataArrives(Delivery):
             return
         key = self.pieces[late[0]]
         data = f"the data of device {late[0]} for device {self.wanted[late[0]]}"
-        if self.on_links[key] > 0 or not self._stuck[key]:
+        if self.copies_in_transit[key] > 0 or not self._dead_ends[key]:
             event = self._last_hop[key]
             ends = f"from device {event.device} to device {event.envelope.destination}"
             to = f"is still in transit {ends}"
             subjects = about_data(event, self.wanted[late[0]])
             self.violated(f"{data} {to} ({count})", event, about=subjects)
             return
-        event = self._stuck[key][-1]
+        event = self._dead_ends[key][-1]
         subjects = about_data(event, self.wanted[late[0]])
         if event.kind != "receive" and event.envelope.destination in self.crashed:
             subjects = [about.missing(late[0], "AodvRreqMessage"), *subjects[:1]]  # another way
@@ -132,20 +139,20 @@ class DataArrives(Delivery):
 
     def _judge_requests(self, run: RunView) -> None:
         """Report a piece of a live run that has not arrived."""
-        links = {at: set(near) - self.crashed for at, near in network_of(run).items()}
+        links = {at: set(near) - self.crashed for at, near in read_network(run).items()}
         for first, last, data in self.requested(run):
             key = last, data
-            if (key, first) in self.had and not self.missing[key]:
+            if (key, first) in self.holders and not self.undelivered[key]:
                 self._arrived += 1
-            elif first in self.crashed or last not in distances(links, first):
+            elif first in self.crashed or last not in compute_distances(links, first):
                 self._exempt[first] = "a crash has left no route for its data"
-            elif self._patient and under_way(run):
+            elif self._patient and list_pending_messages(run):
                 self._is_early = True
-            elif (key, first) not in self.had:
+            elif (key, first) not in self.holders:
                 reason = f"the data of device {first} for device {last} never left"
                 self.violated(reason, about=about.missing(first, "DataMessage"))
             else:
-                event = (self._stuck[key] or [self._last_hop[key]])[-1]
+                event = (self._dead_ends[key] or [self._last_hop[key]])[-1]
                 reason = (
                     f"the data of device {first} for device {last} never arrives: "
                     "it came as far as device"
@@ -154,11 +161,11 @@ class DataArrives(Delivery):
 
     def _excuse(self, run: RunView, late: list[int]) -> None:
         """Exempt the devices whose data has no way but through crashed devices."""
-        links = {at: set(near) - self.crashed for at, near in network_of(run).items()}
+        links = {at: set(near) - self.crashed for at, near in read_network(run).items()}
         for index in late:
             if index in self.crashed:
                 self._exempt[index] = "it has crashed"
-            elif index in self.wanted and self.wanted[index] not in distances(links, index):
+            elif index in self.wanted and self.wanted[index] not in compute_distances(links, index):
                 self._exempt[index] = "a crash has left no route for its data"
 
     def _report_kept(self, kept: list[int], count: str) -> None:
@@ -219,9 +226,9 @@ class SavedOnce(DataArrives):
                     self._last_hop[last, data],
                     about=about.value(last, "saved_data"),
                 )
-            if not self.missing[last, data]:
+            if not self.undelivered[last, data]:
                 self._arrived += senders
-                if not saved[last] and not self.crashed and not under_way(run):
+                if not saved[last] and not self.crashed and not list_pending_messages(run):
                     reason = (
                         f"device {last} has received {words.format_value(data)} "
                         "but has saved nothing"

@@ -6,7 +6,7 @@ from collections.abc import Hashable
 from typing import Any
 
 from emulators.api.lectures import Event, Property, about, frozen, words
-from lectures.lecture02_routing.properties import NoLoops, forward_path
+from lectures.lecture02_routing.forwarding import NoLoops, read_forward_path
 
 COPIES = 5
 """So often may a device pass one request on to one neighbor, as for a shorter way back."""
@@ -77,7 +77,7 @@ class NeverACircle(NoLoops):
     def on_change(self, event: Event) -> None:
         """Follow each route that a device has changed."""
         device, before = event.device, self.hops.get(event.device, {})
-        routes = forward_path(self.device[device]).items()
+        routes = read_forward_path(self.device[device]).items()
         self.hops[device] = {last: hop for last, hop in routes if isinstance(hop, int)}
         for last, hop in self.hops[device].items():
             if before.get(last) != hop:

@@ -19,13 +19,9 @@ from emulators.api.lectures import (
 )
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case, graded_run
 from lectures.lecture02_routing import original
-from lectures.lecture02_routing.properties import (
-    AllRoutes,
-    ShortestRoutes,
-    distances,
-    ring_of,
-    table_reader,
-)
+from lectures.lecture02_routing.network import build_ring, compute_distances
+from lectures.lecture02_routing.properties import AllRoutes, ShortestRoutes
+from lectures.lecture02_routing.tables import make_table_reader
 
 SHORT = {"max_rounds": 100, "max_time": 10, "max_messages": 4_000}
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 50_000}
@@ -93,7 +89,7 @@ def runs(submission, seeds, max_messages, repair=None, **options):
     One flood is as good as a hundred: a case of its own judges it.
     """
     if submission.is_original:
-        options["devices"] = original.sizes(submission, options["devices"])
+        options["devices"] = original.choose_ring_sizes(submission, options["devices"])
     else:
         options["smaller"] = [{"devices": (3, 4, 5), "seeds": 6}]
     try:
@@ -129,7 +125,7 @@ def require_learning(submission, limits, repair=None):
     On a whole ring, the two cannot be told apart. So the program runs on a split ring.
     It need not survive that, and nothing but its tables is judged.
     """
-    devices = max(original.sizes(submission, (7,))) if submission.is_original else 7
+    devices = max(original.choose_ring_sizes(submission, (7,))) if submission.is_original else 7
     made = submission.runs(
         types=("sync",), devices=(devices,), seeds=1, network=split_ring, mix=(), **limits
     )
@@ -192,7 +188,7 @@ def routes_come_from_offers(run):
         senders[event.device].add(event.envelope.sender)
     for device in run.devices:
         index = index_of(device)
-        informants = distances(senders, index)
+        informants = compute_distances(senders, index)
         known = set(informants).union(*(network[informant] for informant in informants))
         silent = network[index] - senders[index]
         routes = finite_routes(read(table(device, "routing_table")), run.config.devices)
@@ -273,13 +269,13 @@ def routes_are_learned_and_come_to_rest(run):
 
 def reader(run):
     """What gives the rows of a table the form (next hop, distance)."""
-    return table_reader(run.devices, ring(run.config.devices))
+    return make_table_reader(run.devices, ring(run.config.devices))
 
 
 def line_reader(run):
     """A `reader` for runs in which the link between device 0 and the last device may fail."""
     ids = range(run.config.devices)
-    return table_reader(run.devices, {i: {i - 1, i + 1}.intersection(ids) for i in ids})
+    return make_table_reader(run.devices, {i: {i - 1, i + 1}.intersection(ids) for i in ids})
 
 
 def as_new(device, medium):
@@ -322,7 +318,7 @@ def rule_of(run):
     """The name of the rule, and a function that says what it says of a device."""
     kind, name = type(run.devices[0]), RULE[-1]
     if run.is_original:
-        name = original.rule_name(kind, partial(acts_as_rule, run))
+        name = original.find_rule_name(kind, partial(acts_as_rule, run))
     if not hasattr(kind, name):
         raise Missing(kind.__name__, name)
 
@@ -352,7 +348,7 @@ def right_rows(run, device):
     size = run.config.devices
     return {
         to: ((device + (1 if (device + far) % size == to else -1)) % size, far)
-        for to, far in distances(ring(size), device).items()
+        for to, far in compute_distances(ring(size), device).items()
         if far
     }
 
@@ -384,7 +380,7 @@ def not_complete_at_first(run):
         return run.nothing_to_judge("on so small a ring, nearly all devices are neighbors")
     device, (rule, says_complete) = run.devices[0], rule_of(run)
     whole = table(device, "routing_table")
-    nearest = list(distances(ring(run.config.devices), 0))  # device 0 itself is the first
+    nearest = list(compute_distances(ring(run.config.devices), 0))  # device 0 itself is the first
     # At least two rows are missing, because a rule that counts rows may expect one for device 0.
     for known in range(2, run.config.devices - 2):
         set_table(device, {to: whole[to] for to in nearest[: known + 1] if to in whole})
@@ -426,7 +422,9 @@ def too_early(run, history):
     ]
     asked = False
     for index, rows, events in tables:
-        spared = original.spared_rows(index, rows, run.config.devices) if run.is_original else ()
+        spared = (
+            original.find_excused_rows(index, rows, run.config.devices) if run.is_original else ()
+        )
         wrong = detour(run, index, read(rows), spared)
         if not wrong or has_impossible_route(run, index, read(rows)):
             continue
@@ -442,14 +440,14 @@ def too_early(run, history):
 
 def has_impossible_route(run, device, rows):
     """Whether a route is shorter than the ring allows. That is a fault of the merge."""
-    shortest = distances(ring(run.config.devices), device)
+    shortest = compute_distances(ring(run.config.devices), device)
     routes = finite_routes(rows, run.config.devices)
     return any(distance < shortest.get(to, 0) for to, (_, distance) in routes.items())
 
 
 def detour(run, device, rows, spared=()):
     """A row that is missing or has not the shortest way yet, in words, or None."""
-    for to, far in distances(ring(run.config.devices), device).items():
+    for to, far in compute_distances(ring(run.config.devices), device).items():
         if to == device or to in spared:
             continue
         if to not in rows:
@@ -638,7 +636,7 @@ def test_the_devices_form_a_ring(submission):
 )
 def test_the_tables_are_right(submission):
     """In the end, every table has the shortest routes, as found by breadth-first search."""
-    right = (NoEarlyStop, ShortestRoutes(ring_of))
+    right = (NoEarlyStop, ShortestRoutes(build_ring))
     rules = ["offer_rule", "whole_merge"]
     usual = ring_runs(submission, devices=(3, 4, 7, 11), seeds=3)
     late = ring_runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5))
