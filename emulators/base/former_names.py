@@ -3343,14 +3343,61 @@ RENAMED = {
         "words": "draw_text",
         "wrapped": "draw_wrapped_text",
     },
+    "website.checklist": {
+        "check": "check_cases",
+    },
+    "website.commands": {
+        "do": "run_command",
+    },
     "website.continuation": {
-        "Sequel": "Continuation",
+        "BUDGET": "BUDGET_SECONDS",
+        "Continuation": "ContinuationGuard",
+        "ContinuationGuard.verdict": "build_verdict",
+        "Sequel": "ContinuationGuard",
+    },
+    "website.failed_runs": {
+        "evidence_of": "collect_evidence",
+        "failed_run": "render_failed_run",
+        "watched": "record_run",
+        "with_run": "attach_failed_run",
+    },
+    "website.handles": {
+        "Deed": "ShownAction",
+        "Handle": "RunHandle",
+        "MOST_SHOWN": "MAX_SHOWN_EVENTS",
+        "RunHandle.config": "build_config",
+        "RunHandle.original": "build_recorded_config",
+        "handle_of": "make_handle",
     },
     "website.heartbeat": {
         "Pulse": "Heartbeat",
     },
+    "website.interactive_runs": {
+        "act": "act_in_run",
+    },
+    "website.job_cleanup": {
+        "Imports": "ImportTracker",
+        "put_files": "install_files",
+    },
     "website.jobs": {
         "PULSE": "HEARTBEAT",
+    },
+    "website.limits": {
+        "Breakpoints": "BreakpointHook",
+    },
+    "website.line_tracker": {
+        "LastLine": "LineTracker",
+    },
+    "website.messages": {
+        "Tell": "NewsCallback",
+    },
+    "website.requests": {
+        "as_json": "encode_message",
+        "outcome_of": "dispatch_request",
+    },
+    "website.sample_runs": {
+        "SampleRuns.as_it_is": "render_unfinished_run",
+        "SampleRuns.that_passed": "render_passed_run",
     },
     "website.site_host": {
         "SiteCaller": "SiteHost",

@@ -1,8 +1,14 @@
-"""The Python side of the course's web site, which runs in the student's browser.
+"""The Python side of the course's website, which runs in the student's browser.
 
-The page sends requests and gets data back; `messages` defines both. Start with `jobs`, which puts
-the student's files in place and watches the program, and with `requests`, which dispatches each
-request. `emulators.handout` builds the site itself.
+The page sends requests and gets data back, and `messages` defines both. Start with `jobs`, which
+puts the student's files in place and watches the program. `requests` then passes each request on:
+
+- `commands` runs a command of the command line, with `site_host` as its host.
+- `checklist` tests the cases of a task, and shows one of its `failed_runs` or `sample_runs`.
+- `interactive_runs` repeats a run with an action of the student, and `why_requests` explains one.
+  Nothing is kept between two requests, so the page sends the run along, as one of the `handles`.
+
+`emulators.handout` builds the site itself.
 """
 
 from emulators.website.jobs import work

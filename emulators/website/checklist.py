@@ -1,4 +1,7 @@
-"""The checklist of a task on the site: it lasts until the next edit, and shows a run."""
+"""The checklist of a task on the site: tests its cases, and adds a run to look at.
+
+Results are kept until the student edits a program, so that no case is tested twice.
+"""
 
 from __future__ import annotations
 
@@ -21,77 +24,97 @@ from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
-from emulators.website.failed_runs import evidence_of, with_run
-from emulators.website.messages import Check, Locate, Outcome, Tell
+from emulators.website.failed_runs import attach_failed_run, collect_evidence
+from emulators.website.messages import Check, Locate, NewsCallback, Outcome
 from emulators.website.sample_runs import SampleRuns
 
 
-def check(request: Check, tell: Tell) -> Outcome:
-    """Test some cases and those that they need; report the start and result of each."""
-    folder = default_exercises_folder()
+def check_cases(request: Check, tell: NewsCallback) -> Outcome:
+    """Test the requested cases and those that they need. `tell` gets the news about each case."""
     try:
-        checklist = _checklist(request.lecture, folder, _digest(folder))
+        checklist = _get_checklist(request.lecture)
     except UsageError as error:
-        return Outcome(Verdict(sentence(str(error)), OPEN, OF_COURSE))
-    if unknown := [name for name in request.cases if name not in checklist.cases]:
-        text = f"Lecture {request.lecture} has no check {listed(unknown)}."
-        return Outcome(Verdict(text, OPEN, "Reload the page: the course may have changed."))
+        return _report_broken_course(error)
+    unknown_names = [name for name in request.cases if name not in checklist.cases]
+    if unknown_names:
+        text = f"Lecture {request.lecture} has no check {listed(unknown_names)}."
+        return Outcome(Verdict(text, OPEN, hint="Reload the page: the course may have changed."))
     if not request.cases:
         return Outcome(Verdict("There is nothing to check here.", OPEN))
-    return checklist.outcome([checklist.cases[name] for name in dict.fromkeys(request.cases)], tell)
+    unique_names = dict.fromkeys(request.cases)
+    cases = [checklist.cases[name] for name in unique_names]
+    return checklist.check_and_summarize(cases, tell)
 
 
-def locate(request: Locate) -> Outcome:
-    """Search for the line that makes a case fail."""
-    folder = default_exercises_folder()
+def locate_faulty_line(request: Locate) -> Outcome:
+    """Search for the line that makes a case fail, starting with those in its explanation."""
     try:
-        checklist = _checklist(request.lecture, folder, _digest(folder))
+        checklist = _get_checklist(request.lecture)
     except UsageError as error:
-        return Outcome(Verdict(sentence(str(error)), OPEN, OF_COURSE))
-    lines = checklist.shown_lines.get(request.case, [])
-    return Outcome(located=checklist.locate(request.case, lines))
+        return _report_broken_course(error)
+    suspect_lines = checklist.explained_lines.get(request.case, [])
+    return Outcome(located=checklist.locate(request.case, suspect_lines))
+
+
+def _report_broken_course(error: UsageError) -> Outcome:
+    """Return the outcome for a suite that cannot be loaded, which is not the student's fault."""
+    return Outcome(Verdict(sentence(str(error)), OPEN, hint=OF_COURSE))
+
+
+def _get_checklist(lecture: int) -> _SiteChecklist:
+    """Return the checklist of a lecture, which is the same one until a program changes."""
+    folder = default_exercises_folder()
+    return _create_cached_checklist(lecture, folder, _hash_programs(folder))
 
 
 @lru_cache(maxsize=1)
-def _checklist(lecture: int, folder: Path, digest: bytes) -> _Checklist:
-    """Return the checklist of a lecture: the same one as long as the files have this `digest`."""
-    return _Checklist(lecture, folder)
+def _create_cached_checklist(lecture: int, folder: Path, program_hash: bytes) -> _SiteChecklist:
+    """Create a checklist. `program_hash` is a parameter only so that it is part of the key."""
+    return _SiteChecklist(lecture, folder)
 
 
-def _digest(folder: Path) -> bytes:
-    """Return a digest of the names and contents of the programs in a folder."""
-    files = [(file.as_posix(), file.read_bytes()) for file in sorted(folder.rglob("*.py"))]
-    return hashlib.sha256(repr(files).encode()).digest()
+def _hash_programs(folder: Path) -> bytes:
+    """Return a hash of the names and contents of all Python files in a folder."""
+    files = sorted(folder.rglob("*.py"))
+    contents = [(file.as_posix(), file.read_bytes()) for file in files]
+    return hashlib.sha256(repr(contents).encode()).digest()
 
 
-class _Checklist(Checklist):
-    """A checklist whose results have the pages of their runs."""
+class _SiteChecklist(Checklist):
+    """A checklist whose results come with the pages of their runs."""
 
     def __init__(self, lecture: int, folder: Path) -> None:
         self._samples = SampleRuns()
-        self.shown_lines: dict[str, list[int]] = {}
-        """The lines in the explanation of each case that has failed."""
+        self.explained_lines: dict[str, list[int]] = {}
+        """For the name of each case that has failed, the lines of code in its explanation."""
         submission = Submission(
-            lecture, folder, evidence_builder=evidence_of, on_run=self._samples.add
+            lecture, folder, evidence_builder=collect_evidence, on_run=self._samples.add
         )
         super().__init__(submission)
 
     def explained(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
-        """Return a failed result with its run and its chain."""
+        """Return the result of a failed case, with its run and the explanation of the failure."""
         why = evidence.trace() if evidence.trace else evidence.why
-        self.shown_lines[case.name] = [line for _, line in list_shown_lines(why)]
-        return with_run(result, replace(evidence, why=why, trace=None), self.submission.file)
+        self.explained_lines[case.name] = [line for _, line in list_shown_lines(why)]
+        traced_evidence = replace(evidence, why=why, trace=None)  # so that it is not traced again
+        return attach_failed_run(result, traced_evidence, self.submission.file)
 
-    def outcome(self, asked: Sequence[Case], tell: Tell) -> Outcome:
-        """Report some cases; return the verdict on them all, and a run unless one has failed."""
-        with TemporaryDirectory() as recordings:
-            results = self.check(asked, tell, Path(recordings))
+    def check_and_summarize(self, cases: Sequence[Case], tell: NewsCallback) -> Outcome:
+        """Test some cases, and return a verdict if all pass, and a sample run unless one fails.
+
+        The result of each case goes to `tell`, and that of a failed one has its own run.
+        """
+        with TemporaryDirectory() as recordings_folder:
+            results = self.check(cases, tell, Path(recordings_folder))
         if self.load_error:
             return Outcome(self.load_error)
-        submission = self.submission
-        if all(results[case.name].state == "passed" for case in asked):
-            return Outcome(self.all_pass(asked), self._samples.that_passed(asked, submission))
-        if any(result.state == "failed" for result in results.values()):
+        if all(results[case.name].state == "passed" for case in cases):
+            verdict = self.all_pass(cases)
+            return Outcome(verdict, self._samples.render_passed_run(cases, self.submission))
+
+        has_failure = any(result.state == "failed" for result in results.values())
+        unfinished_names = [name for name, result in results.items() if result.state == "to do"]
+        if has_failure or not unfinished_names:
             return Outcome()
-        to_do = [self.cases[name] for name, result in results.items() if result.state == "to do"]
-        return Outcome(run=self._samples.as_it_is(to_do[0], submission) if to_do else None)
+        unfinished_case = self.cases[unfinished_names[0]]
+        return Outcome(run=self._samples.render_unfinished_run(unfinished_case, self.submission))

@@ -1,4 +1,4 @@
-"""Commands for the page: each is done as on the command line, and answered with data."""
+"""Runs a command for the page, as the command line would, and returns its result as data."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import PROGRAM_NAME
 from emulators.bootstrap.progress import Progress
-from emulators.checklists.results import Run
+from emulators.checklists.results import Run, Verdict
 from emulators.checklists.verdicts import Ending, ending_of, not_written, refusal, verdict_from
 from emulators.checklists.wording import sentences
 from emulators.cli.main import perform
 from emulators.commands.configuration import config_for
-from emulators.commands.request import ProgramRequest, Request
+from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.run_request import RunRequest
 from emulators.explanation.answer import Why
@@ -26,55 +26,75 @@ from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import RunConfig
 from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.verdict import verdict_of
-from emulators.website.handles import MOST_SHOWN, handle_of, live_handle
-from emulators.website.messages import Command, CommandNews, Options, Outcome, Row, Table, Tell
+from emulators.website.handles import MAX_SHOWN_EVENTS, make_handle, make_live_handle
+from emulators.website.messages import (
+    Command,
+    CommandNews,
+    NewsCallback,
+    Options,
+    Outcome,
+    Row,
+    Table,
+    ignore_news,
+)
 from emulators.website.site_host import SiteHost
-from emulators.website.site_page import site_page
+from emulators.website.site_page import render_site_page
 
-_MOST_OF_PLAIN_RUN = 2_000
-"""Events in the picture of a run that has neither a failure nor a score to explain."""
+_MAX_EVENTS_OF_PLAIN_RUN = 2_000
+"""The limit for the picture of a run that has neither a failure nor a score to explain."""
+_INTERRUPTED_STATUS = 130
 
 
-def do(request: Command | Options, tell: Tell = lambda news: None) -> Outcome:
-    """Do a command, which prints what it always does; return its verdict, run and table."""
+def run_command(request: Command | Options, tell: NewsCallback = ignore_news) -> Outcome:
+    """Run a command, which prints its usual output. Return its verdict, its run and its table."""
     with tempfile.TemporaryDirectory() as folder:
-        site = SiteHost(Path(folder), tell)
+        host = SiteHost(Path(folder), tell)
         try:
-            result = _result_of(request, site, tell)
-            if site.live is not None:
+            result = _perform(request, host, tell)
+            if host.live_request is not None:
                 from emulators.website.interactive_runs import open_live_run
 
-                return open_live_run(live_handle(config_for(site.live)), tell)
+                config = config_for(host.live_request)
+                return open_live_run(make_live_handle(config), tell)
         except UsageError as error:
             print(f"{PROGRAM_NAME}: {error}", file=sys.stderr)
-            asked = isinstance(error, UnknownAlgorithm) and _asked_for(site.options)
-            return Outcome(not_written(asked) if asked else refusal(error))
+            return Outcome(_explain_usage_error(error, host.options))
         if isinstance(result, int):
-            return Outcome(verdict_from(_without_verdict(result)))
-        ending, run = _with_run(result)
-    ending = ending._replace(hint=sentences(ending.hint, *site.remarks))
-    return Outcome(verdict_from(ending, result.score), run, _table(result))
+            return Outcome(_describe_exit_status(result))
+        ending, run = _attach_run(result)  # The recording of the run is in the temporary folder.
+    ending = ending._replace(hint=sentences(ending.hint, *host.file_notes))
+    return Outcome(verdict_from(ending, result.score), run, _convert_table(result))
 
 
-def _result_of(request: Command | Options, site: SiteHost, tell: Tell) -> CommandResult | int:
+def _perform(request: Command | Options, host: SiteHost, tell: NewsCallback) -> CommandResult | int:
+    """Run a command, and return its result, or only its exit status if it has none."""
     try:
         if isinstance(request, Command):
-            return perform(request.words, site, {})
-        asked = _request_class(request.command)(**request.options | {"named": (*request.options,)})
-        flags = ["--live"] * request.live
-        tell(CommandNews([*asked.words(), *flags]))
-        return perform([asked.command, *flags], site, asked.plain())
+            return perform(request.words, host, options={})
+        return _perform_with_options(request, host, tell)
     except KeyboardInterrupt:
         print("Interrupted", file=sys.stderr)
-        return 130
-    except SystemExit as end:  # as after --help
-        if isinstance(end.code, str):
-            print(end.code)
-        return int(bool(end.code))
+        return _INTERRUPTED_STATUS
+    except SystemExit as system_exit:  # This is how ``--help`` ends, for example.
+        if isinstance(system_exit.code, str):
+            print(system_exit.code)
+        return 1 if system_exit.code else 0
 
 
-def _request_class(command: str) -> type[ProgramRequest]:
-    """Return the class of the requests of a command, which is imported only when it is needed."""
+def _perform_with_options(
+    request: Options, host: SiteHost, tell: NewsCallback
+) -> CommandResult | int:
+    """Run a command with the options of a form. First tell the page how that would be typed."""
+    request_class = _import_request_class(request.command)
+    options = request.options | {"named": tuple(request.options)}
+    command_request = request_class(**options)
+    flags = ["--live"] if request.live else []
+    tell(CommandNews([*command_request.words(), *flags]))
+    return perform([command_request.command, *flags], host, command_request.plain())
+
+
+def _import_request_class(command: str) -> type[ProgramRequest]:
+    """Return the request class of a command. The searches are slow to import, so that is lazy."""
     if command == "explore":
         from emulators.commands.explore import ExploreRequest
 
@@ -86,64 +106,76 @@ def _request_class(command: str) -> type[ProgramRequest]:
     return RunRequest
 
 
-def _asked_for(options: argparse.Namespace) -> RunConfig | None:
-    """Return the class that some options name, if that is in the student's program of a lecture."""
-    lecture, algorithm, exercises = map(vars(options).get, ("lecture", "algorithm", "exercises"))
-    is_own = lecture is not None and exercises is None
-    return RunConfig(options.lecture, algorithm) if is_own and algorithm else None
+def _explain_usage_error(error: UsageError, options: argparse.Namespace) -> Verdict:
+    """Return the verdict on a command that could not be carried out.
+
+    If the student's own program lacks the class, that is work to do rather than an error.
+    """
+    lecture = getattr(options, "lecture", None)
+    algorithm = getattr(options, "algorithm", None)
+    is_students_program = lecture is not None and getattr(options, "exercises", None) is None
+    if isinstance(error, UnknownAlgorithm) and is_students_program and algorithm:
+        return not_written(RunConfig(options.lecture, algorithm))
+    return refusal(error)
 
 
-def _without_verdict(status: int) -> Ending:
-    if status:
-        return Ending("The command failed: see the log for details", BAD)
-    return Ending("The answer is in the log", OPEN)
+def _describe_exit_status(status: int) -> Verdict:
+    """Return the verdict on a command that has only printed something."""
+    if status == 0:
+        return verdict_from(Ending("The answer is in the log", OPEN))
+    return verdict_from(Ending("The command failed: see the log for details", BAD))
 
 
-def _with_run(result: CommandResult) -> tuple[Ending, Run | None]:
-    """Return how a command has ended, and the run that shows it."""
-    ending, run = ending_of(result), result.recorded
-    if scope := getattr(result, "scope", "") * (not result.status):
+def _attach_run(result: CommandResult) -> tuple[Ending, Run | None]:
+    """Return how a command has ended, and the run that shows it, if there is one."""
+    ending = ending_of(result)
+    scope = getattr(result, "scope", "")  # Only the result of a search says what it has tried.
+    if scope and result.status == 0:
         ending = ending._replace(text=f"{ending.text} Tried: {scope}.")
-    if story := getattr(result, "captioned", None):
-        return ending, Run(render_story_page(story))
-    if run is None or result.table is not None:  # a row leads to its run
+
+    captioned_story = getattr(result, "captioned", None)  # Only the result of `watch` has one.
+    if captioned_story is not None:
+        return ending, Run(render_story_page(captioned_story))
+    recorded_run = result.recorded
+    if recorded_run is None or result.table is not None:  # In a table, each row leads to its run.
         return ending, None
+
+    is_notable = ending.tone == BAD or result.score is not None
+    max_events = MAX_SHOWN_EVENTS if is_notable else _MAX_EVENTS_OF_PLAIN_RUN
     try:
         with Progress("Drawing the run"):
-            is_notable = ending.tone == BAD or result.score is not None
-            most = MOST_SHOWN if is_notable else _MOST_OF_PLAIN_RUN
-            return _replayed(run, ending, most, result.why)
+            return _replay(recorded_run, ending, max_events, result.why)
     except UsageError as error:
         warn(f"the run cannot be shown: {error}")
         return ending, None
 
 
-def _replayed(run: RecordedRun, ending: Ending, most: int, why: Why | None) -> tuple[Ending, Run]:
-    """Return the page of a recording. Its replay tells what an `ending` leaves open."""
-    recording, exercises, checks = run
-    repeated = replay_with_recorder(
-        recording, exercises, tuple(checks), most=most, only_exercise=True
+def _replay(
+    recorded_run: RecordedRun, ending: Ending, max_events: int, why: Why | None
+) -> tuple[Ending, Run]:
+    """Replay a recording for its page. Also return the ending, with any hint or line it lacked."""
+    recording, exercises, checks = recorded_run
+    replay = replay_with_recorder(
+        recording, exercises, tuple(checks), most=max_events, only_exercise=True
     )
-    with repeated as (recorder, result):
-        verdict = verdict_of(result)
-        story = recorder.build_story(result, verdict)
-    if result.departure:
+    with replay as (recorder, result):
+        story = recorder.build_story(result, verdict_of(result))
+    if result.departure:  # The run cannot be repeated, so the student cannot act in it either.
         warn(f"the picture ends early: {result.departure}")
         return ending, Run(render_story_page(story))
     if ending.tone != GOOD:
-        hint, place = find_hint_and_location(result.emulator)
-        ending = ending._replace(hint=ending.hint or hint, place=ending.place or place)
-    return ending, Run(site_page(story, why), None, handle_of(recording, checks, exercises))
+        hint, location = find_hint_and_location(result.emulator)
+        ending = ending._replace(hint=ending.hint or hint, place=ending.place or location)
+    page = render_site_page(story, why)
+    return ending, Run(page, handle=make_handle(recording, checks, exercises))
 
 
-def _table(result: CommandResult) -> Table | None:
+def _convert_table(result: CommandResult) -> Table | None:
+    """Return the table of a result in the form that the page reads, or None if it has none."""
     if result.table is None:
         return None
-    columns, rows = result.table
-    return Table(
-        (*columns,), tuple(Row((*cells,), tone, _options(run)) for cells, tone, run in rows)
-    )
-
-
-def _options(request: Request | None) -> Options | None:
-    return None if request is None else Options("run", request.plain())
+    rows = []
+    for cells, tone, run_request in result.table.rows:
+        options = None if run_request is None else Options("run", run_request.plain())
+        rows.append(Row(tuple(cells), tone, options))
+    return Table(tuple(result.table.columns), tuple(rows))

@@ -1,4 +1,4 @@
-"""The run of a failed case: its page, which opens at the failure and says why."""
+"""Builds the page for the run of a failed case, which opens at the failure and explains it."""
 
 from __future__ import annotations
 
@@ -23,96 +23,126 @@ from emulators.grading.failures.evidence import MAX_PLAYED_EVENTS, describe_run,
 from emulators.grading.outcome import Evidence
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, exercise_file
-from emulators.website.handles import handle_of
-from emulators.website.site_page import site_page
+from emulators.website.handles import make_handle
+from emulators.website.site_page import render_site_page
 
-_OF_RUN = "Step back through the run to see what led to it."
+_STEP_BACK_HINT = "Step back through the run to see what led to it."
 
 
 @dataclass(frozen=True, kw_only=True)
-class _Repeatable(Evidence):
-    """Evidence whose page is made later. Its `violation` is complete after `length` events.
-
-    `starts` has for each step, and for the end, how many events come before it.
-    """
+class _RepeatableEvidence(Evidence):
+    """Evidence with all that is needed to repeat the failed run later, when its page is wanted."""
 
     config: RunConfig = field(repr=False)
     violation: Violation
-    length: int
-    starts: Sequence[int] = field(repr=False)
+    event_count: int
+    """The number of events after which the violation is complete."""
+    step_starts: Sequence[int] = field(repr=False)
+    """For each step, and for the end of the run, the number of events before it."""
 
-    def played_for(self, why: Why) -> range:
-        """Return the events of its page: the last ones, and if there is room, those of a chain."""
-        first, end = max(0, self.length - MAX_PLAYED_EVENTS), self.length
-        steps = {step.step for step in why.steps} | {line.step for line in why.lines}
-        for step in sorted((step for step in steps if 0 < step < len(self.starts)), reverse=True):
-            wider = min(first, self.starts[step - 1]), max(end, self.starts[step])
-            if wider[1] - wider[0] <= MAX_DETAILED_STEPS:
-                first, end = wider
-        return range(first, end)
+    def select_events(self, why: Why) -> range:
+        """Return the events to show: the last ones, and as many of those in `why` as there is room.
+
+        Later steps of the explanation are preferred to earlier ones.
+        """
+        events = range(max(0, self.event_count - MAX_PLAYED_EVENTS), self.event_count)
+        explained_steps = {step.step for step in why.steps} | {line.step for line in why.lines}
+        for step in sorted(explained_steps, reverse=True):
+            if not 0 < step < len(self.step_starts):
+                continue
+            start = min(events.start, self.step_starts[step - 1])  # Steps are numbered from 1.
+            stop = max(events.stop, self.step_starts[step])
+            if stop - start <= MAX_DETAILED_STEPS:
+                events = range(start, stop)
+        return events
 
 
-def evidence_of(run: GradedRun, context: str) -> Evidence:
-    """Return what repeats a failed run, unless that costs too much. It repeats nothing."""
-    words = f"{describe_run(run.config)}; {context}"
+def collect_evidence(run: GradedRun, context: str) -> Evidence:
+    """Return the evidence for a failed run. Unless the run is costly, it can be repeated from that.
+
+    `context` is added to the description of the run.
+    """
+    description = f"{describe_run(run.config)}; {context}"
     if is_costly_to_repeat(run):
-        return Evidence(words)
+        return Evidence(description)
     violation = run.violations[0]
-    if not (violation.events or run.statistics.sent):  # so a deadlock is shown as its cause
-        violation = replace(violation, at_end=True)
-    starts = [at for at, event in enumerate(run.trace) if is_step_event(event)] + [len(run.trace)]
-    return _Repeatable(
-        words, config=run.config, violation=violation, length=run.length, starts=starts
+    if not violation.events and not run.statistics.sent:
+        violation = replace(violation, at_end=True)  # This shows a deadlock as its cause.
+    step_starts = [index for index, event in enumerate(run.trace) if is_step_event(event)]
+    step_starts.append(len(run.trace))
+    return _RepeatableEvidence(
+        description,
+        config=run.config,
+        violation=violation,
+        event_count=run.length,
+        step_starts=step_starts,
     )
 
 
-def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
-    """Return a failed result with its run and the chain of its failure, where there are any."""
+def attach_failed_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
+    """Return the result of a failed case with the page of its run. `file` is the program.
+
+    If there is no page, the result gets the explanation of the failure as text instead.
+    """
     why = evidence.trace() if evidence.trace else evidence.why
     try:
-        run = failed_run(evidence, result.happened, file, why)
-    except Exception:  # a picture is not worth a verdict
+        run = render_failed_run(evidence, result.happened, file, why)
+    except Exception:  # The student must get the verdict, even without its picture.
         run = None
-    usual = _OF_RUN if run and not has_chain(why) else ""
-    names = get_device_names(why)
-    hint = sentences(with_names(result.hint, names) or usual, why.problem if why else "")
-    chain = "\n".join(why.text()) if why and has_chain(why) and not run else ""
-    happened = with_names(result.happened, names)
-    return structs.replace(result, happened=happened, hint=hint, run=run, chain=chain)
+
+    device_names = get_device_names(why)
+    hint = with_names(result.hint, device_names)
+    if not hint and run is not None and not has_chain(why):
+        hint = _STEP_BACK_HINT
+    tracing_problem = "" if why is None else why.problem
+    explanation = ""
+    if run is None and why is not None and has_chain(why):
+        explanation = "\n".join(why.text())
+    return structs.replace(
+        result,
+        happened=with_names(result.happened, device_names),
+        hint=sentences(hint, tracing_problem),
+        run=run,
+        chain=explanation,
+    )
 
 
-def failed_run(evidence: Evidence, happened: str, file: Path, why: Why | None = None) -> Run | None:
-    """Return the run of a file that some evidence is about, with `why` it fails.
+def render_failed_run(
+    evidence: Evidence, happened: str, file: Path, why: Why | None = None
+) -> Run | None:
+    """Repeat the run that some evidence is about, and return its page, or None if there is none.
 
-    What has `happened` is its verdict where no single run shows that, but only a search.
+    `file` is the program, and `why` explains the failure. `happened` describes the failure, for a
+    run that does not fail by itself because only a search could tell.
     """
-    if isinstance(evidence, _Repeatable):
-        played = evidence.played_for(why or Why())
-        recorder = RunRecorder(played.start, len(played), explains=True)
-        handle = watched(evidence.config, recorder)[1]
-        story = recorder.build_story_with_violation(
-            replace(evidence.violation, hint="")
-        )  # the site says it
-    elif evidence.recording is not None:  # a search has found it
+    if isinstance(evidence, _RepeatableEvidence):
+        events = evidence.select_events(why or Why())
+        recorder = RunRecorder(events.start, len(events), explains=True)
+        _, handle = record_run(evidence.config, recorder)
+        violation = replace(evidence.violation, hint="")  # The site shows the hint with the case.
+        story = recorder.build_story_with_violation(violation)
+    elif evidence.recording is not None:  # A search has found the run.
         replay = replay_with_recorder(
             evidence.recording, file.parent, evidence.checks, only_exercise=True
         )
         with replay as (recorder, result):
             story = recorder.build_story(result)
             if story.steps[-1].failure is None:
-                story = recorder.build_story_with_violation(
-                    Violation("", "", happened, at_end=True)
-                )
-        handle = handle_of(evidence.recording, evidence.checks)
+                violation = Violation("", "", happened, at_end=True)
+                story = recorder.build_story_with_violation(violation)
+        handle = make_handle(evidence.recording, evidence.checks)
     else:
         return None
-    return Run(site_page(story, why), story.start, handle)
+    return Run(render_site_page(story, why), step=story.start, handle=handle)
 
 
-def watched(config: RunConfig, recorder: RunRecorder) -> tuple[GradedRun, str]:
-    """Do a run before a recorder that sees no code of the suite; return it and its handle."""
+def record_run(config: RunConfig, recorder: RunRecorder) -> tuple[GradedRun, str]:
+    """Do a run as grading does, while `recorder` observes it. Return the run and its handle.
+
+    The recorder shows only the student's file, and no code of the suite.
+    """
     recorder.show_only(exercise_file(config))
     with TemporaryDirectory() as folder:
         recording = Path(folder, "run.jsonl")
         run = graded_run(config, record=recording, recorder=recorder)
-        return run, handle_of(recording, config.checks)
+        return run, make_handle(recording, config.checks)

@@ -1,4 +1,8 @@
-"""Handle of a run: a text with all that is needed to make it again, and to act in it."""
+"""The handle of a run: a JSON text with all that is needed to repeat the run and to act in it.
+
+Python may be replaced between two requests, so it keeps no run. Instead, the page gets a handle
+with each run, and sends it back with each action or question.
+"""
 
 from __future__ import annotations
 
@@ -18,53 +22,57 @@ from emulators.runs.default_checks import with_default_checks
 from emulators.runs.loaded_run import ensure_seed
 from emulators.runs.recording_header import build_header, config_of
 from emulators.runs.recording_reader import with_recorded_decisions
-from emulators.scenarios.actions import Action
+from emulators.runs.stepping.refusals import NOTHING_TO_REDO, NOTHING_TO_UNDO
+from emulators.scenarios.actions import LIVE_FROM_START, Action, stays_live
 from emulators.scenarios.schedule_options import ScheduleOptions
 
-MOST_SHOWN = 20_000
-"""Events in the picture of a run: a browser takes about a second to draw a thousand."""
-_MORE_MOVES = 2_000
-"""Moves beyond its recording after which a run without a clock is cut off."""
+MAX_SHOWN_EVENTS = 20_000
+"""The limit for the picture of a run. A browser takes about a second to draw a thousand events."""
+_EXTRA_MOVES = 2_000
+"""A run without a clock is cut off this many moves after the end of its recording."""
 _MAX_UNDOS = 50
-"""Each change holds all actions so far, and the handle travels with every request."""
+"""Each edit holds all actions so far, and the handle travels with every request."""
 
 
-class Deed(msgspec.Struct, array_like=True):
-    """An action in a run, and the step from which on its picture shows it."""
+class ShownAction(msgspec.Struct, array_like=True):
+    """An action in a run, with the first step at which the page shows its effect."""
 
     action: Action
-    shown: int
+    first_shown_step: int
 
 
-class Change(msgspec.Struct):
-    """What a student's action has changed in a run, so that it can be undone and redone.
+class HandleEdit(msgspec.Struct):
+    """What one action of the student has changed in a run, so that it can be undone and redone.
 
-    It has all deeds `before` and `after`, since an action at an earlier step discards later ones.
-    The action was chosen at `step_before`, and its run opened at `step_after`.
+    It has all the actions `before` and `after`, because acting at an earlier step drops later ones.
     """
 
     description: str
-    before: list[Deed]
-    after: list[Deed]
+    before: list[ShownAction]
+    after: list[ShownAction]
     step_before: int
+    """The step at which the student has chosen the action."""
     step_after: int
+    """The step at which the resulting run was opened."""
 
 
-class Handle(msgspec.Struct):
-    """A run as the `header` of its recording has it, with `deeds` in place of its actions.
-
-    `decisions` are those that come from no seed. A live run has been done for so many `steps`.
-    The last of the changes that are `done` can be undone, and the last of those `undone` redone.
-    """
+class RunHandle(msgspec.Struct):
+    """A run, with the student's actions and their undo history. `str` encodes it for the page."""
 
     header: RecordingHeader
+    """The header of the original recording. Its actions are superseded by `actions`."""
     checks: list[str]
     exercises: str | None
+    """The file or folder of the program, if that is not the usual one."""
     decisions: list[Decision]
-    deeds: list[Deed]
+    """The recorded decisions that do not follow from the seed."""
+    actions: list[ShownAction] = msgspec.field(name="deeds")
     steps: int | None = None
-    done: list[Change] = []
-    undone: list[Change] = []
+    """For a live run, the number of steps that it has taken so far."""
+    done: list[HandleEdit] = []
+    """The edits that can be undone, with the latest one last."""
+    undone: list[HandleEdit] = []
+    """The edits that can be redone, with the one that was undone latest last."""
 
     def __str__(self) -> str:
         return msgspec.json.encode(self).decode()
@@ -72,64 +80,72 @@ class Handle(msgspec.Struct):
     @property
     def is_live(self) -> bool:
         """Whether the run is live after its last action."""
-        turns = [deed.action.kind for deed in self.deeds if deed.action.kind in ("live", "end")]
-        return turns[-1:] == ["live"]
+        return stays_live(entry.action for entry in self.actions)
 
-    def record(self, change: Change) -> None:
-        """Note a new change. What was undone before it cannot be redone any more."""
-        self.done = [*self.done, change][-_MAX_UNDOS:]
+    def add_edit(self, edit: HandleEdit) -> None:
+        """Add an edit to the history. What was undone before it can no longer be redone."""
+        self.done.append(edit)
+        self.done = self.done[-_MAX_UNDOS:]
         self.undone = []
 
-    def undo(self) -> Change:
-        """Take back the last change, and return it. Raises `UsageError` if there is none."""
+    def undo(self) -> HandleEdit:
+        """Undo the last edit, and return it. Raises `UsageError` if there is none."""
         if not self.done:
-            raise UsageError("you have not changed this run yet")
-        change = self.done.pop()
-        self.undone.append(change)
-        self.deeds = change.before
-        return change
+            raise UsageError(NOTHING_TO_UNDO)
+        edit = self.done.pop()
+        self.undone.append(edit)
+        self.actions = edit.before
+        return edit
 
-    def redo(self) -> Change:
-        """Make the change that was undone last, and return it. Raises `UsageError`."""
+    def redo(self) -> HandleEdit:
+        """Restore the edit that was undone last, and return it. Raises `UsageError` without one."""
         if not self.undone:
-            raise UsageError("there is nothing to redo")
-        change = self.undone.pop()
-        self.done.append(change)
-        self.deeds = change.after
-        return change
+            raise UsageError(NOTHING_TO_REDO)
+        edit = self.undone.pop()
+        self.done.append(edit)
+        self.actions = edit.after
+        return edit
 
-    def original(self) -> RunConfig:
-        """Return the run as it was recorded."""
-        return config_of(self.header, None if self.exercises is None else Path(self.exercises))
+    def build_recorded_config(self) -> RunConfig:
+        """Return the configuration of the run as it was recorded, before the student acted."""
+        exercises = None if self.exercises is None else Path(self.exercises)
+        return config_of(self.header, exercises)
 
-    def config(self) -> RunConfig:
-        """Return the run in single steps, which goes on where its recording was cut off."""
-        config = self.original()
-        plan = config.plan
-        attack = config.attack
-        if attack is not None and not attack.stays_open:  # else nothing would end it
+    def build_config(self) -> RunConfig:
+        """Return the configuration for stepping through the run, with the student's actions.
+
+        The run goes on beyond the point at which its recording was cut off.
+        """
+        recorded_config = self.build_recorded_config()
+        plan = recorded_config.plan
+        if plan is not None:
+            plan = _allow_extra_moves(plan)
+        attack = recorded_config.attack
+        if attack is not None and not attack.stays_open:  # Nothing else would end an open one.
             attack = attack._replace(end=None)
-        in_steps = replace(
-            config.for_stepping(),
+        config = replace(
+            recorded_config.for_stepping(),
             checks=tuple(self.checks),
             decisions=tuple(self.decisions),
-            actions=tuple(deed.action for deed in self.deeds),
+            actions=tuple(entry.action for entry in self.actions),
             steps=self.steps,
-            plan=plan and _with_more_moves(plan),
+            plan=plan,
             attack=attack,
         )
-        return with_default_checks(in_steps)
+        return with_default_checks(config)
 
 
-def _with_more_moves(plan: ScheduleOptions) -> ScheduleOptions:
-    return plan._replace(moves=(plan.moves or 0) + _MORE_MOVES)
+def _allow_extra_moves(plan: ScheduleOptions) -> ScheduleOptions:
+    """Return a copy of a schedule whose run may go on for a while after its recorded moves."""
+    recorded_moves = plan.moves or 0
+    return plan._replace(moves=recorded_moves + _EXTRA_MOVES)
 
 
-def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = None) -> str:
-    """Return the handle of a recorded run, or an empty text if nobody can act in it.
+def make_handle(recording: Path, checks: Sequence[str], exercises: Path | None = None) -> str:
+    """Return the encoded handle of a recorded run, or "" if the run can only be watched.
 
-    It is judged by `checks`, or else by its promises. `exercises` is where its program is, if not
-    in the usual place.
+    `checks` names the properties to check, by default those that the algorithm promises.
+    `exercises` is the file or folder of the program, if that is not the usual one.
     """
     with contextlib.closing(Recorded(recording)) as recorded:
         header = recorded.header
@@ -138,14 +154,24 @@ def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = N
         return ""
     takeover = config.takeover
     if takeover is not None and not takeover.in_rounds:
-        config = config.with_takeover(plan=_with_more_moves(takeover.plan))
-    deeds = [Deed(action, action.step) for action in config.actions]
-    folder = None if exercises is None else str(exercises)
-    return str(Handle(header, list(checks), folder, list(config.decisions), deeds))
+        config = config.with_takeover(plan=_allow_extra_moves(takeover.plan))
+    handle = RunHandle(
+        header=header,
+        checks=list(checks),
+        exercises=None if exercises is None else str(exercises),
+        decisions=list(config.decisions),
+        actions=[ShownAction(action, action.step) for action in config.actions],
+    )
+    return str(handle)
 
 
-def live_handle(config: RunConfig) -> Handle:
-    """Return the handle of a run that is live from its beginning."""
-    header = build_header(ensure_seed(config)[0])
-    deeds = [Deed(Action(0, "live"), 0)]
-    return Handle(header, list(config.checks), str(config.exercises), [], deeds)
+def make_live_handle(config: RunConfig) -> RunHandle:
+    """Return the handle of a new run that is live from its start."""
+    seeded_config, _ = ensure_seed(config)
+    return RunHandle(
+        header=build_header(seeded_config),
+        checks=list(config.checks),
+        exercises=str(config.exercises),
+        decisions=[],
+        actions=[ShownAction(LIVE_FROM_START, first_shown_step=0)],
+    )

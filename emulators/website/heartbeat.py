@@ -1,4 +1,7 @@
-"""Heartbeat of a job: it does the work of watchdog and status line where there are no threads."""
+"""The heartbeat of a job, which does the work of the watchdog and the status line.
+
+Elsewhere, these have threads of their own, which a browser does not provide.
+"""
 
 from __future__ import annotations
 
@@ -18,74 +21,101 @@ from emulators.simulation import watchdog
 from emulators.stand_ins.loader import is_substituting
 from emulators.website.messages import Ended, IfStopped
 
-_STANDSTILL = 0.4
-"""Seconds without progress after which a program seems to be in a loop."""
-_FIRST = 20
-"""Lines that are shown of such a program in a check."""
+_STALL_SECONDS = 0.4
+"""After this long without progress, a program is taken to be in a loop."""
+_MAX_SHOWN_LINES = 20
+"""How much of the output of such a program is shown during a check, which otherwise hides it."""
 
 
 class Heartbeat:
-    """Signal handler that is called a few times a second, in the middle of whatever runs."""
+    """A signal handler that is called a few times a second, in the middle of whatever is running.
+
+    It sends its news for the page to `tell`, and calls `beat` on each heartbeat.
+    """
 
     def __init__(
         self, tell: Callable[[ProgressNews | IfStopped | Ended], object], beat: Callable[[], object]
     ) -> None:
-        self._tell, self._beat = tell, beat
+        self._send_news = tell
+        self._on_beat = beat
         self._log = sys.stdout
-        self._has_shown = False
-        self._loop: SourceLocation | None = None
-        self._interrupts = 0
+        self._has_shown_output = False
+        self._loop_location: SourceLocation | None = None
+        self._interrupt_count = 0
 
-    def __call__(self, number: int, frame: FrameType | None) -> None:
-        """Tell how far the job is, and interrupt an endless loop."""
-        self._beat()
-        if (work := current_progress()) is not None:
-            self._tell(ProgressNews(work.describe(), work.fraction_done))
+    def __call__(self, signal_number: int, frame: FrameType | None) -> None:
+        """Report the progress of the job, and interrupt an endless loop."""
+        self._on_beat()
+        progress = current_progress()
+        if progress is not None:
+            self._send_news(ProgressNews(progress.describe(), progress.fraction_done))
         try:
-            seconds = watchdog.check_from_this_thread()
+            stalled_seconds = watchdog.check_from_this_thread()
         except Unresponsive:
-            self._interrupts += 1
-            if self._interrupts > watchdog.MAX_INTERRUPTS and (loop := _own_line(frame)):
-                text = f"The loop in {_named(loop)} does not end and cannot be interrupted"
-                self._tell(
-                    Ended(Verdict(text, BAD, ENDLESS_LOOP_HINT, Place(loop.file, loop.line)))
-                )
+            self._count_interrupt(frame)
             raise
-        if not seconds:
-            self._interrupts = 0
-        is_stuck = seconds >= _STANDSTILL and not is_substituting()
-        self._stands_at(_own_line(frame) if is_stuck else None)
+        if not stalled_seconds:
+            self._interrupt_count = 0
+        is_stuck = stalled_seconds >= _STALL_SECONDS and not is_substituting()
+        self._report_loop(_find_program_line(frame) if is_stuck else None)
 
-    def _stands_at(self, loop: SourceLocation | None) -> None:
-        """Tell the line of a loop that makes no progress, and show what was printed before."""
-        before, self._loop = self._loop, loop
-        if loop and not before:
-            self._show_output()
-        if loop != before:
-            self._tell(IfStopped(_stopped_at(loop) if loop else None))
+    def _count_interrupt(self, frame: FrameType | None) -> None:
+        """Count an interrupt of a loop. If it has caught too many, have the page replace Python."""
+        self._interrupt_count += 1
+        if self._interrupt_count <= watchdog.MAX_INTERRUPTS:
+            return
+        location = _find_program_line(frame)
+        if location is not None:
+            text = f"The loop in {_format_line(location)} does not end and cannot be interrupted"
+            place = Place(location.file, location.line)
+            self._send_news(Ended(Verdict(text, BAD, ENDLESS_LOOP_HINT, place)))
 
-    def _show_output(self) -> None:
-        """Print what a run holds back, or the beginning of what a check keeps to itself."""
+    def _report_loop(self, location: SourceLocation | None) -> None:
+        """Tell the page at which line the program is stuck, or with None that it no longer is."""
+        previous_location = self._loop_location
+        self._loop_location = location
+        if location == previous_location:
+            return
+        if previous_location is None:
+            self._show_pending_output()
+        verdict = None if location is None else _build_stop_verdict(location)
+        self._send_news(IfStopped(verdict))
+
+    def _show_pending_output(self) -> None:
+        """Print the output that a stuck run is holding back, since it may never get to do so."""
         if isinstance(sys.stdout, FoldedOutput):
             sys.stdout.catch_up()
-        elif isinstance(sys.stdout, StringIO) and not self._has_shown:
-            lines = sys.stdout.getvalue().splitlines()
-            if lines:
-                self._has_shown = True
-                shown = lines if len(lines) <= _FIRST else [*lines[:_FIRST], "…"]
-                print("Output of a run that seems to be stuck in a loop:", file=self._log)
-                print(*shown, sep="\n", file=self._log)
+        elif isinstance(sys.stdout, StringIO) and not self._has_shown_output:
+            self._show_captured_lines(sys.stdout.getvalue().splitlines())
+
+    def _show_captured_lines(self, lines: list[str]) -> None:
+        """Print the beginning of the output that a check has captured, if there is any."""
+        if not lines:
+            return
+        self._has_shown_output = True
+        print("Output of a run that seems to be stuck in a loop:", file=self._log)
+        for line in lines[:_MAX_SHOWN_LINES]:
+            print(line, file=self._log)
+        if len(lines) > _MAX_SHOWN_LINES:
+            print("…", file=self._log)
 
 
-def _own_line(frame: FrameType | None) -> SourceLocation | None:
-    place = location_of_frame(frame)
-    return None if place is None or is_library_file(place.file) else place
+def _find_program_line(frame: FrameType | None) -> SourceLocation | None:
+    """Return the line of the student's program that a frame is running, or None."""
+    location = location_of_frame(frame)
+    if location is None or is_library_file(location.file):
+        return None
+    return location
 
 
-def _named(place: SourceLocation) -> str:
-    return f"line {place.line} of {place.file.rpartition('/')[2]}"
+def _format_line(location: SourceLocation) -> str:
+    """Return a phrase such as "line 12 of exercise1.py"."""
+    _, _, file_name = location.file.rpartition("/")
+    return f"line {location.line} of {file_name}"
 
 
-def _stopped_at(loop: SourceLocation) -> Verdict:
-    text = f"Stopped in {_named(loop)}, which kept running without sending, receiving or waiting"
-    return Verdict(text, BAD, Unresponsive.hint, Place(loop.file, loop.line))
+def _build_stop_verdict(location: SourceLocation) -> Verdict:
+    """Return the verdict to show if the student presses Stop while a loop is running here."""
+    line = _format_line(location)
+    text = f"Stopped in {line}, which kept running without sending, receiving or waiting"
+    return Verdict(text, BAD, Unresponsive.hint, Place(location.file, location.line))

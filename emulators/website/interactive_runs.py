@@ -1,7 +1,7 @@
-"""Interactive runs on the site: repeats a run, with an action of the student at one step.
+"""Lets a student act in a run on the site, by repeating the run with the action at one step.
 
-A stepper carries out the action, as in the terminal and the window. Besides its actions there are
-``undo``, ``redo``, and ``show``, which only asks for the page that has a step.
+A stepper carries out the action, as in the terminal and the window. Besides the actions, there are
+``undo``, ``redo``, and ``show``, which only asks for the page that contains a step.
 """
 
 from __future__ import annotations
@@ -17,26 +17,29 @@ from emulators.bootstrap.progress import Progress
 from emulators.checklists.results import Run
 from emulators.checklists.verdicts import refusal, verdict_from
 from emulators.commands.configuration import prepare_data
+from emulators.runs.config import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import in_steps
 from emulators.runs.stepping.stepper import Stepper
+from emulators.runs.stepping.typed_actions import perform_action
 from emulators.scenarios.actions import LINK_BASE, Action
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import EventRow
-from emulators.website.handles import Change, Deed, Handle
-from emulators.website.messages import Act, Judged, Outcome, Tell
-from emulators.website.run_with_actions import ActedRun
+from emulators.website.handles import HandleEdit, RunHandle, ShownAction
+from emulators.website.messages import Act, Judged, NewsCallback, Outcome, ignore_news
+from emulators.website.run_with_actions import RunWithActions
 
-_TO_MESSAGE = {
-    **dict.fromkeys(("pick", "deliver"), "picked"),
+_VERB_BY_MESSAGE_ACTION = {
+    "pick": "picked",
+    "deliver": "picked",
     "drop": "lost",
     "hold": "held back",
     "delay": "delayed",
     "duplicate": "duplicated",
     "repeat": "repeated",
 }
-"""The actions whose first event is of their message, and how they are told."""
-_TOLD = {
+"""The actions on one message, whose first event is about that message."""
+_SENTENCE_BY_ACTION = {
     "crash": "You crashed device {}",
     "restart": "You restarted device {}",
     "timeout": "You made device {} time out",
@@ -45,127 +48,182 @@ _TOLD = {
 }
 
 
-def act(request: Act, tell: Tell = lambda news: None) -> Outcome:
-    """Repeat a run up to a step, do something there, and let it go on.
+def act_in_run(request: Act, tell: NewsCallback = ignore_news) -> Outcome:
+    """Repeat a run up to a step, carry out an action there, and let the run go on.
 
-    What is impossible gets a verdict that says why, and no run.
+    If the action is not possible, the outcome has a verdict that says why, and no run.
     """
     try:
-        return play(_handle_in(request), request.step, str(request.action).strip(), tell)
+        if request.step < 0:
+            raise UsageError("there is no such step")
+        handle = _decode_handle(request.handle)
+        with Progress("Running"):
+            return _execute(handle, request.step, str(request.action).strip(), tell)
     except UsageError as error:
         verdict = refusal(error)
         verdict.text = f"That cannot be done at step {request.step:,}: {verdict.text}"
         return Outcome(verdict, is_refusal=True)
 
 
-def _handle_in(request: Act) -> Handle:
-    if request.step < 0:
-        raise UsageError("there is no such step")
+def _decode_handle(text: str) -> RunHandle:
+    """Decode the handle of a run. Raises `UsageError` for a run that has none."""
     try:
-        return msgspec.json.decode(request.handle, type=Handle)
+        return msgspec.json.decode(text, type=RunHandle)
     except msgspec.DecodeError:
         raise UsageError("this run can only be watched") from None
 
 
-def open_live_run(handle: Handle, tell: Tell) -> Outcome:
-    """Return a new live run, opened after its set-up. Raises `UsageError`."""
+def open_live_run(handle: RunHandle, tell: NewsCallback) -> Outcome:
+    """Return a new live run, which opens after its set-up. Raises `UsageError`."""
     with Progress("Running"):
-        with _stepper_at(handle, 0) as stepper:
+        with _open_stepper(handle.build_config(), step=0) as stepper:
             stepper.skip_set_up()
-            opening = stepper.position
-        return _outcome(handle, ActedRun(handle, opening, stepper.trace), opening, [], tell)
+            opening_step = stepper.position
+        run = RunWithActions(handle, opening_step, stepper.trace)
+        return _build_outcome(run, opening_step, notes=[], tell=tell)
 
 
-def play(handle: Handle, step: int, line: str, tell: Tell) -> Outcome:
-    """Do what a line says at a step; return the run that comes of it. Raises `UsageError`."""
-    handle.steps = None
-    with Progress("Running"):
-        if line == "undo":
-            change = handle.undo()
-            return _show(handle, change.step_before, [f"You undid “{change.description}”"], tell)
-        if line == "redo":
-            change = handle.redo()
-            return _show(handle, change.step_after, [f"You redid “{change.description}”"], tell)
-        if line == "show":
-            return _show(handle, step, [], tell)
-        return _carry_out(handle, step, line, tell)
+def _execute(handle: RunHandle, step: int, line: str, tell: NewsCallback) -> Outcome:
+    """Carry out a line at a step, and return the run that results. Raises `UsageError`."""
+    handle.steps = None  # A live run may now go on beyond its previous page.
+    if line == "undo":
+        edit = handle.undo()
+        return _show_step(handle, edit.step_before, f"You undid “{edit.description}”", tell)
+    if line == "redo":
+        edit = handle.redo()
+        return _show_step(handle, edit.step_after, f"You redid “{edit.description}”", tell)
+    if line == "show":
+        return _show_step(handle, step, note="", tell=tell)
+    return _apply_action(handle, step, line, tell)
 
 
 @contextmanager
-def _stepper_at(handle: Handle, step: int) -> Iterator[Stepper]:
-    config = handle.config()
+def _open_stepper(config: RunConfig, step: int) -> Iterator[Stepper]:
+    """Context manager: provide a stepper at this step of a run, whose output is suppressed."""
     prepare_data(config)
-    with suppress_output(), closing(in_steps(config, source_lines=False)[1]) as stepper:
-        stepper.go_to(step)
-        yield stepper
+    with suppress_output():
+        _, stepper = in_steps(config, source_lines=False)
+        with closing(stepper):
+            stepper.go_to(step)
+            yield stepper
 
 
-def _show(handle: Handle, step: int, sentences: Sequence[str], tell: Tell) -> Outcome:
-    with _stepper_at(handle, step) as stepper:
-        opening = stepper.position
-    return _outcome(handle, ActedRun(handle, opening, stepper.trace), opening, sentences, tell)
+def _show_step(handle: RunHandle, step: int, note: str, tell: NewsCallback) -> Outcome:
+    """Return the run of a handle, opened at a step or at its end, with a note in its verdict."""
+    with _open_stepper(handle.build_config(), step) as stepper:
+        opening_step = stepper.position
+    run = RunWithActions(handle, opening_step, stepper.trace)
+    return _build_outcome(run, opening_step, [note], tell)
 
 
-def _carry_out(handle: Handle, step: int, line: str, tell: Tell) -> Outcome:
-    """Carry out an action at a step, in the place of all later ones."""
-    before = handle.deeds
-    handle.deeds = [deed for deed in before if deed.shown <= step]
-    with _stepper_at(handle, step) as stepper:
-        action = stepper.do(line)
-        sentences = [stepper.action_note]
+def _apply_action(handle: RunHandle, step: int, line: str, tell: NewsCallback) -> Outcome:
+    """Carry out a typed action at a step, in place of all later ones, and add it to the handle."""
+    old_actions = handle.actions
+    handle.actions = [entry for entry in old_actions if entry.first_shown_step <= step]
+    config = handle.build_config()
+    with _open_stepper(config, step) as stepper:
+        outcome = perform_action(config, stepper, line)
         stepper.follow()
-        opening = stepper.position
-    shown = {deed.action: deed.shown for deed in handle.deeds}
-    handle.deeds = [Deed(done, shown.get(done, done.step)) for done in stepper.branch.actions]
-    run = ActedRun(handle, opening, stepper.trace)
-    if run.effects:
-        handle.deeds[-1].shown = max(opening, run.effects[0].step)
-        effect, opening = _effect(handle.deeds[-1], run.effects)
-        sentences.insert(0, effect)
-    handle.record(Change(describe_action(action), before, handle.deeds, step, opening))
-    return _outcome(handle, run, opening, sentences, tell)
+        opening_step = stepper.position
+    _adopt_actions(handle, stepper.branch.actions)
+
+    run = RunWithActions(handle, opening_step, stepper.trace)
+    notes = [outcome.side_effect]  # Its warning is left to the verdict, if the run then fails.
+    if effects := run.effects:
+        entry = handle.actions[-1]
+        entry.first_shown_step = _find_first_shown_step(entry.action, effects, opening_step)
+        opening_step = _choose_opening_step(entry, effects)
+        notes.insert(0, _describe_effect(entry.action, effects))
+    edit = HandleEdit(
+        description=describe_action(outcome.action),
+        before=old_actions,
+        after=handle.actions,
+        step_before=step,
+        step_after=opening_step,
+    )
+    handle.add_edit(edit)
+    return _build_outcome(run, opening_step, notes, tell)
 
 
-def _outcome(
-    handle: Handle, run: ActedRun, opening: int, sentences: Sequence[str], tell: Tell
+def _adopt_actions(handle: RunHandle, actions: Sequence[Action]) -> None:
+    """Replace the actions of a handle. Those that it already had are shown from the same steps."""
+    first_shown_steps = {entry.action: entry.first_shown_step for entry in handle.actions}
+    handle.actions = [
+        ShownAction(action, first_shown_steps.get(action, action.step)) for action in actions
+    ]
+
+
+def _build_outcome(
+    run: RunWithActions, opening_step: int, notes: Sequence[str], tell: NewsCallback
 ) -> Outcome:
-    """Return a run with its verdict, which begins with the `sentences` on what was done."""
+    """Return the page and the verdict of a run. The verdict begins with the non-empty `notes`."""
     verdict = verdict_from(run.ending, run.score)
-    introduction = [with_names(text, run.names) for text in sentences if text]
+    introduction = [with_names(note, run.device_names) for note in notes if note]
     if introduction and run.is_over:
         verdict.text = f"At the end: {verdict.text}"
     verdict.text = ". ".join([*introduction, verdict.text])
-    tell(Judged(verdict))  # the page traces a run that fails, which may take long
-    return Outcome(verdict, Run(run.page(), opening, str(handle)))
+    tell(Judged(verdict))  # The page of a failed run needs an explanation, which may take long.
+    return Outcome(verdict, Run(run.render_page(), step=opening_step, handle=str(run.handle)))
 
 
-def _effect(deed: Deed, rows: Sequence[EventRow]) -> tuple[str, int]:
-    """Return in words what was done, and the step to open at; `rows` begin with the action."""
-    action = deed.action
-    first = rows[0]
-    if action.kind not in _TO_MESSAGE or not action.subject or action.details:
-        return _in_words(action, rows), deed.shown
-    message = f"“{first.text}” from device {first.source} to device {first.destination}"
-    done = f"You {_TO_MESSAGE[action.kind]} {message}"
-    if action.kind not in ("pick", "deliver"):
-        return done, deed.shown
-    deed.shown = max(deed.shown, action.step + 1)  # another pick here takes its place
-    for row in rows:
-        if (row.kind, row.message) == ("receive", first.message):
-            return done, row.step
-    return f"{done}, which never receives it", first.step
+# -- the effect of an action. In each function, `effects` are the events from the action on.
 
 
-def _in_words(action: Action, rows: Sequence[EventRow]) -> str:
-    """Return what was done, unless that was done to one message."""
+def _is_on_one_message(action: Action) -> bool:
+    return action.kind in _VERB_BY_MESSAGE_ACTION and action.subject != 0 and not action.details
+
+
+def _is_pick(action: Action) -> bool:
+    return _is_on_one_message(action) and action.kind in ("pick", "deliver")
+
+
+def _find_receipt(effects: Sequence[EventRow]) -> EventRow | None:
+    """Return the event in which the message of the first of these events is received, or None."""
+    serial = effects[0].message
+    for event in effects:
+        if event.kind == "receive" and event.message == serial:
+            return event
+    return None
+
+
+def _find_first_shown_step(action: Action, effects: Sequence[EventRow], earliest: int) -> int:
+    """Return the first step, from `earliest` on, that shows the `effects` of an action."""
+    step = max(earliest, effects[0].step)
+    if _is_pick(action):  # Another pick at the same step then replaces this one.
+        return max(step, action.step + 1)
+    return step
+
+
+def _choose_opening_step(entry: ShownAction, effects: Sequence[EventRow]) -> int:
+    """Return the step at which to open the run after an action: for a pick, at the receipt."""
+    if not _is_pick(entry.action):
+        return entry.first_shown_step
+    receipt = _find_receipt(effects)
+    return effects[0].step if receipt is None else receipt.step
+
+
+def _describe_effect(action: Action, effects: Sequence[EventRow]) -> str:
+    """Tell the student in a sentence what they have done, given the events from the action on."""
+    if _is_on_one_message(action):
+        return _describe_message_action(action, effects)
     if action.kind == "cut":
-        verb = "restored" if rows[0].kind == "heal" else "cut"
+        verb = "restored" if effects[0].kind == "heal" else "cut"
         low, high = sorted(divmod(action.subject, LINK_BASE))
         return f"You {verb} the link between devices {low} and {high}"
     if action.kind == "request":
-        own = (row for row in rows if (row.kind, row.device) == ("request", action.subject))
-        if (row := next(own, None)) is not None:
-            return f"You asked device {action.subject} to {row.text}"
-    if action.kind in _TOLD and not action.details:
-        return _TOLD[action.kind].format(action.subject)
+        for event in effects:
+            if event.kind == "request" and event.device == action.subject:
+                return f"You asked device {action.subject} to {event.text}"
+    if action.kind in _SENTENCE_BY_ACTION and not action.details:
+        return _SENTENCE_BY_ACTION[action.kind].format(action.subject)
     return f"You chose “{describe_action(action)}”"
+
+
+def _describe_message_action(action: Action, effects: Sequence[EventRow]) -> str:
+    """Tell the student what they have done to a message, which the first of the `effects` names."""
+    event = effects[0]
+    message = f"“{event.text}” from device {event.source} to device {event.destination}"
+    sentence = f"You {_VERB_BY_MESSAGE_ACTION[action.kind]} {message}"
+    if _is_pick(action) and _find_receipt(effects) is None:
+        sentence += ", which never receives it"
+    return sentence

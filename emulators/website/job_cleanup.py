@@ -1,7 +1,7 @@
-"""Cleans up after a job: one Python runs many programs, and none may notice the one before.
+"""Keeps jobs apart: one Python runs many programs, and none may notice the one before it.
 
-Its files are put back. What it has changed in Python itself cannot all be undone, so that is only
-noticed, and the page gives the next program a new Python.
+The files of the previous job are put back. What a program has changed in Python itself cannot all
+be undone, so that is only detected, and the page then gives the next program a new Python.
 """
 
 from __future__ import annotations
@@ -12,101 +12,134 @@ import os
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.inspection.source import clear_line_cache
 from emulators.simulation import watchdog
 
-_PLAIN = {
-    *("__future__", "abc", "array", "base64", "bisect", "cmath", "collections", "concurrent"),
-    *("contextlib", "copy", "copyreg", "dataclasses", "datetime", "enum", "fractions", "functools"),
-    *("graphlib", "hashlib", "heapq", "hmac", "io", "itertools", "json", "math", "numbers"),
-    *("operator", "pdb", "pickle", "pprint", "queue", "random", "re", "sched", "secrets"),
-    *("statistics", "string", "struct", "textwrap", "threading", "time", "traceback", "types"),
-    *("typing", "uuid", "weakref", "zlib"),
-}
-"""Modules of the library that have no settings, as `sys`, `logging` and `decimal` have."""
-_originals: dict[str, bytes | None] = {}
-"""By path, what the course has in place of a student's file; None if it has no such file."""
+_MODULES_WITHOUT_SETTINGS = {
+    "__future__", "abc", "array", "base64", "bisect", "cmath", "collections", "concurrent",
+    "contextlib", "copy", "copyreg", "dataclasses", "datetime", "enum", "fractions", "functools",
+    "graphlib", "hashlib", "heapq", "hmac", "io", "itertools", "json", "math", "numbers",
+    "operator", "pdb", "pickle", "pprint", "queue", "random", "re", "sched", "secrets",
+    "statistics", "string", "struct", "textwrap", "threading", "time", "traceback", "types",
+    "typing", "uuid", "weakref", "zlib",
+}  # fmt: skip
+"""The standard modules that have no global settings, unlike `sys`, `logging` or `decimal`."""
+
+_original_contents: dict[str, bytes | None] = {}
+"""For the path of each file that a student has replaced, the course's content, or None."""
+_last_modification_time = 0.0
 
 
-def put_files(files: Mapping[str, str]) -> None:
-    """Let the course have some files of a student, and otherwise its own."""
-    _forget_programs()
-    for path in files.keys() - _originals.keys():
-        _originals[path] = _content(Path(path))
-    for path, original in _originals.items():
-        _put(Path(path), files[path].encode(errors="replace") if path in files else original)
+def install_files(files: Mapping[str, str]) -> None:
+    """Write a student's files, given by their paths, and restore those that are no longer given."""
+    _unload_student_modules()
+    for path in files:
+        if path not in _original_contents:
+            _original_contents[path] = _read_if_exists(Path(path))
+    for path, original_content in _original_contents.items():
+        content = files[path].encode(errors="replace") if path in files else original_content
+        _write_or_remove(Path(path), content)
     clear_line_cache()
     importlib.invalidate_caches()
     watchdog.forget_endless_loops()
 
 
-def _content(file: Path) -> bytes | None:
+def _read_if_exists(file: Path) -> bytes | None:
     return file.read_bytes() if file.is_file() else None
 
 
-_last_change = 0.0
+def _write_or_remove(file: Path, content: bytes | None) -> None:
+    """Give a file this content, or remove it for None.
 
-
-def _put(file: Path, content: bytes | None) -> None:
-    """Write or remove a file. Caches know an edit by its time, so no two are in one second."""
-    global _last_change
+    Caches recognize an edit by its time. So each write is dated at least a second after the last.
+    """
+    global _last_modification_time
     if content is None:
         file.unlink(missing_ok=True)
-    elif content != _content(file):
+    elif content != _read_if_exists(file):
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_bytes(content)
-        _last_change = max(_last_change, file.stat().st_mtime) + 1
-        os.utime(file, (_last_change, _last_change))
+        _last_modification_time = max(_last_modification_time, file.stat().st_mtime) + 1
+        os.utime(file, (_last_modification_time, _last_modification_time))
 
 
-def _forget_programs() -> None:
-    """Remove the files of a student that Python's own import has loaded."""
-    theirs = {os.path.abspath(path) for path in _originals}
-    for name, module in [*sys.modules.items()]:
-        if name.startswith("exercises.") and getattr(module, "__file__", None) in theirs:
+def _unload_student_modules() -> None:
+    """Remove from `sys.modules` the student's files that an ordinary import has loaded."""
+    student_paths = {os.path.abspath(path) for path in _original_contents}
+    for name, module in list(sys.modules.items()):
+        if name.startswith("exercises.") and getattr(module, "__file__", None) in student_paths:
             del sys.modules[name]
 
 
-class Imports:
-    """What a program has imported, and shares with all later ones."""
+class _SavedNamespace(NamedTuple):
+    """A module or a class, with a copy of the attributes that it had when it was imported."""
+
+    owner: Any
+    attributes: dict[str, Any]
+
+    def has_changed(self) -> bool:
+        """Return whether a program has added, removed or replaced any attribute since then."""
+        return self._has_additions() or self._has_removals() or self._has_replacements()
+
+    def _has_additions(self) -> bool:
+        added_names = vars(self.owner).keys() - self.attributes.keys()
+        return any(not self._is_added_by_python(name) for name in added_names)
+
+    def _is_added_by_python(self, name: str) -> bool:
+        """Return whether a new attribute is one of Python's caches, or an imported submodule."""
+        is_cache = name.startswith("__") and not callable(vars(self.owner)[name])
+        return is_cache or f"{self.owner.__name__}.{name}" in sys.modules
+
+    def _has_removals(self) -> bool:
+        removed_names = self.attributes.keys() - vars(self.owner).keys()
+        # The loader lends a module its own `eval` and `exec`, and takes them away again.
+        return any(name not in vars(builtins) for name in removed_names)
+
+    def _has_replacements(self) -> bool:
+        """Return whether an attribute has another value, apart from a module's private caches."""
+        is_module = not isinstance(self.owner, type)
+        current_attributes = vars(self.owner)
+        for name, old_value in self.attributes.items():
+            if is_module and name.startswith("_"):
+                continue
+            if name in current_attributes and current_attributes[name] is not old_value:
+                return True
+        return False
+
+
+class ImportTracker:
+    """Watches the modules that a program imports, because it shares them with all later ones."""
 
     def __init__(self) -> None:
-        self._has_settings = False
-        self._before: dict[int, tuple[Any, dict[str, Any]]] = {}
+        self._has_module_with_settings = False
+        self._namespaces_by_id: dict[int, _SavedNamespace] = {}
 
     def add(self, name: str, parts: Sequence[str]) -> None:
-        """Remember a module and its classes as they are, and those of its `parts` that are some."""
-        package = name.partition(".")[0]
-        self._has_settings |= package in sys.stdlib_module_names and package not in _PLAIN
-        if package == "exercises":  # each run has its own
+        """Take note of ``from name import parts``, where each part may be a submodule."""
+        package, _, _ = name.partition(".")
+        if package in sys.stdlib_module_names and package not in _MODULES_WITHOUT_SETTINGS:
+            self._has_module_with_settings = True
+        if package == "exercises":  # Each run loads its own copy of these modules.
             return
-        for imported in (name, *(f"{name}.{part}" for part in parts)):
-            module = sys.modules.get(imported)
-            if module is not None and id(module) not in self._before:
-                classes = [value for value in vars(module).values() if isinstance(value, type)]
-                for owner in (module, *classes):
-                    self._before.setdefault(id(owner), (owner, dict(vars(owner))))
+        self._save_module(name)
+        for part in parts:
+            self._save_module(f"{name}.{part}")
+
+    def _save_module(self, name: str) -> None:
+        """Save the attributes of a module and of its classes, if it is a module not seen before."""
+        module = sys.modules.get(name)
+        if module is None or id(module) in self._namespaces_by_id:
+            return
+        classes = [value for value in vars(module).values() if isinstance(value, type)]
+        for owner in (module, *classes):
+            if id(owner) not in self._namespaces_by_id:
+                self._namespaces_by_id[id(owner)] = _SavedNamespace(owner, dict(vars(owner)))
 
     @property
     def may_have_changed(self) -> bool:
-        """Whether a later program might notice this one."""
-        return self._has_settings or any(_differs(*pair) for pair in self._before.values())
-
-
-def _differs(owner: Any, before: dict[str, Any]) -> bool:
-    """Return whether a module or a class has other attributes, beside what Python keeps there."""
-    now = vars(owner)
-    changed = {name for name in now.keys() & before.keys() if now[name] is not before[name]}
-    added = {name for name in now.keys() - before.keys() if not _is_pythons(owner, name)}
-    removed = before.keys() - now.keys() - vars(builtins).keys()  # a loader lends `eval` and `exec`
-    if not isinstance(owner, type):  # a module keeps its caches under private names
-        changed = {name for name in changed if not name.startswith("_")}
-    return bool(changed or added or removed)
-
-
-def _is_pythons(owner: Any, name: str) -> bool:
-    """Return whether a new attribute is a cache of Python, or a module of a package."""
-    is_cache = name.startswith("__") and not callable(vars(owner)[name])
-    return is_cache or f"{owner.__name__}.{name}" in sys.modules
+        """Whether the program may have changed a module, so that a later one could notice."""
+        if self._has_module_with_settings:
+            return True
+        return any(namespace.has_changed() for namespace in self._namespaces_by_id.values())

@@ -1,11 +1,11 @@
-"""Jobs of the page: a request is answered with the student's files in place, and watched."""
+"""Does a job for the page: answers a request with the student's files in place, and watches it."""
 
 from __future__ import annotations
 
 import io
 import sys
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdout
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, redirect_stderr, redirect_stdout
 
 import msgspec
 
@@ -17,61 +17,82 @@ from emulators.runs.signal_handlers import handle_signals
 from emulators.simulation.watchdog import strict_watchdog
 from emulators.stand_ins import loader
 from emulators.website.heartbeat import Heartbeat
-from emulators.website.job_cleanup import Imports, put_files
-from emulators.website.limits import Breakpoints
-from emulators.website.line_tracker import LastLine
+from emulators.website.job_cleanup import ImportTracker, install_files
+from emulators.website.limits import BreakpointHook
+from emulators.website.line_tracker import LineTracker
 from emulators.website.messages import Outcome, Tainted
-from emulators.website.requests import as_json, outcome_of
+from emulators.website.requests import dispatch_request, encode_message
 
 HEARTBEAT = "SIGALRM"
-"""The signal that the worker sends a few times a second."""
+"""The signal that the page's worker sends a few times a second."""
+_STDOUT_DESCRIPTOR = 1
+_STDERR_DESCRIPTOR = 2
 
 
 def work(request: str, files: str, tell: Callable[[str], object]) -> str:
-    """Do a job, and return its outcome. Arguments, outcome and what it `tell`s are JSON."""
+    """Answer a request of the page, and return the outcome. Even a crash has an outcome.
+
+    `files` maps the paths of the student's files to their contents, and `tell` sends news to the
+    page while the job runs. All of these are JSON.
+    """
+
+    def send_news(news: object) -> None:
+        tell(encode_message(news))
+
     try:
-        programs = msgspec.json.decode(files, type=dict[str, str])
-        return as_json(_watched(request, programs, lambda news: tell(as_json(news))))
+        student_files = msgspec.json.decode(files, type=dict[str, str])
+        install_files(student_files)
+        return encode_message(_run_watched(request, student_files, send_news))
     except MemoryError:
-        verdict = Verdict(
-            "The browser does not have enough memory for this", BAD, "try a smaller run"
-        )
+        text = "The browser does not have enough memory for this"
+        verdict = Verdict(text, BAD, hint="try a smaller run")
     except (KeyboardInterrupt, SystemExit) as error:
         verdict = Verdict(f"The program exited with {type(error).__name__}", BAD)
     except Exception as error:
         failure = framework_failure(error)
         verdict = Verdict(failure.headline, BAD, failure.hint)
-    return as_json(Outcome(verdict))
+    return encode_message(Outcome(verdict))
 
 
-def _watched(request: str, files: dict[str, str], tell: Callable[[object], object]) -> Outcome:
-    put_files(files)
-    imports, last_line, breakpoints = Imports(), LastLine(files, tell), Breakpoints()
-    loader.on_import, loader.on_load, sys.breakpointhook = imports.add, last_line.add, breakpoints
-    with ExitStack() as job:
-        job.callback(lambda: imports.may_have_changed and tell(Tainted()))
-        job.enter_context(_new_streams())
-        job.enter_context(last_line.watching())
-        job.enter_context(strict_watchdog())  # so that nobody waits twice for one loop
-        job.enter_context(handle_signals({HEARTBEAT: Heartbeat(tell, last_line.renew)}))
-        outcome = outcome_of(request, tell)
-    if breakpoints.remark and (verdict := outcome.verdict):
-        verdict.hint = sentences(verdict.hint, breakpoints.remark)
+def _run_watched(
+    request: str, student_paths: Iterable[str], send_news: Callable[[object], object]
+) -> Outcome:
+    """Answer a request, and watch the student's program for loops, imports and breakpoints."""
+    import_tracker = ImportTracker()
+    line_tracker = LineTracker(student_paths, send_news)
+    breakpoint_hook = BreakpointHook()
+    loader.on_import = import_tracker.add
+    loader.on_load = line_tracker.add
+    sys.breakpointhook = breakpoint_hook
+    try:
+        with _replace_standard_streams(), line_tracker.watching():
+            heartbeat = Heartbeat(send_news, line_tracker.renew)  # It keeps the new `sys.stdout`.
+            # With the strict watchdog, the student does not wait twice for the same endless loop.
+            with strict_watchdog(), handle_signals({HEARTBEAT: heartbeat}):
+                outcome = dispatch_request(request, send_news)
+    finally:
+        if import_tracker.may_have_changed:
+            send_news(Tainted())
+    if breakpoint_hook.note and outcome.verdict is not None:
+        outcome.verdict.hint = sentences(outcome.verdict.hint, breakpoint_hook.note)
     return outcome
 
 
 @contextmanager
-def _new_streams() -> Iterator[None]:
-    """Context manager: nobody types, and nothing printed waits in a buffer for Stop to lose it."""
-    output, errors = (
-        io.TextIOWrapper(
-            io.FileIO(number, "w", closefd=False), "utf-8", "backslashreplace", write_through=True
-        )
-        for number in (1, 2)
-    )
-    before, sys.stdin = sys.stdin, io.TextIOWrapper(io.BytesIO(), "utf-8")
+def _replace_standard_streams() -> Iterator[None]:
+    """Context manager: make the input empty, and the output unbuffered so that Stop loses none."""
+    stdout = _open_unbuffered(_STDOUT_DESCRIPTOR)
+    stderr = _open_unbuffered(_STDERR_DESCRIPTOR)
+    original_stdin = sys.stdin
+    sys.stdin = io.TextIOWrapper(io.BytesIO(), encoding="utf-8")
     try:
-        with redirect_stdout(output), redirect_stderr(errors):
+        with redirect_stdout(stdout), redirect_stderr(stderr):
             yield
     finally:
-        sys.stdin = before
+        sys.stdin = original_stdin
+
+
+def _open_unbuffered(descriptor: int) -> io.TextIOWrapper:
+    """Return a text stream that writes to a file descriptor at once, and never closes it."""
+    file = io.FileIO(descriptor, "w", closefd=False)
+    return io.TextIOWrapper(file, encoding="utf-8", errors="backslashreplace", write_through=True)

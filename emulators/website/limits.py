@@ -1,4 +1,4 @@
-"""Limits of Python in a browser: what it lacks is rejected with a message, or emulated."""
+"""Deals with what Python lacks in a browser: it is refused with a clear message, or emulated."""
 
 from __future__ import annotations
 
@@ -9,67 +9,91 @@ import socket
 import subprocess
 import sys
 from collections.abc import Callable, Sized
-from typing import NoReturn
+from typing import NamedTuple, NoReturn
 
 from emulators.base.errors import StudentError
 from emulators.base.source_locations import location_of_frame
 
-_LACKING = (
-    (
-        "the browser has no real sockets",
-        "send messages with self.medium.send",
-        [(socket.socket, "__init__"), (socket, "getaddrinfo")],
+
+class _MissingFeature(NamedTuple):
+    """Something that a browser cannot do, with the functions that would need it."""
+
+    problem: str
+    hint: str
+    functions: list[tuple[object, str]]
+    """Each function is given by its module or class, and its name."""
+
+
+_MISSING_FEATURES = (
+    _MissingFeature(
+        problem="the browser has no real sockets",
+        hint="send messages with self.medium.send",
+        functions=[(socket.socket, "__init__"), (socket, "getaddrinfo")],
     ),
-    (
-        "the browser cannot start processes",
-        "do the work in the device itself, or in a threading.Thread",
-        [(subprocess.Popen, "__init__"), (os, "fork"), (os, "system")],
+    _MissingFeature(
+        problem="the browser cannot start processes",
+        hint="do the work in the device itself, or in a threading.Thread",
+        functions=[(subprocess.Popen, "__init__"), (os, "fork"), (os, "system")],
     ),
-    (
-        "the browser has no real threads",
-        "use threading.Thread, which is simulated in a run",
-        [(_thread, "start_new_thread")],
+    _MissingFeature(
+        problem="the browser has no real threads",
+        hint="use threading.Thread, which is simulated in a run",
+        functions=[(_thread, "start_new_thread")],
     ),
 )
-"""The problem, what to try, and the functions that are refused."""
-_DEEPEST = 50_000
-"""The highest limit of recursion: to report an error from below a million calls takes a minute."""
+_MAX_RECURSION_LIMIT = 50_000
+"""Reporting an error from a depth of a million calls would take a minute."""
 
 
 def adapt_library() -> None:
-    """Change the standard library of this Python permanently."""
-    for problem, hint, functions in _LACKING:
-        for owner, name in functions:
-            setattr(owner, name, _refusal(problem, hint))
-    vars(random)["len"] = _length  # so that it draws from range(2**32) as it does elsewhere
-    set_limit = sys.setrecursionlimit
-    vars(sys)["setrecursionlimit"] = lambda limit: set_limit(min(limit, _DEEPEST))
+    """Patch the standard library of this Python for the browser. This cannot be undone."""
+    for feature in _MISSING_FEATURES:
+        for owner, name in feature.functions:
+            setattr(owner, name, _make_refusing_function(feature))
+
+    # The browser's Python has 32 bits. With this, it draws from range(2**32) as any other does.
+    vars(random)["len"] = _compute_length
+
+    set_recursion_limit = sys.setrecursionlimit
+
+    def set_capped_recursion_limit(limit: int) -> None:
+        set_recursion_limit(min(limit, _MAX_RECURSION_LIMIT))
+
+    vars(sys)["setrecursionlimit"] = set_capped_recursion_limit
 
 
-class Breakpoints:
-    """Hook for `breakpoint`, which lets the program go on; its `remark` says so."""
+def _make_refusing_function(feature: _MissingFeature) -> Callable[..., NoReturn]:
+    """Return a function that takes any arguments, and raises an error about a missing feature."""
 
-    def __init__(self) -> None:
-        self.remark = ""
-
-    def __call__(self, *arguments: object, **options: object) -> None:
-        """Remember the first place at which a program has asked for a debugger."""
-        if not self.remark and (place := location_of_frame(sys._getframe())):
-            self.remark = (
-                f"the browser has no debugger, so the breakpoint in line {place.line} does "
-                "nothing: use print(), or step through the picture"
-            )
-
-
-def _refusal(problem: str, hint: str) -> Callable[..., NoReturn]:
     def refuse(*arguments: object, **options: object) -> NoReturn:
-        raise StudentError(problem, hint)
+        raise StudentError(feature.problem, feature.hint)
 
     return refuse
 
 
-def _length(values: Sized) -> int:
-    """Return the length of a sequence, also of a range for which 32 bits are too few."""
-    if isinstance(values, range):
-        return max(0, -((values.start - values.stop) // values.step))
-    return len(values)
+def _compute_length(values: Sized) -> int:
+    """Return `len(values)`, even for a range whose length does not fit into 32 bits."""
+    if not isinstance(values, range):
+        return len(values)
+    whole_steps, remainder = divmod(values.stop - values.start, values.step)
+    length = whole_steps + 1 if remainder else whole_steps
+    return max(0, length)
+
+
+class BreakpointHook:
+    """Stands in for the debugger when a program calls `breakpoint`, and lets the program go on."""
+
+    def __init__(self) -> None:
+        self.note = ""
+        """Tells the student that their breakpoint does nothing, once one has been reached."""
+
+    def __call__(self, *arguments: object, **options: object) -> None:
+        """Write the note, for the first line at which the program asks for a debugger."""
+        if self.note:
+            return
+        location = location_of_frame(sys._getframe())
+        if location is not None:
+            self.note = (
+                f"the browser has no debugger, so the breakpoint in line {location.line} does "
+                "nothing: use print(), or step through the picture"
+            )

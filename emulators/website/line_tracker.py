@@ -1,4 +1,4 @@
-"""Tracks the last line that a program ran, which the page needs if Python stops answering."""
+"""Tells the page which lines a program reaches, so that it can name one if Python hangs."""
 
 from __future__ import annotations
 
@@ -12,53 +12,59 @@ from typing import Any
 from emulators.checklists.results import Place
 from emulators.website.messages import Seen
 
-_TOOL = 4
-"""A number of `sys.monitoring` that debuggers and profilers do not use."""
+_TOOL_ID = 4
+"""An identifier for `sys.monitoring` that debuggers and profilers do not use."""
 _monitoring: Any = getattr(sys, "monitoring", None)
-"""A browser has it; before Python 3.12 no line is told."""
+"""The browser's Python has this. Before Python 3.12, it is None and no line is reported."""
 
 
-class LastLine:
-    """Tells of each line of some files when it is reached, but only once until `renew` is called.
+class LineTracker:
+    """Reports to `tell` each line of some files that is reached, but only once until `renew`.
 
-    So a run is hardly slower, and a line that never returns is the last one told, or follows it.
+    This hardly slows down a run. A line that never returns is the last one reported, or follows it.
     """
 
     def __init__(self, files: Iterable[str], tell: Callable[[Seen], object]) -> None:
-        self._paths = {os.path.realpath(path): path for path in files}
-        self._tell = tell
-        self._watched: dict[int, CodeType] = {}
+        self._path_by_real_path = {os.path.realpath(path): path for path in files}
+        self._send_news = tell
+        self._code_by_id: dict[int, CodeType] = {}
 
     @contextmanager
     def watching(self) -> Iterator[None]:
-        """Context manager, in which code can be added."""
+        """Context manager: report the lines of all code that is added within the block."""
         if _monitoring is None:
             yield
             return
-        _monitoring.use_tool_id(_TOOL, __name__)
-        _monitoring.register_callback(_TOOL, _monitoring.events.LINE, self._reached)
+        _monitoring.use_tool_id(_TOOL_ID, __name__)
+        _monitoring.register_callback(_TOOL_ID, _monitoring.events.LINE, self._on_line)
         try:
             yield
         finally:
-            for code in self._watched.values():
-                _monitoring.set_local_events(_TOOL, code, 0)
-            _monitoring.free_tool_id(_TOOL)
+            for code in self._code_by_id.values():
+                _monitoring.set_local_events(_TOOL_ID, code, _monitoring.events.NO_EVENTS)
+            _monitoring.free_tool_id(_TOOL_ID)
 
     def add(self, code: CodeType) -> None:
-        """Watch some code and the functions in it, if it is of one of the files."""
-        if _monitoring and code.co_filename in self._paths and id(code) not in self._watched:
-            self._watched[id(code)] = code
-            _monitoring.set_local_events(_TOOL, code, _monitoring.events.LINE)
-            for inner in code.co_consts:
-                if isinstance(inner, CodeType):
-                    self.add(inner)
+        """Watch a code object and the functions within it, if it is from one of the files."""
+        if _monitoring is None or code.co_filename not in self._path_by_real_path:
+            return
+        if id(code) in self._code_by_id:
+            return
+        self._code_by_id[id(code)] = code
+        _monitoring.set_local_events(_TOOL_ID, code, _monitoring.events.LINE)
+        for constant in code.co_consts:
+            if isinstance(constant, CodeType):
+                self.add(constant)
 
     def renew(self) -> None:
-        """Tell of each line once more."""
-        for code in self._watched.values():
-            _monitoring.set_local_events(_TOOL, code, 0)
-            _monitoring.set_local_events(_TOOL, code, _monitoring.events.LINE)
+        """Report each line once more, the next time that it is reached."""
+        for code in self._code_by_id.values():
+            # Switching the events off and on again enables the lines that have disabled themselves.
+            _monitoring.set_local_events(_TOOL_ID, code, _monitoring.events.NO_EVENTS)
+            _monitoring.set_local_events(_TOOL_ID, code, _monitoring.events.LINE)
 
-    def _reached(self, code: CodeType, line: int) -> object:
-        self._tell(Seen(Place(self._paths[code.co_filename], line)))
+    def _on_line(self, code: CodeType, line: int) -> object:
+        """Report a line, and ask `sys.monitoring` not to call again for it."""
+        path = self._path_by_real_path[code.co_filename]
+        self._send_news(Seen(Place(path, line)))
         return _monitoring.DISABLE

@@ -1,4 +1,8 @@
-"""What the page asks, and what it is told. The other side is site/src/python/messages.ts."""
+"""The messages between the page and Python, which travel as JSON.
+
+The page sends a request. While Python works on it, it sends news, and in the end an `Outcome`.
+site/src/python/messages.ts is the other side, and defines the same messages.
+"""
 
 from __future__ import annotations
 
@@ -10,63 +14,53 @@ from msgspec import Struct
 from emulators.checklists.results import CaseNews, Located, Place, Run, Verdict
 from emulators.explanation.answer import Why
 
+# -- requests
 
-class Action(Struct):
-    """What somebody does to a run: a command of the stepping terminal, in three parts."""
 
-    kind: str
-    subjects: tuple[int, ...] = ()
-    text: str = ""
+class Command(Struct, tag_field="kind", tag="command"):
+    """A request to run a command, given by the words that would follow the name of the program."""
 
-    def __str__(self) -> str:
-        return " ".join([self.kind, *map(str, self.subjects), self.text])
+    words: list[str]
 
 
 class Options(Struct, tag_field="kind", tag="options"):
-    """Request to do a command with some options, by the names that its request has for them."""
+    """A request to run a command with the options of a form, named as in the command's request."""
 
     command: Literal["run", "explore", "stress"]
     options: dict[str, Any]
     live: bool = False
 
 
-class Row(Struct):
-    """A row of a table, with the request that shows a run of it."""
-
-    cells: tuple[str, ...]
-    tone: str
-    request: Options | None = None
-
-
-class Table(Struct):
-    """Figures that a command has found."""
-
-    columns: tuple[str, ...]
-    rows: tuple[Row, ...]
-
-
-class Command(Struct, tag_field="kind", tag="command"):
-    """Request to do what would be typed behind the name of the program."""
-
-    words: list[str]
-
-
 class Check(Struct, tag_field="kind", tag="check"):
-    """Request to test some cases of a suite, and those that they need."""
+    """A request to test some cases of a lecture's suite, and those that they need."""
 
     lecture: int
     cases: list[str]
 
 
 class Locate(Struct, tag_field="kind", tag="locate"):
-    """Request to search for the line that makes a case fail."""
+    """A request to search for the line that makes a case fail."""
 
     lecture: int
     case: str
 
 
+class Action(Struct):
+    """What the student does to a run. `str` gives the line that they would type in a terminal."""
+
+    kind: str
+    subjects: tuple[int, ...] = ()
+    """The devices or the message that it applies to."""
+    text: str = ""
+    """Any further arguments."""
+
+    def __str__(self) -> str:
+        subjects = [str(subject) for subject in self.subjects]
+        return " ".join([self.kind, *subjects, self.text])
+
+
 class Act(Struct, tag_field="kind", tag="act"):
-    """Request for the same run, in which something is done after so many steps."""
+    """A request to repeat the run of a handle, with an action at one of its steps."""
 
     handle: str
     step: int
@@ -74,34 +68,32 @@ class Act(Struct, tag_field="kind", tag="act"):
 
 
 class Ask(Struct, tag_field="kind", tag="ask"):
-    """Request for why something is as it is at a step of a run. The `question` is JSON."""
+    """A request to answer a "why" question about a step of a run. The question is JSON."""
 
     handle: str
     step: int
     question: str
 
 
-class Answer(Struct):
-    """The answer to why, with the question in words."""
+Request = Command | Options | Check | Locate | Act | Ask
 
-    question: str
-    why: Why
+# -- news
 
 
 class CommandNews(Struct, tag_field="kind", tag="command"):
-    """News of what somebody would type for the command that is begun."""
+    """News that a command has started, with the words that one would type for it."""
 
     words: list[str]
 
 
 class IfStopped(Struct, tag_field="kind", tag="if stopped"):
-    """News of the verdict that Stop would deserve from now on."""
+    """News of the verdict to show if the student presses Stop. None withdraws an earlier one."""
 
     verdict: Verdict | None
 
 
 class Judged(Struct, tag_field="kind", tag="judged"):
-    """News of the verdict of a job, which Stop does not lose from now on."""
+    """News that the verdict of the job is known, so that pressing Stop no longer loses it."""
 
     verdict: Verdict
 
@@ -113,7 +105,7 @@ class Seen(Struct, tag_field="kind", tag="seen"):
 
 
 class Tainted(Struct, tag_field="kind", tag="tainted"):
-    """News that the program may have changed this Python, so that no other is to run in it."""
+    """News that the program may have changed this Python, so that the next one needs a new one."""
 
 
 class Ended(Struct, tag_field="kind", tag="ended"):
@@ -122,16 +114,46 @@ class Ended(Struct, tag_field="kind", tag="ended"):
     verdict: Verdict
 
 
+NewsCallback = Callable[[CaseNews | CommandNews | Judged], object]
+"""Sends the news from the handler of a request to the page."""
+
+
+def ignore_news(news: object) -> None:
+    """Do nothing. This is the `NewsCallback` for a caller that only wants the outcome."""
+
+
+# -- outcomes
+
+
+class Row(Struct):
+    """A row of a table, with the request that shows an example run for it."""
+
+    cells: tuple[str, ...]
+    tone: str
+    request: Options | None = None
+
+
+class Table(Struct):
+    """The figures that a command has measured."""
+
+    columns: tuple[str, ...]
+    rows: tuple[Row, ...]
+
+
+class Answer(Struct):
+    """The answer to a "why" question, with that question in words."""
+
+    question: str
+    why: Why
+
+
 class Outcome(Struct, rename="camel"):
-    """The answer to a request. After one that `is_refusal`, the run stays as it is."""
+    """The response to a request. Which of its fields are set depends on the request."""
 
     verdict: Verdict | None = None
     run: Run | None = None
     table: Table | None = None
     answer: Answer | None = None
     is_refusal: bool = False
+    """Whether an action was not possible, so that the page keeps the run that it has."""
     located: Located | None = None
-
-
-Request = Command | Options | Check | Locate | Act | Ask
-Tell = Callable[[CaseNews | CommandNews | Judged], object]

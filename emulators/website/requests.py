@@ -1,4 +1,4 @@
-"""Requests of the page: each is read, handed to who can do it, and answered."""
+"""Decodes a request of the page, and passes it to the module that can answer it."""
 
 from __future__ import annotations
 
@@ -6,38 +6,45 @@ from collections.abc import Callable
 
 import msgspec
 
-from emulators.website.messages import Act, Ask, Check, Locate, Outcome, Request, Tell
+from emulators.website.messages import Act, Ask, Check, Locate, NewsCallback, Outcome, Request
 
 
 def answer(request: str, tell: Callable[[str], object]) -> str:
-    """Do a request, and return its outcome. These and the news that it `tell`s are JSON."""
-    return as_json(outcome_of(request, lambda news: tell(as_json(news))))
+    """Answer a request with the files that are there, and return the outcome.
+
+    `tell` gets the news in the meantime. The request, the news and the outcome are all JSON.
+    """
+    outcome = dispatch_request(request, lambda news: tell(encode_message(news)))
+    return encode_message(outcome)
 
 
-def as_json(message: object) -> str:
-    """Return a message in the form in which the page gets it."""
+def encode_message(message: object) -> str:
+    """Return news or an outcome as the JSON that the page reads."""
     return msgspec.json.encode(message).decode()
 
 
-def outcome_of(asked: str, tell: Tell) -> Outcome:
-    """Do a request, which is JSON."""
+def dispatch_request(asked: str, tell: NewsCallback) -> Outcome:
+    """Decode the JSON request `asked`, and return what its handler answers.
+
+    Each handler is imported only when it is needed, because imports are slow in a browser.
+    """
     request = msgspec.json.decode(asked, type=Request)
     if isinstance(request, Check):
-        from emulators.website.checklist import check
+        from emulators.website.checklist import check_cases
 
-        return check(request, tell)
+        return check_cases(request, tell)
     if isinstance(request, Locate):
-        from emulators.website.checklist import locate
+        from emulators.website.checklist import locate_faulty_line
 
-        return locate(request)
+        return locate_faulty_line(request)
     if isinstance(request, Act):
-        from emulators.website.interactive_runs import act
+        from emulators.website.interactive_runs import act_in_run
 
-        return act(request, tell)
+        return act_in_run(request, tell)
     if isinstance(request, Ask):
-        from emulators.website.why_requests import ask
+        from emulators.website.why_requests import answer_why
 
-        return ask(request)
-    from emulators.website.commands import do
+        return answer_why(request)
+    from emulators.website.commands import run_command
 
-    return do(request, tell)
+    return run_command(request, tell)

@@ -1,7 +1,7 @@
-"""A run with a student's actions, done ahead of the student for its page and its verdict.
+"""Does a run with a student's actions ahead of the student, for its page and its verdict.
 
-A live run has no end to run to. Its page goes a little beyond the step at hand, and the player asks
-for the next page when it gets there.
+An ordinary run is done to its end. A live run has none, so its page goes only a little beyond the
+step at which it opens, and the player asks for the next page when it gets there.
 """
 
 from __future__ import annotations
@@ -34,158 +34,208 @@ from emulators.visualization.description import EventRow, Step
 from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.lookahead import build_current_result
 from emulators.visualization.sentences import collect_device_names
-from emulators.website.continuation import Continuation
-from emulators.website.handles import MOST_SHOWN, Change, Handle
-from emulators.website.site_page import site_page
+from emulators.visualization.story import Story
+from emulators.website.continuation import ContinuationGuard
+from emulators.website.handles import MAX_SHOWN_EVENTS, HandleEdit, RunHandle
+from emulators.website.site_page import render_site_page
 
-AHEAD = 150
-"""Steps of a live run that its page has after the one at hand."""
-BEHIND, BEHIND_IF_LIVE = 2_000, 150
-"""Steps that a page has before the one at hand. A live run gets a new page much more often."""
+STEPS_BEHIND = 2_000
+"""How many steps a page has before the one at which it opens."""
+LIVE_STEPS_BEHIND = 150
+"""The same for a live run, which gets a new page much more often."""
+LIVE_STEPS_AHEAD = 150
+"""How many steps the page of a live run has after the one at which it opens."""
 
 
-class ActedRun:
-    """Does the run of a handle, for a page that opens at about a `step`. `past` has its events.
+class RunWithActions:
+    """The run of a handle, which is done when this object is created.
 
-    `effects` are the rows from its last action on, and `ending` is what its verdict says.
+    Its page is to open at about `step`. `trace` has the events of the same run up to there.
     """
 
-    def __init__(self, handle: Handle, step: int, past: Trace) -> None:
-        self._handle, self._config = handle, handle.config()
-        self._skipped = _events_before(past, step - (BEHIND_IF_LIVE if handle.is_live else BEHIND))
-        self._recorder = recorder = RunRecorder(self._skipped, MOST_SHOWN, explains=True)
-        self._first_row, self._has_later = 0, False
-        self._continuation: Continuation | None = None
-        self._ended: RunResult | None = None
+    ending: Ending
+    """What the verdict says about the run, or about a live run so far."""
+    _story: Story
+
+    def __init__(self, handle: RunHandle, step: int, trace: Trace) -> None:
+        self.handle = handle
         self.score: Score | None = None
-        recorder.show_only(exercise_file(self._config))
-        with prepared(self._config, observers=[recorder], quiet=True) as run:
-            emulator = run.emulator
-            assert isinstance(emulator, SteppingEmulator)
-            self._emulator, emulator.before_planned = emulator, self._before
-            self._about = describe_run_setup(handle.original(), emulator.seed)
-            recorder.watch(emulator, self._config.declared_lecture.picture)
+        self._config = handle.build_config()
+        self._guard: ContinuationGuard | None = None
+        self._final_result: RunResult | None = None
+        self._has_later_steps = False
+        self._first_effect_row = 0
+
+        steps_behind = LIVE_STEPS_BEHIND if handle.is_live else STEPS_BEHIND
+        self._skipped_event_count = _count_events_before(trace, step - steps_behind)
+        self._recorder = RunRecorder(self._skipped_event_count, MAX_SHOWN_EVENTS, explains=True)
+        self._recorder.show_only(exercise_file(self._config))
+        with prepared(self._config, observers=[self._recorder], quiet=True) as run:
+            assert isinstance(run.emulator, SteppingEmulator)
+            self._emulator = run.emulator
+            self._emulator.before_planned = self._before_action
+            self._subtitle = describe_run_setup(handle.build_recorded_config(), self._emulator.seed)
+            self._recorder.watch(self._emulator, self._config.declared_lecture.picture)
             if handle.is_live:
-                self._look_ahead(run, step)
+                self._run_beyond_step(run, step)
             else:
-                self._go_to_end(run)
-        self.effects: Sequence[EventRow] = self._story.rows[self._first_row :]
-
-    def _before(self, action: Action) -> None:
-        if action is self._config.actions[-1]:
-            self._first_row = len(self._recorder.rows)
-            if not self._handle.is_live:
-                self._continuation = Continuation(self._emulator, self._config.is_live)
-
-    def _go_to_end(self, run: Run) -> None:
-        if not self._config.actions:
-            self._continuation = Continuation(self._emulator)
-        self._conclude(run.go())
-
-    def _conclude(self, result: Result) -> None:
-        verdict = self._continuation.verdict(result) if self._continuation else verdict_of(result)
-        self._story = self._recorder.build_story(result, verdict, self._about)
-        self._ended = RunResult(result, verdict)
-        self.score = None if result.ended == "interrupted" else self._ended.score
-        self.ending = _excused(ending_of(self._ended), result, verdict)
-
-    def _look_ahead(self, run: Run, step: int) -> None:
-        """Run beyond a step, until the run is idle or `AHEAD` steps are made."""
-        emulator = self._emulator
-        # Step 0 must show the run as a live one, or its menus refuse the request that starts it.
-        self._recorder.begin_with(lambda: emulator.advance(0, once=True))
-        emulator.advance(step)
-        emulator.stop_condition = lambda: emulator.is_idle
-        emulator.advance(step + AHEAD)
-        if emulator.ended:  # a device has failed
-            emulator.close()
-            self._conclude(run.result())
-            return
-        self._handle.steps, self._has_later = emulator.steps, not emulator.is_waiting
-        done = tuple(action for action in self._config.actions if action.step <= emulator.steps)
-        self._config = replace(self._config, actions=done, steps=emulator.steps)
-        result = build_current_result(self._config, emulator)
-        with emulator.watchdog:
-            self._story = self._recorder.build_partial_story(result, emulator.is_idle, self._about)
-            verdict = _so_far(verdict_of(result), self._story.steps[-1])
-        hint, place = (
-            find_hint_and_location(emulator) if verdict.tone == BAD or result.todos else ("", None)
-        )
-        self.ending = _excused(Ending(str(verdict), verdict.tone, hint, place), result, verdict)
-        emulator.close()
+                self._run_to_end(run)
 
     @property
-    def names(self) -> Names:
-        """What the devices are called at the last step that is shown."""
+    def effects(self) -> Sequence[EventRow]:
+        """The events from the last action on."""
+        return self._story.rows[self._first_effect_row :]
+
+    @property
+    def device_names(self) -> Names:
+        """What the devices are called at the last step of the page."""
         return collect_device_names(self._story.steps[-1].devices)
 
     @property
     def is_over(self) -> bool:
         """Whether the run has come to an end."""
-        return self._ended is not None
+        return self._final_result is not None
 
-    def page(self) -> str:
-        """Print the report of a run that is over; return the page. A failure is traced for both."""
-        deeds = [
-            (deed.shown, deed.action.kind, with_names(describe_action(deed.action), self.names))
-            for deed in self._handle.deeds
-        ]
-        return site_page(
+    def _before_action(self, action: Action) -> None:
+        """At the last action, note where its effects begin, and see to it that the run will end."""
+        if action is not self._config.actions[-1]:
+            return
+        self._first_effect_row = len(self._recorder.rows)
+        if not self.handle.is_live:
+            self._guard = ContinuationGuard(self._emulator, was_live=self._config.is_live)
+
+    def _run_to_end(self, run: Run) -> None:
+        if not self._config.actions:  # Otherwise, the last action sets up the guard.
+            self._guard = ContinuationGuard(self._emulator)
+        self._conclude_ended_run(run.go())
+
+    def _run_beyond_step(self, run: Run, step: int) -> None:
+        """Run a live run to a step, and on until it is idle or `LIVE_STEPS_AHEAD` steps further."""
+        emulator = self._emulator
+        # Step 0 must show the run as a live one, or its menus refuse the request that starts it.
+        self._recorder.begin_with(lambda: emulator.advance(0, once=True))
+        emulator.advance(step)
+        emulator.stop_condition = lambda: emulator.is_idle
+        emulator.advance(step + LIVE_STEPS_AHEAD)
+        if emulator.ended:  # A device has failed.
+            emulator.close()
+            self._conclude_ended_run(run.result())
+        else:
+            self._conclude_live_run()
+            emulator.close()
+
+    def _conclude_ended_run(self, result: Result) -> None:
+        """Set the story, the score and the ending of a run that is over."""
+        verdict = verdict_of(result) if self._guard is None else self._guard.build_verdict(result)
+        self._story = self._recorder.build_story(result, verdict, self._subtitle)
+        self._final_result = RunResult(result, verdict)
+        if result.ended != "interrupted":
+            self.score = self._final_result.score
+        self.ending = _add_assumption_hint(ending_of(self._final_result), result, verdict)
+
+    def _conclude_live_run(self) -> None:
+        """Set the story and the ending of a live run, as far as it has come."""
+        emulator = self._emulator
+        step_count = emulator.steps
+        self.handle.steps = step_count
+        self._has_later_steps = not emulator.is_waiting
+        actions = tuple(action for action in self._config.actions if action.step <= step_count)
+        self._config = replace(self._config, actions=actions, steps=step_count)
+
+        result = build_current_result(self._config, emulator)
+        with emulator.watchdog:
+            self._story = self._recorder.build_partial_story(
+                result, emulator.is_idle, self._subtitle
+            )
+            verdict = _reword_for_live_run(verdict_of(result), self._story.steps[-1])
+        ending = Ending(str(verdict), verdict.tone)
+        if verdict.tone == BAD or result.todos:
+            hint, location = find_hint_and_location(emulator)
+            ending = ending._replace(hint=hint, place=location)
+        self.ending = _add_assumption_hint(ending, result, verdict)
+
+    def render_page(self) -> str:
+        """Return the page, with any failure explained. If the run is over, print its report."""
+        device_names = self.device_names
+        action_labels = []
+        for entry in self.handle.actions:
+            description = with_names(describe_action(entry.action), device_names)
+            action_labels.append((entry.first_shown_step, entry.action.kind, description))
+        return render_site_page(
             self._story,
-            self._why(),
-            deeds,
-            has_earlier=self._skipped > 0,
-            has_later=self._has_later,
-            undo=self._describe_last(self._handle.done),
-            redo=self._describe_last(self._handle.undone),
+            self._explain_and_report(),
+            action_labels,
+            has_earlier=self._skipped_event_count > 0,
+            has_later=self._has_later_steps,
+            undo=self._describe_last_edit(self.handle.done),
+            redo=self._describe_last_edit(self.handle.undone),
         )
 
-    def _describe_last(self, changes: Sequence[Change]) -> str:
-        return with_names(changes[-1].description, self.names) if changes else ""
+    def _describe_last_edit(self, edits: Sequence[HandleEdit]) -> str:
+        return with_names(edits[-1].description, self.device_names) if edits else ""
 
-    def _why(self) -> Why | None:
-        if (ended := self._ended) is None:
+    def _explain_and_report(self) -> Why | None:
+        """Return why the run has failed, if it has. For a run that is over, print the report too.
+
+        The report and the page share the explanation, which is slow to compute.
+        """
+        result = self._final_result
+        if result is None:
             violation = self._recorder.violation
             return None if violation is None else explain(self._config, violation)
-        ended.explain = partial(explain, self._config)
-        print_report(ended)
-        print_last(ended.summary, ended.tone)
-        return ended.why
+        result.explain = partial(explain, self._config)
+        print_report(result)
+        print_last(result.summary, result.tone)
+        return result.why
 
 
-def _events_before(trace: Trace, step: int) -> int:
-    """Return how many events come before a step of a run."""
-    starts = (at for at, event in enumerate(trace) if is_step_event(event))
-    return next((at for number, at in enumerate(starts, 1) if number == step), 0) if step > 1 else 0
+def _count_events_before(trace: Trace, step: int) -> int:
+    """Return how many events come before a step. It is 0 for the first step, or a missing one."""
+    if step <= 1:
+        return 0
+    step_count = 0
+    for index, event in enumerate(trace):
+        if is_step_event(event):
+            step_count += 1
+            if step_count == step:
+                return index
+    return 0
 
 
-def _so_far(verdict: RunVerdict, step: Step) -> RunVerdict:
-    """Return the verdict of a run that was cut off as that of a live one, known up to a step."""
+def _reword_for_live_run(verdict: RunVerdict, last_step: Step) -> RunVerdict:
+    """Turn the verdict on a run that was cut off into one on a live run, known up to a step."""
     if not verdict.outcome_text or not verdict.headline.startswith(verdict.outcome_text):
         return verdict
     if verdict.tone == BAD:
-        rest = verdict.headline.removeprefix(verdict.outcome_text)
-        return replace(verdict, headline=f"The run is live{rest}")
+        failure_text = verdict.headline.removeprefix(verdict.outcome_text)
+        return replace(verdict, headline=f"The run is live{failure_text}")
+
     headline = "The run is live"
     if verdict.judgements:
-        headline += f", and no property is violated up to step {step.number:,}"
+        headline += f", and no property is violated up to step {last_step.number:,}"
     notes = [note for note in verdict.notes if note not in verdict.property_notes]
-    # The verdict stands directly above the indicator, so it has that color unless a note warns.
-    indicator = list_indicator_labels(step.lights, has_ended=False)
-    is_good = not notes and any(label.tone == GOOD for label in indicator)
+    # The verdict is directly above the indicator, so it has the same color unless a note warns.
+    indicator_labels = list_indicator_labels(last_step.lights, has_ended=False)
+    is_good = not notes and any(label.tone == GOOD for label in indicator_labels)
     tone = GOOD if is_good else verdict.tone
     return replace(verdict, tone=tone, headline=headline, notes=notes, property_notes=())
 
 
-def _excused(ending: Ending, result: Result, verdict: RunVerdict) -> Ending:
-    """Return the ending of a run; a bad one says so if the program need not be wrong."""
+def _add_assumption_hint(ending: Ending, result: Result, verdict: RunVerdict) -> Ending:
+    """If a run has failed under faults that its algorithm need not tolerate, say so in the hint."""
     config = result.config
-    is_unforeseen = any(describe_untolerated_action(config, action) for action in config.actions)
-    if ending.tone != BAD or not (verdict.assumption_note or is_unforeseen):
-        return ending
-    who = "your action" if config.latest_plan is None or is_unforeseen else "this run"
-    excuse = f"{who} violated an assumption of {config.algorithm}: the program may still be correct"
-    has_raised = any(failure.problem != DEADLOCK_PROBLEM for failure in result.failures)
-    return ending._replace(
-        hint=f"{excuse}; {ending.hint}" if has_raised and ending.hint else excuse
+    has_untolerated_action = any(
+        describe_untolerated_action(config, action) for action in config.actions
     )
+    is_assumption_violated = has_untolerated_action or bool(verdict.assumption_note)
+    if ending.tone != BAD or not is_assumption_violated:
+        return ending
+
+    # In a run that a search has scheduled, the fault may be the search's and not the student's.
+    is_students_fault = has_untolerated_action or config.latest_plan is None
+    cause = "your action" if is_students_fault else "this run"
+    hint = f"{cause} violated an assumption of {config.algorithm}: the program may still be correct"
+    has_exception = any(failure.problem != DEADLOCK_PROBLEM for failure in result.failures)
+    if has_exception and ending.hint:
+        hint += f"; {ending.hint}"
+    return ending._replace(hint=hint)

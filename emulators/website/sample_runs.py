@@ -1,9 +1,8 @@
-"""Sample runs: small ones that show a student's program at work where no case has failed."""
+"""Chooses a small run that shows a student's program at work, for when no case has failed."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import suppress
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -17,95 +16,148 @@ from emulators.grading.submission import Submission
 from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.program import default_device_count
-from emulators.website.failed_runs import watched
-from emulators.website.site_page import site_page
+from emulators.website.failed_runs import record_run
+from emulators.website.site_page import render_site_page
 
-_SMALL = range(3, 6)
-"""Numbers of devices that a picture shows best."""
-_MOST_EVENTS = 150
-"""Of a page: each takes a look at the devices."""
-_MOST_MESSAGES = 1_000
-"""Of a run that is repeated for its picture."""
-_OF_UNFINISHED = 30
-"""Messages after which the run of an unfinished program is stopped."""
-_PASSED = "the program passed the checks"
+_GOOD_DEVICE_COUNTS = range(3, 6)
+"""The numbers of devices that a picture shows best."""
+_MAX_EVENTS = 150
+"""The limit for the page of a sample run, which inspects the devices at each event."""
+_MAX_MESSAGES = 1_000
+"""A run with more messages than this is not repeated for its picture."""
+_MAX_MESSAGES_IF_UNFINISHED = 30
+"""The run of an unfinished program is stopped after this many messages."""
+_PASSED_DETAIL = "the program passed the checks"
+
+
+class _Drawbacks(NamedTuple):
+    """What makes a run hard to follow, from the worst drawback down. The smallest tuple is best."""
+
+    has_awkward_device_count: bool
+    is_too_long: bool
+    has_faults: bool
+    message_count: int
 
 
 class _Sample(NamedTuple):
-    """A run that has passed. That of the lowest `rank` is the best to look at."""
+    """A run that has passed its case."""
 
-    rank: tuple[int, ...]
+    drawbacks: _Drawbacks
     config: RunConfig
 
 
 class SampleRuns:
-    """Keeps the best run to look at of each case, and makes the page of one."""
+    """Remembers for each case the run that is easiest to follow, and renders the page of one."""
 
     def __init__(self) -> None:
-        self._best: dict[str, _Sample] = {}
-        self._last: tuple[Sequence[RunConfig], Run | None] | None = None
+        self._best_by_case: dict[str, _Sample] = {}
+        self._cached_configs: Sequence[RunConfig] | None = None
+        self._cached_run: Run | None = None
 
     def add(self, case: CurrentCase, run: GradedRun) -> None:
-        """Take note of a run that a case has judged."""
-        config, sent = run.config, run.statistics.sent
-        if run.violations or run.failures or not 0 < sent <= _MOST_MESSAGES:
+        """Remember a run of a case, if it has passed and is easier to follow than the others."""
+        config = run.config
+        message_count = run.statistics.sent
+        if run.violations or run.failures or not 0 < message_count <= _MAX_MESSAGES:
             return
-        is_troubled = config.network is not None or bool(config.attack and not run.story)
-        rank = (config.devices not in _SMALL, len(run.trace) > _MOST_EVENTS, is_troubled, sent)
-        if case.name not in self._best or rank < self._best[case.name].rank:
-            self._best[case.name] = _Sample(rank, config)
+        has_random_attack = config.attack is not None and not run.story
+        drawbacks = _Drawbacks(
+            has_awkward_device_count=config.devices not in _GOOD_DEVICE_COUNTS,
+            is_too_long=len(run.trace) > _MAX_EVENTS,
+            has_faults=config.network is not None or has_random_attack,
+            message_count=message_count,
+        )
+        best = self._best_by_case.get(case.name)
+        if best is None or drawbacks < best.drawbacks:
+            self._best_by_case[case.name] = _Sample(drawbacks, config)
 
-    def that_passed(self, cases: Sequence[CurrentCase], submission: Submission) -> Run | None:
-        """Return a run of the first algorithm that some passed cases ask a student to write."""
-        first = min(cases, key=lambda case: case.given)
-        name = submission.name_of(first.algorithm)
-        samples = (self._best[case.name] for case in cases if case.name in self._best)
-        own = [sample for sample in samples if sample.config.algorithm == name]
-        best = [min(own, key=lambda sample: sample.rank).config] if own else []
-        with suppress(Exception):  # a picture is not worth a verdict
-            # A case may stop a run before its promises are kept, or not ask for them at all.
-            configs = [*best, _plain(first, submission, _MOST_MESSAGES)]
-            return self._shown(*map(with_default_checks, configs), configs[0])
-        return None
+    def render_passed_run(self, cases: Sequence[CurrentCase], submission: Submission) -> Run | None:
+        """Return a run for some cases that have all passed, or None if none can be shown.
 
-    def as_it_is(self, case: CurrentCase, submission: Submission) -> Run | None:
-        """Return a run of the unfinished class of a case, if that sends anything."""
-        with suppress(Exception):  # there may be no such class
-            return self._shown(_plain(case, submission, _OF_UNFINISHED), may_fail=True)
-        return None
+        It is a run of the first algorithm that they ask the student to write.
+        """
+        student_cases = [case for case in cases if not case.given]
+        case = student_cases[0] if student_cases else cases[0]
+        best_config = self._find_best_config(cases, submission.name_of(case.algorithm))
+        try:
+            configs = [_build_fault_free_config(case, submission, _MAX_MESSAGES)]
+            if best_config is not None:
+                configs.insert(0, best_config)
+            # Prefer a run that shows the promised properties. But a case may stop its run before
+            # they hold, or not ask for them at all, so the last resort is a run without them.
+            checked_configs = [with_default_checks(config) for config in configs]
+            return self._render_first([*checked_configs, configs[0]], may_fail=False)
+        except Exception:  # The student must get the verdict, even without its picture.
+            return None
 
-    def _shown(self, *configs: RunConfig, may_fail: bool = False) -> Run | None:
-        """Return the first of some runs that can be shown."""
-        if self._last is None or self._last[0] != configs:
-            runs = (_shown(config, may_fail) for config in configs)
-            self._last = configs, next(filter(None, runs), None)
-        return self._last[1]
+    def _find_best_config(self, cases: Sequence[CurrentCase], algorithm: str) -> RunConfig | None:
+        """Return the run of an algorithm in these cases that is easiest to follow, or None."""
+        samples = []
+        for case in cases:
+            sample = self._best_by_case.get(case.name)
+            if sample is not None and sample.config.algorithm == algorithm:
+                samples.append(sample)
+        if not samples:
+            return None
+        return min(samples, key=lambda sample: sample.drawbacks).config
+
+    def render_unfinished_run(self, case: CurrentCase, submission: Submission) -> Run | None:
+        """Return a short run of the unfinished class of a case, or None if that sends nothing."""
+        try:
+            config = _build_fault_free_config(case, submission, _MAX_MESSAGES_IF_UNFINISHED)
+            return self._render_first([config], may_fail=True)
+        except Exception:  # The class may not even exist yet.
+            return None
+
+    def _render_first(self, configs: Sequence[RunConfig], may_fail: bool) -> Run | None:
+        """Return the first of some runs that can be shown, or None. The last result is cached."""
+        if configs == self._cached_configs:
+            return self._cached_run
+        run = None
+        for config in configs:
+            run = _render_sample(config, may_fail)
+            if run is not None:
+                break
+        self._cached_configs = configs
+        self._cached_run = run
+        return run
 
 
-def _plain(case: CurrentCase, submission: Submission, messages: int) -> RunConfig:
-    """Return a run of the class of a case in a network without trouble."""
-    published = RunConfig(submission.lecture, case.algorithm, exercises=submission.folder)
-    kind = "sync" if published.declared_algorithm.in_rounds else "async"
-    size = default_device_count(published)
+def _build_fault_free_config(
+    case: CurrentCase, submission: Submission, max_messages: int
+) -> RunConfig:
+    """Return a run of the algorithm of a case, with its usual devices and a reliable network."""
+    default_config = RunConfig(submission.lecture, case.algorithm, exercises=submission.folder)
+    network_type = "sync" if default_config.declared_algorithm.in_rounds else "async"
     runs = submission.runs(
-        case.algorithm, types=[kind], devices=[size], seeds=1, max_messages=messages
+        case.algorithm,
+        types=[network_type],
+        devices=[default_device_count(default_config)],
+        seeds=1,
+        max_messages=max_messages,
     )
     return runs.configs[0]
 
 
-def _shown(config: RunConfig, may_fail: bool) -> Run | None:
-    """Do a run, and return its page; none if nothing is sent, or if it fails and may not."""
-    recorder = RunRecorder(most=_MOST_EVENTS, explains=True)
+def _render_sample(config: RunConfig, may_fail: bool) -> Run | None:
+    """Do a run and return its page. Return None if it is no good as a sample.
+
+    That is so if it hangs or sends nothing, or if it fails and `may_fail` is not set.
+    """
+    recorder = RunRecorder(most=_MAX_EVENTS, explains=True)
     try:
-        run, handle = watched(config, recorder)
-    except Exception:  # of a promise that does not fit the program
+        run, handle = record_run(config, recorder)
+    except Exception:  # A promised property may not fit the student's program.
         return None
     if run.hangs or not run.statistics.sent:
         return None
+
     story = recorder.build_story_with_violation(None)
-    *steps, end = story.steps
-    if not may_fail and end.tone == BAD:
-        return None
-    if not may_fail and not end.lights:  # only the cases have judged the program
-        story = replace(story, steps=(*steps, replace(end, tone=GOOD, detail=_PASSED)))
-    return Run(site_page(story), None, handle)
+    *earlier_steps, end = story.steps
+    if not may_fail:
+        if end.tone == BAD:
+            return None
+        if not end.lights:  # No property was checked, so only the cases have judged the program.
+            passed_end = replace(end, tone=GOOD, detail=_PASSED_DETAIL)
+            story = replace(story, steps=(*earlier_steps, passed_end))
+    return Run(render_site_page(story), handle=handle)

@@ -1,4 +1,4 @@
-"""The site as the host of commands: what it refuses, and how it changes their options."""
+"""The site as the host of the command line: what it refuses, and how it adjusts the options."""
 
 from __future__ import annotations
 
@@ -12,118 +12,147 @@ from emulators.commands.result import CommandResult
 from emulators.commands.run_request import RunRequest
 from emulators.runs.config import REAL_PROCESS_TYPES
 from emulators.runs.schedule import SIMULATED_TYPES
-from emulators.website.messages import Judged, Tell
+from emulators.website.messages import Judged, NewsCallback, ignore_news
 
-_EDITOR = "on this site, you write in the editor and save your program from the File menu"
-_SIMULATED = "on this site, the devices are simulated with --type sync or async"
-_PICTURE = "on this site, you can step through any run in its picture"
-_OWN_WORK = "on this site, grade --lecture N tests your own program"
-_NO_FILES = "the site cannot save files to your computer"
-_INSTEAD_OF_COMMANDS = {
+_USE_EDITOR = "on this site, you write in the editor and save your program from the File menu"
+_USE_SIMULATION = "on this site, the devices are simulated with --type sync or async"
+_USE_PICTURE = "on this site, you can step through any run in its picture"
+_GRADE_OWN_PROGRAM = "on this site, grade --lecture N tests your own program"
+_CANNOT_SAVE_FILES = "the site cannot save files to your computer"
+
+_ADVICE_BY_COMMAND = {
     "setup": "this site needs no setup and works offline after the first visit",
-    "new": _EDITOR,
-    "handout": _EDITOR,
+    "new": _USE_EDITOR,
+    "handout": _USE_EDITOR,
     "site": "you are already on a course site",
-    "keys": _SIMULATED,
-    "join": _SIMULATED,
+    "keys": _USE_SIMULATION,
+    "join": _USE_SIMULATION,
     "export": "on this site, --replay FILE shows a recording",
 }
-_INSTEAD_OF_OPTIONS = {
-    "gui": _PICTURE,
-    "remote": _PICTURE,
-    "hosts": _SIMULATED,
-    "index": _SIMULATED,
+"""The commands that need an installation, each with what to do on the site instead."""
+_INSTRUCTOR_OPTIONS = (
+    "submissions",
+    "gradebook",
+    "results",
+    "decisions",
+    "again",
+    "fill",
+    "feedback",
+    "gradescope",
+    "classroom",
+    "classroom50",
+    "mutants",
+    "mutant_seeds",
+)
+_ADVICE_BY_OPTION = {
+    "gui": _USE_PICTURE,
+    "remote": _USE_PICTURE,
+    "hosts": _USE_SIMULATION,
+    "index": _USE_SIMULATION,
     "cluster": "leave it out to run everything in your browser",
-    **dict.fromkeys(("submissions", "gradebook", "results", "decisions", "again"), _OWN_WORK),
-    **dict.fromkeys(("fill", "feedback", "gradescope", "classroom", "classroom50"), _OWN_WORK),
-    **dict.fromkeys(("mutants", "mutant_seeds"), _OWN_WORK),
+    **dict.fromkeys(_INSTRUCTOR_OPTIONS, _GRADE_OWN_PROGRAM),
 }
-"""By the names that options have when they are read."""
-_FILES = ("html", "log", "json_file", "junit", "csv")
-"""Options for files that no other command reads."""
+"""The same for options, under the names that they have after parsing."""
+_OUTPUT_FILE_OPTIONS = ("html", "log", "json_file", "junit", "csv")
+"""The options for files that no other command reads, and that are therefore useless here."""
 
 
 class SiteHost(Host):
-    """Host in a browser, which has one process, no window, and no files that a student sees.
+    """The host in a browser, which has one process, no window, and no files that a student sees.
 
-    Runs are recorded in a `folder`. `remarks` say what has become of the files that were asked for.
-    `options` are those of the command, and `live` is its request if that is for a live run.
+    Runs are recorded in `folder`, and `tell` sends news to the page.
     """
 
     budget = 20.0
-    """Real seconds of a search for which none are given."""
+    """The real seconds that a search takes, unless the student gives another budget."""
     is_confined = True
 
-    def __init__(self, folder: Path, tell: Tell = lambda news: None) -> None:
+    def __init__(self, folder: Path, tell: NewsCallback = ignore_news) -> None:
         super().__init__()
-        self._tell = tell
+        self._send_news = tell
         self.scratch = folder / "run.jsonl"
-        self.remarks: list[str] = []
         self.options = argparse.Namespace()
-        self.live: RunRequest | None = None
+        """The options of the command, once they have been parsed."""
+        self.file_notes: list[str] = []
+        """What has become of the files that the command was to write."""
+        self.live_request: RunRequest | None = None
+        """The request of the command, if it is for a live run."""
 
     def objection(self, words: str) -> UsageError | None:
-        """Return that a command or an option needs an installation, if it does."""
-        if words in _INSTEAD_OF_COMMANDS:
-            return _needs_installation(f"The command {words}", _INSTEAD_OF_COMMANDS[words])
-        if words in (f"--type {kind}" for kind in REAL_PROCESS_TYPES):
-            return _needs_installation(words, _SIMULATED)
-        name = words.removeprefix("--").replace("-", "_") if words.startswith("--") else ""
-        instead = _NO_FILES if name in _FILES else _INSTEAD_OF_OPTIONS.get(name)
-        return None if instead is None else _needs_installation(words, instead)
+        """Return the error for a command or an option that needs an installation, or else None."""
+        if words in _ADVICE_BY_COMMAND:
+            return _make_installation_error(f"The command {words}", _ADVICE_BY_COMMAND[words])
+        if any(words == f"--type {network_type}" for network_type in REAL_PROCESS_TYPES):
+            return _make_installation_error(words, _USE_SIMULATION)
+        if not words.startswith("--"):
+            return None
+        option = words.removeprefix("--").replace("-", "_")
+        if option in _OUTPUT_FILE_OPTIONS:
+            return _make_installation_error(words, _CANNOT_SAVE_FILES)
+        if option in _ADVICE_BY_OPTION:
+            return _make_installation_error(words, _ADVICE_BY_OPTION[option])
+        return None
 
     def judged(self, result: CommandResult) -> None:
-        """Tell the page the verdict on a failed run, so that Stop loses only its picture."""
+        """Send the page the verdict on a failed run early, so that Stop loses only its picture."""
         if result.failed:
-            self._tell(Judged(verdict_from(ending_of(result))))
+            verdict = verdict_from(ending_of(result))
+            self._send_news(Judged(verdict))
 
     def takes_live_run(self, request: RunRequest) -> bool:
-        """Keep the request of a live run, which is played in its picture."""
+        """Keep the request of a live run, and return True, because the site plays it itself."""
         if request.replay:
             raise UsageError("--live starts a new run; to make a replay live, click Go live in it")
-        self.live = request
+        self.live_request = request
         return True
 
     def adjust(self, command: str, options: argparse.Namespace) -> None:
-        """Refuse options that need an installation, and keep a command short."""
+        """Refuse the options that need an installation, and adapt the others to a browser."""
         self.options = options
-        _refuse(command, options)
-        self._leave_out_files(options)
+        _refuse_unavailable_options(command, options)
+        self._drop_output_files(options)
         if "jobs" in options:
-            if (options.jobs or 1) > 1:
+            if options.jobs is not None and options.jobs > 1:
                 warn("--jobs is ignored in a browser, which has one process")
             options.jobs = 1
-        if command in ("explore", "stress") and options.budget is None:  # also with --runs
-            options.budget = None if getattr(options, "schedule", None) else self.budget
+        if command in ("explore", "stress") and options.budget is None:
+            # Even a search with ``--runs`` gets a limit. Replaying one schedule needs none.
+            replays_schedule = bool(getattr(options, "schedule", None))
+            if not replays_schedule:
+                options.budget = self.budget
         if command == "run" and options.type == "stepping":
-            options.type = None
+            options.type = None  # Every run on the site can be stepped through.
 
-    def _leave_out_files(self, options: argparse.Namespace) -> None:
-        for name in _FILES:
+    def _drop_output_files(self, options: argparse.Namespace) -> None:
+        """Switch off the options that write files for the student, and add a note about each."""
+        for name in _OUTPUT_FILE_OPTIONS:
             if name in options.typed:
                 setattr(options, name, None)
-                self.remarks.append(f"{options.typed[name]} wrote nothing because {_NO_FILES}")
+                flag = options.typed[name]
+                self.file_notes.append(f"{flag} wrote nothing because {_CANNOT_SAVE_FILES}")
         if "plot" in options.typed:
             options.plot = []
-            self.remarks.append("to draw the figure, you need an installation on your computer")
+            self.file_notes.append("to draw the figure, you need an installation on your computer")
         if "record" in options.typed:
-            self.remarks.append(
+            self.file_notes.append(
                 f"the recording {options.record} is not a file on your computer: --replay may no "
                 "longer find it after you edit your program, press Stop or leave the page"
             )
 
 
-def _refuse(command: str, options: argparse.Namespace) -> None:
+def _refuse_unavailable_options(command: str, options: argparse.Namespace) -> None:
+    """Raise `UsageError` if a command has an option or a network type that a browser lacks."""
     if getattr(options, "type", None) in REAL_PROCESS_TYPES:
-        raise _needs_installation(f"--type {options.type}", _SIMULATED)
-    if command == "run" and options.type not in (None, *SIMULATED_TYPES):
-        raise UsageError(f"there is no network type {options.type!r}; {_SIMULATED}")
-    for name, typed in options.typed.items():
-        if name in _INSTEAD_OF_OPTIONS and getattr(options, name) is not False:
-            raise _needs_installation(typed, _INSTEAD_OF_OPTIONS[name])
+        raise _make_installation_error(f"--type {options.type}", _USE_SIMULATION)
+    if command == "run" and options.type is not None and options.type not in SIMULATED_TYPES:
+        raise UsageError(f"there is no network type {options.type!r}; {_USE_SIMULATION}")
+    for name, flag in options.typed.items():
+        # Switching an option off, as with ``--no-gui``, is always possible.
+        if name in _ADVICE_BY_OPTION and getattr(options, name) is not False:
+            raise _make_installation_error(flag, _ADVICE_BY_OPTION[name])
     if command == "watch" and options.record:
-        raise _needs_installation("--record", "on this site, watch plays the stored run")
+        raise _make_installation_error("--record", "on this site, watch plays the stored run")
 
 
-def _needs_installation(what: str, instead: str) -> UsageError:
-    return UsageError(f"{what} needs an installation on your computer; {instead}")
+def _make_installation_error(subject: str, advice: str) -> UsageError:
+    return UsageError(f"{subject} needs an installation on your computer; {advice}")

@@ -1,4 +1,4 @@
-"""The page of a run in which a student can act. player/src/offers.ts reads what it has for that."""
+"""Renders the page of a run in which a student can act: the usual player, plus the device menus."""
 
 from __future__ import annotations
 
@@ -14,56 +14,71 @@ from emulators.visualization.device_menu import Offer, list_offers
 from emulators.visualization.refusal import Refusal
 from emulators.visualization.story import Story
 
+ActionLabel = tuple[int, str, str]
+"""An action for the player: the first step that shows it, its kind, and its description."""
 _Menu = tuple[Offer, ...]
+_MenuCache = dict[tuple[int, tuple[str, ...], tuple[Refusal, ...]], _Menu]
+"""Menus by the index of their device, its flags, and the actions that are refused for it."""
 
 
 class Playing(Struct, frozen=True):
-    """What a student can do in a story. `menus` has for each step the menu of each device.
-
-    `deeds` are the actions so far: the step that shows each, its kind and its words. There is a
-    page before this one if the run `has_earlier` steps, and one after it if it `has_later` ones.
-    `undo` and `redo` describe the actions that these buttons are about, if there are any.
-    """
+    """What a student can do in a story. player/src/offers.ts reads these fields by their names."""
 
     menus: tuple[tuple[_Menu, ...], ...]
-    deeds: tuple[tuple[int, str, str], ...]
+    """For each step, the menu of each device."""
+    deeds: tuple[ActionLabel, ...]
+    """The actions so far."""
     has_earlier: bool
+    """Whether the run has steps before those of this page."""
     has_later: bool
+    """Whether the run has steps after those of this page."""
     undo: str
+    """The description of the action that Undo would take back, or an empty string."""
     redo: str
+    """The description of the action that Redo would restore, or an empty string."""
 
 
-def site_page(
+def render_site_page(
     story: Story,
     why: Why | None = None,
-    deeds: Sequence[tuple[int, str, str]] = (),
+    actions: Sequence[ActionLabel] = (),
     *,
     has_earlier: bool = False,
     has_later: bool = False,
     undo: str = "",
     redo: str = "",
 ) -> str:
-    """Return the page of a story with the menus of its devices."""
-    playing = Playing(tuple(_menus(story.steps)), tuple(deeds), has_earlier, has_later, undo, redo)
+    """Return the HTML page of a story, with the menus of its devices.
+
+    `why` explains the failure of the run. `Playing` describes the other parameters.
+    """
+    menus = tuple(_iter_menus(story.steps))
+    playing = Playing(menus, tuple(actions), has_earlier, has_later, undo, redo)
     return render_story_page(story, why, playing=playing)
 
 
-def _menus(steps: Sequence[Step]) -> Iterator[tuple[_Menu, ...]]:
-    """Return the menus of each step. Few steps change one, and what is unchanged is made once."""
-    cache: dict[tuple[int, tuple[str, ...], tuple[Refusal, ...]], _Menu] = {}
-    previous_situation = None
+def _iter_menus(steps: Sequence[Step]) -> Iterator[tuple[_Menu, ...]]:
+    """Yield for each step the menus of all devices. Few steps change one, so they are cached."""
+    cache: _MenuCache = {}
+    previous_context = None
     for step in steps:
-        situation = (step.network.splits, step.requests, [view.name for view in step.devices])
-        if situation != previous_situation:
+        device_names = [view.name for view in step.devices]
+        context = (step.network.splits, step.requests, device_names)  # All menus depend on these.
+        if context != previous_context:
             cache.clear()
-            previous_situation = situation
-        refusals: defaultdict[int, list[Refusal]] = defaultdict(list)
-        for refusal in step.refusals:
-            refusals[refusal.device].append(refusal)
-        menus = []
-        for view in step.devices:
-            key = (view.index, view.flags, tuple(refusals[view.index]))
-            if key not in cache:
-                cache[key] = tuple(list_offers(step, view.index))
-            menus.append(cache[key])
-        yield tuple(menus)
+            previous_context = context
+        yield _build_menus(step, cache)
+
+
+def _build_menus(step: Step, cache: _MenuCache) -> tuple[_Menu, ...]:
+    """Return the menu of each device at a step, from the cache where possible."""
+    refusals_by_device: defaultdict[int, list[Refusal]] = defaultdict(list)
+    for refusal in step.refusals:
+        refusals_by_device[refusal.device].append(refusal)
+    menus = []
+    for view in step.devices:
+        key = (view.index, view.flags, tuple(refusals_by_device[view.index]))
+        if key not in cache:
+            cache[key] = tuple(list_offers(step, view.index))
+        menus.append(cache[key])
+    return tuple(menus)

@@ -1,4 +1,7 @@
-"""Answers the why questions that a student asks in the player (player/src/questions.ts)."""
+"""Answers the "why" questions that a student asks in the player.
+
+Each class here is one kind of question, as player/src/questions.ts sends it.
+"""
 
 from __future__ import annotations
 
@@ -18,65 +21,78 @@ from emulators.visualization.why_questions.question_parser import (
     make_line_subject,
     make_mark_subject,
 )
-from emulators.website.handles import Handle
+from emulators.website.handles import RunHandle
 from emulators.website.messages import Answer, Ask, Outcome
 
 
-class _OfValue(Struct, tag_field="about", tag="value"):
-    """The last line in the state of a `view`."""
+class _ValueQuestion(Struct, tag_field="about", tag="value"):
+    """Why does a variable have its value?"""
 
     view: DeviceView
+    """The device, with its state cut off after the line that the student has clicked."""
 
-    def subject(self) -> Subject:
+    def to_subject(self) -> Subject:
+        """Return the subject for the last line of the state. Raises `UsageError` without one."""
         if not self.view.state:
             raise UsageError("there is no such value")
-        return make_line_subject(self.view, len(self.view.state) - 1)
+        last_line = len(self.view.state) - 1
+        return make_line_subject(self.view, last_line)
 
 
-class _OfMark(Struct, tag_field="about", tag="mark"):
+class _MarkQuestion(Struct, tag_field="about", tag="mark"):
+    """Why does a device show the mark with this name?"""
+
     device: int
     name: str
 
-    def subject(self) -> Subject:
+    def to_subject(self) -> Subject:
         return make_mark_subject(self.device, self.name)
 
 
-class _OfDevice(Struct, tag_field="about", tag="device"):
+class _DeviceQuestion(Struct, tag_field="about", tag="device"):
+    """Why is a device waiting?"""
+
     device: int
 
-    def subject(self) -> Subject:
+    def to_subject(self) -> Subject:
         return subjects.device(self.device)
 
 
-class _OfMessage(Struct, tag_field="about", tag="message"):
-    """A message, with its `receiver` at the step that has received it, if that matters."""
+class _MessageQuestion(Struct, tag_field="about", tag="message"):
+    """Why was a message sent? If its receipt has changed nothing, the question is why not."""
 
     serial: int
     receiver: DeviceView | None = None
+    """The receiver at the step at which it has received the message, if that matters."""
 
-    def subject(self) -> Subject:
+    def to_subject(self) -> Subject:
         if self.receiver is None:
             return subjects.message(self.serial)
         return choose_receipt_subject(self.serial, self.receiver)
 
 
-class _OfEffect(Struct, tag_field="about", tag="effect"):
+class _EffectQuestion(Struct, tag_field="about", tag="effect"):
+    """Why did a message have no effect?"""
+
     serial: int
 
-    def subject(self) -> Subject:
+    def to_subject(self) -> Subject:
         return subjects.ignored(self.serial)
 
 
-_Question = _OfValue | _OfMark | _OfDevice | _OfMessage | _OfEffect
+_Question = _ValueQuestion | _MarkQuestion | _DeviceQuestion | _MessageQuestion | _EffectQuestion
 
 
-def ask(request: Ask) -> Outcome:
-    """Repeat a run, and return why something is as it is at one of its steps."""
+def answer_why(request: Ask) -> Outcome:
+    """Repeat the run of a request, and answer its question about one of the steps."""
     try:
-        subject = msgspec.json.decode(request.question, type=_Question).subject()
-        config = msgspec.json.decode(request.handle, type=Handle).config()
+        question = msgspec.json.decode(request.question, type=_Question)
+        subject = question.to_subject()
+        handle = msgspec.json.decode(request.handle, type=RunHandle)
+        config = handle.build_config()
         prepare_data(config)
     except (msgspec.DecodeError, UsageError) as error:
-        return Outcome(answer=Answer("Why?", Why(problem=f"That cannot be asked: {error}")))
+        no_answer = Why(problem=f"That cannot be asked: {error}")
+        return Outcome(answer=Answer("Why?", no_answer))
     why = explain_subject(config, subject, request.step)
     return Outcome(answer=Answer(format_question(subject, why.device_names), why))

@@ -16,7 +16,7 @@ from emulators.runs.default_checks import with_default_checks
 from emulators.scenarios.actions import Action
 from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.scenarios.takeover import Takeover
-from emulators.website.handles import handle_of
+from emulators.website.handles import make_handle
 from tests.framework.command_line import ROOT, command, refusal
 from tests.framework.explore.race import A_COMES_FIRST, FAILS, HANGS, HARMLESS, SEED
 from tests.framework.website import page
@@ -199,7 +199,7 @@ def test_a_damaged_takeover_is_refused_in_one_line(walk, intact, damaged):
 
 def test_the_site_acts_in_a_counterexample_after_the_takeover(walk):
     walk(FAILS, "goto 2", "explore", "goto 99", "save run.jsonl")
-    opened = {"run": {"handle": handle_of(Path("run.jsonl"), [], Path("race.py"))}}
+    opened = {"run": {"handle": make_handle(Path("run.jsonl"), [], Path("race.py"))}}
     outcome = page.act(opened, 3, "drop", 1)
     assert [kind for _, kind, _ in page.playing(outcome).deeds] == ["takeover", "drop"]
     assert "b came first" not in page.said(outcome)[1]

@@ -150,7 +150,7 @@ def test_a_run_that_costs_too_much_to_show_has_its_chain_as_text(write, monkeypa
 
 def test_the_page_of_a_failed_check_has_the_steps_of_its_chain(write, monkeypatch):
     write(f"{LAST}; 1 / 0")
-    monkeypatch.setattr("emulators.website.failed_runs.MOST_PLAYED", 0)
+    monkeypatch.setattr("emulators.website.failed_runs.MAX_PLAYED_EVENTS", 0)
     result = check("first").results["first"]
     steps = {step["step"] for step in data_of(result)["why"]["steps"]}
     assert steps

@@ -110,7 +110,7 @@ def test_an_unknown_word_gets_a_suggestion():
 
 
 def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
-    monkeypatch.setattr("emulators.website.commands._MOST_OF_PLAIN_RUN", 4)
+    monkeypatch.setattr("emulators.website.commands._MAX_EVENTS_OF_PLAIN_RUN", 4)
     outcome = do(PING_PONG)
     assert (said(outcome)[0], len(story(outcome).rows)) == ("good", 4)
     assert "later events are omitted" in story(outcome).steps[-1].detail

@@ -15,8 +15,8 @@ RAFT = f"{SOLVED} --lecture 18 --algorithm Replication --devices 4 --live"
 
 @pytest.fixture
 def short_pages(monkeypatch):
-    monkeypatch.setattr("emulators.website.run_with_actions.AHEAD", 20)
-    monkeypatch.setattr("emulators.website.run_with_actions.BEHIND_IF_LIVE", 10)
+    monkeypatch.setattr("emulators.website.run_with_actions.LIVE_STEPS_AHEAD", 20)
+    monkeypatch.setattr("emulators.website.run_with_actions.LIVE_STEPS_BEHIND", 10)
 
 
 def numbers(outcome):
