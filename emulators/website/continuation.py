@@ -19,7 +19,7 @@ from emulators.simulation.timing.untimed import UntimedTiming
 BUDGET_SECONDS = 30.0
 """The real time that a run may take after the action."""
 _QUIET_MOVES_PER_SNAPSHOT = 100
-"""In a run without a clock, the state is saved after each this many moves without progress."""
+"""In a run without a clock, how many moves without progress lie between two saved states."""
 
 
 class ContinuationGuard:

@@ -41,7 +41,7 @@ class _RepeatableEvidence(Evidence):
     """For each step, and for the end of the run, the number of events before it."""
 
     def select_events(self, why: Why) -> range:
-        """Return the events to show: the last ones, and as many of those in `why` as there is room.
+        """Return the events to show: the last ones, extended to the steps of `why` that fit.
 
         Later steps of the explanation are preferred to earlier ones.
         """

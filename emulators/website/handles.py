@@ -70,9 +70,9 @@ class RunHandle(msgspec.Struct):
     steps: int | None = None
     """For a live run, the number of steps that it has taken so far."""
     done: list[HandleEdit] = []
-    """The edits that can be undone, with the latest one last."""
+    """The edits that can be undone, in the order in which they were made."""
     undone: list[HandleEdit] = []
-    """The edits that can be redone, with the one that was undone latest last."""
+    """The edits that can be redone, in the order in which they were undone."""
 
     def __str__(self) -> str:
         return msgspec.json.encode(self).decode()
@@ -121,7 +121,7 @@ class RunHandle(msgspec.Struct):
         if plan is not None:
             plan = _allow_extra_moves(plan)
         attack = recorded_config.attack
-        if attack is not None and not attack.stays_open:  # Nothing else would end an open one.
+        if attack is not None and not attack.stays_open:  # An open attack needs its end.
             attack = attack._replace(end=None)
         config = replace(
             recorded_config.for_stepping(),

@@ -105,7 +105,7 @@ class Seen(Struct, tag_field="kind", tag="seen"):
 
 
 class Tainted(Struct, tag_field="kind", tag="tainted"):
-    """News that the program may have changed this Python, so that the next one needs a new one."""
+    """News that the program may have changed this Python, so that no other should run in it."""
 
 
 class Ended(Struct, tag_field="kind", tag="ended"):

@@ -255,7 +255,7 @@ class TerminalStepper:
         print("A broadcast is one step" if joins_broadcasts else "Each message is a step again")
 
     def filter_messages(self, words: list[str]) -> None:
-        """Stop only at the messages that the words after ``only`` select, or without any at all."""
+        """Stop only at the messages that the words after ``only`` select. No words select all."""
         selection = parse_message_selection(words)
         if selection.device is not None:
             self._check_device(selection.device)
@@ -341,7 +341,7 @@ class TerminalStepper:
     # -- inspecting
 
     def print_menu(self, device: int | None) -> None:
-        """Print what can be done to a device, and how to type it. None is the acting device."""
+        """Print the actions on a device, or on the acting device for None, as they are typed."""
         index = self._resolve_device(device)
         with self._showing_progress():
             offers = list_offers(self.printer.describe_step(), index)
@@ -351,7 +351,7 @@ class TerminalStepper:
             print(f"  {offer.line:{width}}  {offer.title}{refusal}")
 
     def print_state(self, device: int | None) -> None:
-        """Print the current line, marks and variables of a device. None is the acting device."""
+        """Print the line, marks and variables of a device, or of the acting device for None."""
         index = self._resolve_device(device)
         with self._showing_progress():
             self.printer.print_state(index)

@@ -209,7 +209,7 @@ _INSPECTING_COMMANDS = (
         ),
     ),
 )
-_BOOKMARK_COMMANDS = (
+_BOOKMARK_AND_FILE_COMMANDS = (
     CommandSyntax(
         keyword="bookmark",
         usage="[TEXT]",
@@ -239,7 +239,7 @@ _ALL_COMMANDS = (
     *_ACTION_COMMANDS,
     *_UNDO_COMMANDS,
     *_INSPECTING_COMMANDS,
-    *_BOOKMARK_COMMANDS,
+    *_BOOKMARK_AND_FILE_COMMANDS,
     CommandSyntax(keyword="help", usage="", description="show this list"),
 )
 COMMAND_SYNTAX = {syntax.keyword: syntax for syntax in _ALL_COMMANDS}

@@ -391,7 +391,7 @@ class RunNavigator(WindowRunState):
         return goal.is_play and self._check_breakpoints(event)
 
     def _check_breakpoints(self, event: Event) -> bool:
-        """Return whether Play stops at this step: for a bookmark, or a breakpoint that it names."""
+        """Return whether Play stops here, at a bookmark or a breakpoint. Report a breakpoint."""
         stepper = self.stepper
         if stepper.bookmarks and stepper.bookmarks.at(stepper.branch, stepper.emulator.steps):
             return True

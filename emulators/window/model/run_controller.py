@@ -73,7 +73,7 @@ class RunController(RunNavigator):
             self.report("refused", str(error))
 
     def _act(self, line: str, should_confirm: bool) -> None:
-        """Carry out an action, go to the step that shows it, and tell the user what they need.
+        """Carry out an action, go to the step that shows it, and report any notes on it.
 
         With `should_confirm`, an action that has no visible effect is confirmed in a note.
         """

@@ -151,7 +151,7 @@ class StoryPlayer(QObject):
             self._move_to(max(self._position, StoryPosition(self._last_step)))
 
     def back(self) -> None:
-        """Go to the previous caption or answer, or else to the start. Without any, go one step."""
+        """Go to the previous caption or answer, or to the start. Without captions, go one step."""
         if not self._caption_pages:
             self.go_one_step(forwards=False)
         elif previous_caption := self._find_nearest_caption(forwards=False):
