@@ -13,13 +13,13 @@ from typing import Any
 
 from emulators.base.files import temporary_folder
 from emulators.course.catalog import current_course
-from emulators.grading.batch.sandbox import Limits
+from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
 
-LIMITS = Limits(cpu=90, wall=900)
+LIMITS = ProcessLimits(cpu=90, wall=900)
 OVER_LIMIT = "over a limit"
 
 

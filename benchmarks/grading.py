@@ -18,7 +18,7 @@ from collections.abc import Iterator
 
 from benchmarks.measuring import ROOT, Candidate, in_process, rates, report, table
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.grading.batch.isolated_process import Job, judged
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_parallel
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.processes.child_process import available_cores
@@ -43,18 +43,18 @@ def judge_here(lecture: int) -> int:
     return len(list(Grader(load_cases(lecture), Submission(lecture, SOLUTIONS)).grade_all()))
 
 
-def jobs(count: int, lecture: int = 1, seeds: int | None = 2) -> list[Job]:
+def jobs(count: int, lecture: int = 1, seeds: int | None = 2) -> list[GradingJob]:
     """Return a class that hands in the reference solution `count` times."""
     file = f"{BUILTIN_COURSE[lecture].file}.py"
     data = (SOLUTIONS / file).read_bytes()
-    return [Job(lecture, Entry(f"student{n}", ((file, data),)), seeds) for n in range(count)]
+    return [GradingJob(lecture, Entry(f"student{n}", ((file, data),)), seeds) for n in range(count)]
 
 
 def a_class(count: int, at_a_time: int, cluster: str = "") -> Candidate:
     """Return the grading of a class."""
 
     def candidate() -> int:
-        records = list(judged(jobs(count), at_a_time, cluster))
+        records = list(grade_in_parallel(jobs(count), at_a_time, cluster))
         assert all(record.done for record in records)
         return len(records)
 
@@ -69,7 +69,9 @@ def two_workers() -> Iterator[str]:
     with LocalCluster(
         n_workers=2, threads_per_worker=1, dashboard_address=None, silence_logs=50
     ) as cluster:
-        list(judged(jobs(2), 1, cluster.scheduler_address))  # the workers import the framework
+        list(
+            grade_in_parallel(jobs(2), 1, cluster.scheduler_address)
+        )  # the workers import the framework
         yield cluster.scheduler_address
 
 

@@ -88,7 +88,7 @@ class Checklist:
             return Located(name, "The lecture no longer has this check.")
         findings = locate(self._judging, {name: shown_lines})
         if not findings.located:
-            return Located(name, findings.why_nothing)
+            return Located(name, findings.no_result_text)
         found = findings.located[0]
         text = f"{found.sentence} {found.remark}".strip()
         return Located(name, text, Place(found.file, found.line), found.listing)

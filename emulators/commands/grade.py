@@ -28,7 +28,7 @@ from emulators.grading.cases.suite_files import check_suite_imports
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
-from emulators.grading.parallel.judging import ParallelJudging
+from emulators.grading.parallel.parallel_grader import ParallelGrader
 from emulators.grading.reports import terminal_layout, text_and_json
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.course_platforms import FORMS, write
@@ -158,24 +158,26 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
     judging = Grader(cases, submission, full=request.full or submission.is_user_defined_solution())
     chosen = [case for case in cases if judging.is_asked_for(case)]
     listener.begin(judging, chosen)
-    tests = ParallelJudging(judging, chosen, request.jobs)
-    progress = Progress("Grading", len(chosen), "cases", details=lambda: _in_words(tests.at_work))
-    with progress, contextlib.closing(tests.verdicts()) as verdicts:
+    tests = ParallelGrader(judging, chosen, request.jobs)
+    progress = Progress(
+        "Grading", len(chosen), "cases", details=lambda: _in_words(tests.running_cases)
+    )
+    with progress, contextlib.closing(tests.grade_all()) as verdicts:
         for verdict in verdicts:
             progress.update()
             listener.judged(verdict)
     final = tuple(map(judging.grade, chosen))
     report = Report(submission, final, judging.template, request.require_all, judging.note)
     if request.locate:
-        from emulators.grading.locating.located_report import with_located_lines
+        from emulators.grading.locating.located_report import add_located_lines
 
-        return with_located_lines(report, judging)
+        return add_located_lines(report, judging)
     return report
 
 
 def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:
     from emulators.commands.grade_class import prepare
-    from emulators.grading.batch.isolated_process import Job, judge
+    from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
     from emulators.grading.downloads.paths import read_submission
     from emulators.grading.gradebook.rows import note
 
@@ -183,7 +185,7 @@ def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> 
     check_suite_imports(request.lecture)
     entry = read_submission(program, current_course().template_path(request.lecture).name)
     names = _names(request, cases, [])
-    job = Job(
+    job = GradingJob(
         request.lecture,
         entry,
         request.seeds,
@@ -199,10 +201,10 @@ def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> 
         def watch(done: int, at_work: str) -> None:
             progress.n, progress.details = done, lambda: _in_words([at_work])
 
-        record = judge(replace(job, watch=watch))
+        record = grade_in_isolation(replace(job, watch=watch))
     if record.trouble:
         raise NotGraded(note(record))
-    report = replace(record.report(chosen), require_all=request.require_all)
+    report = replace(record.to_report(chosen), require_all=request.require_all)
     for verdict in report.verdicts:
         listener.judged(verdict)
     return GradeResult(report, program, note(replace(record, note="")))  # the report has that part

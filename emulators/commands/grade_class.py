@@ -18,11 +18,11 @@ from emulators.commands.grade_request import ClassRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, Row, Table
 from emulators.course.catalog import current_course
-from emulators.grading.batch.isolated_process import Job
-from emulators.grading.batch.record import FILES, Record
-from emulators.grading.batch.sandbox import strongest, weakness
+from emulators.grading.batch.isolated_process import GradingJob
+from emulators.grading.batch.os_isolation import describe_weak_isolation, find_strongest_isolation
+from emulators.grading.batch.record import SUBMISSION_FOLDER, GradingRecord
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.worker_answer import ISOLATED
+from emulators.grading.batch.worker_answer import ISOLATION_HINT
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.gradebook.class_results import Class
 from emulators.grading.gradebook.rows import grade_of
@@ -146,14 +146,14 @@ class _Grading:
                 self._forget(job)
             if self._class.stored(job) is None:
                 folder = self._class.results / job.entry.name
-                self._stored_files += [self._class.kept(job), folder / FILES]
+                self._stored_files += [self._class.kept(job), folder / SUBMISSION_FOLDER]
                 yield hand_in
 
-    def _forget(self, job: Job) -> None:
+    def _forget(self, job: GradingJob) -> None:
         with self._given.written.replacing(self._class.kept(job), self._class.page(job.entry.name)):
             self._class.forget(job)
 
-    def _graded(self, left: Sequence[HandIn]) -> dict[str, Record]:
+    def _graded(self, left: Sequence[HandIn]) -> dict[str, GradingRecord]:
         """Grade submissions; return the results that could not be kept, by their names."""
         options, size = self._options, len(self._hand_ins)
         # More processes than cores would only wait for their turn.
@@ -168,19 +168,21 @@ class _Grading:
         if not left:
             return {}
         if not options.cluster:
-            self._given.say(weakness(strongest()))
+            self._given.say(describe_weak_isolation(find_strongest_isolation()))
         graded = self._class.graded(map(self._class.job, left), count, options.cluster or "")
         troubled = {}
         with contextlib.closing(graded), Progress("Grading", len(left), "submissions") as progress:
             for record in graded:
                 progress.update()
-                if record.trouble.endswith(ISOLATED) and not record.verdicts:
+                if record.trouble.endswith(ISOLATION_HINT) and not record.verdicts:
                     raise UsageError(record.trouble)  # it would be the same for everybody
                 if record.trouble:
                     troubled[record.name] = record
         return troubled
 
-    def _shown(self, hand_in: HandIn, job: Job, record: Record, overview: Overview) -> Grade:
+    def _shown(
+        self, hand_in: HandIn, job: GradingJob, record: GradingRecord, overview: Overview
+    ) -> Grade:
         """Return the grade of a student, write their page, and add them to the instructor's."""
         report = self._class.report(record, self._given.cases)
         decision = self._given.decisions.students.get(hand_in.student.submission)
@@ -192,7 +194,7 @@ class _Grading:
             with self._given.written.replacing(page):
                 write_text(page, for_student(report, grade, record.file, job.seeds, job.rests_on))
             link = _link(page, self._given.places.overview)
-        files = dict(job.entry.version(record.file).files) if record.file else {}
+        files = dict(job.entry.get_version(record.file).files) if record.file else {}
         program = files.get(current_course().template_path(job.lecture).name, b"")
         overview.add(grade, report, program, link)
         return grade
@@ -202,7 +204,7 @@ def prepare(entries: Iterable[Entry], tell: Callable[[str], object] = print) -> 
     """Make this machine ready to grade submissions in isolation; `tell` if that is weak."""
     for entry in entries:
         _install_for(entry)
-    if weak := weakness(strongest()):
+    if weak := describe_weak_isolation(find_strongest_isolation()):
         tell(weak)
 
 
@@ -212,8 +214,10 @@ def _install_for(entry: Entry) -> None:
         find_spec(module)  # installs it: emulators/bootstrap/dependencies.py
 
 
-def _changed(job: Job) -> Record:
-    return Record(job.entry.name, "", job.lecture, "", trouble="its files changed during grading")
+def _changed(job: GradingJob) -> GradingRecord:
+    return GradingRecord(
+        job.entry.name, "", job.lecture, "", trouble="its files changed during grading"
+    )
 
 
 def _link(page: Path, overview: Path) -> str:

@@ -14,7 +14,7 @@ from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE
 from emulators.course.earlier_templates import ORIGINAL, TEMPLATE_KINDS
 from emulators.course.template_detection import has_original_template
-from emulators.grading.batch.sandbox import Limits
+from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.cases.suite_files import describe_known_suites
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
@@ -62,22 +62,26 @@ class _GradingOptions(Request):
         group=OWN,
     )
     budget: int = option(
-        Limits.wall,
-        f"the wall-clock time limit (default: {Limits.wall})",
+        ProcessLimits.wall,
+        f"the wall-clock time limit (default: {ProcessLimits.wall})",
         _limit,
         "SECONDS",
         flags="--budget --time",
         group=LIMITS,
     )
     cpu: int = option(
-        Limits.cpu,
-        f"the CPU time limit (default: {Limits.cpu})",
+        ProcessLimits.cpu,
+        f"the CPU time limit (default: {ProcessLimits.cpu})",
         _limit,
         "SECONDS",
         group=LIMITS,
     )
     memory: int = option(
-        Limits.memory, f"the memory limit (default: {Limits.memory})", _limit, "MB", group=LIMITS
+        ProcessLimits.memory,
+        f"the memory limit (default: {ProcessLimits.memory})",
+        _limit,
+        "MB",
+        group=LIMITS,
     )
 
     def __post_init__(self) -> None:
@@ -88,9 +92,9 @@ class _GradingOptions(Request):
             )
 
     @property
-    def limits(self) -> Limits:
+    def limits(self) -> ProcessLimits:
         """The limits of a submission in isolation."""
-        return Limits(self.cpu, self.budget, self.memory)
+        return ProcessLimits(self.cpu, self.budget, self.memory)
 
     def check(self) -> None:
         """Raise `UsageError` for what the lecture lacks; warn of options without an effect."""

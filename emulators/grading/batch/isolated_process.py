@@ -26,17 +26,17 @@ from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PRO
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.course.course_errors import describe_course_error
 from emulators.grading.batch import suite_time_file, worker
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.batch.sandbox import (
-    Limits,
-    behind,
+    ProcessLimits,
+    find_strongest_isolation,
     package_folders,
     scratch_folder,
-    strongest,
+    wrap_in_sandbox,
 )
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.supervision import Ending, Watch, end_all, supervise
-from emulators.grading.batch.versions import version_that_counts
+from emulators.grading.batch.versions import choose_version
 from emulators.grading.batch.worker_answer import read_answer, recordings_of
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.provided_changes import list_solution_edits
@@ -52,7 +52,7 @@ _PURPOSE = ClusterErrorText(
 
 
 @dataclass(frozen=True)
-class Job:
+class GradingJob:
     """Order to grade one submission, with all its files, so that another machine can do it.
 
     `names`, `rests_on`, `sound_cases` and `in_turns` are as in a `Submission`, `full` as in a
@@ -63,7 +63,7 @@ class Job:
     lecture: int
     entry: Entry
     seeds: int | None = None
-    limits: Limits = field(default_factory=Limits)
+    limits: ProcessLimits = field(default_factory=ProcessLimits)
     hidden: tuple[str, ...] = ()
     wall: str = ""
     names: tuple[tuple[str, str], ...] = ()
@@ -76,7 +76,7 @@ class Job:
     too_large: tuple[str, ...] = ()
 
 
-def judge(job: Job) -> Record:
+def grade_in_isolation(job: GradingJob) -> GradingRecord:
     """Grade one submission in an isolated process, and return the result.
 
     Each file that may be the work gets a process. What the machine or the grader did wrong is tried
@@ -84,17 +84,17 @@ def judge(job: Job) -> Record:
     """
     versions = (job.entry, *job.entry.rivals)
     records = [_judged_with_care(replace(job, entry=version)) for version in versions]
-    return replace(version_that_counts(versions, records), digest=job.entry.digest)
+    return replace(choose_version(versions, records), digest=job.entry.digest)
 
 
-def _judged_with_care(job: Job) -> Record:
+def _judged_with_care(job: GradingJob) -> GradingRecord:
     record = _judged_once(job)
     if errors := [verdict["name"] for verdict in record.verdicts if verdict["outcome"] in _ERRORS]:
         job = replace(job, sound_cases=_sound_cases(job, errors))
     return _judged_once(job) if record.trouble else record
 
 
-def _sound_cases(job: Job, suspects: list[str]) -> tuple[str, ...]:
+def _sound_cases(job: GradingJob, suspects: list[str]) -> tuple[str, ...]:
     """Return the cases that are known to work. The process of a submission sees no solution."""
     course = _course_of(job)
     solution = course.solution_path(job.lecture)
@@ -106,16 +106,18 @@ def _sound_cases(job: Job, suspects: list[str]) -> tuple[str, ...]:
 
 
 @lru_cache(maxsize=4)
-def _passed(job: Job) -> tuple[str, ...]:
+def _passed(job: GradingJob) -> tuple[str, ...]:
     verdicts = _judged_once(job).verdicts
     return tuple(
         verdict["name"] for verdict in verdicts if verdict["outcome"] == str(Outcome.PASSED)
     )
 
 
-def _judged_once(job: Job) -> Record:
-    wall = job.wall or strongest()
-    record = Record(job.entry.name, job.entry.digest, job.lecture, wall, remark=job.entry.remark)
+def _judged_once(job: GradingJob) -> GradingRecord:
+    wall = job.wall or find_strongest_isolation()
+    record = GradingRecord(
+        job.entry.name, job.entry.digest, job.lecture, wall, remark=job.entry.remark
+    )
     record.file, record.undecided = job.entry.file, job.entry.undecided
     if job.entry.problem:
         record.problem = job.entry.problem
@@ -144,7 +146,7 @@ def _judged_once(job: Job) -> Record:
     return record
 
 
-def _course_of(job: Job) -> Course:
+def _course_of(job: GradingJob) -> Course:
     """Return the course of a job. Raises `UsageError` on a machine that does not have it."""
     if job.course and not os.path.isdir(job.course):
         raise UsageError(f"the grading machine has no course in {job.course}")
@@ -153,7 +155,7 @@ def _course_of(job: Job) -> Course:
     return Course(job.course, PROVIDED_COURSE_DIR) if job.course else BUILTIN_COURSE
 
 
-def _write_files(own: Path, job: Job, course: Course) -> None:
+def _write_files(own: Path, job: GradingJob, course: Course) -> None:
     """Write the files of a submission, and the data of its lecture, into a folder."""
     for name in ("submission", "work", "recordings"):
         (own / name).mkdir()
@@ -172,7 +174,7 @@ def _write_files(own: Path, job: Job, course: Course) -> None:
         raise UsageError(describe_course_error(error) or describe(error)) from None
 
 
-def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> Ending:
+def _run(job: GradingJob, course: Course, own: Path, wall: str, secret: str) -> Ending:
     """Run the grading process until it has ended or is too slow."""
     folders = [os.path.dirname(PACKAGE_DIR), *package_folders(), PROVIDED_COURSE_DIR]
     python = [sys.executable, "-s", "-B", "-c", _START, *folders]
@@ -180,7 +182,7 @@ def _run(job: Job, course: Course, own: Path, wall: str, secret: str) -> Ending:
         path for known in course.valid_lectures() for path in course.spoiler_paths(known.number)
     ]
     hidden = [*map(Path, job.hidden), *solutions]
-    command = behind(wall, python, own, hidden, Path(course.folder))
+    command = wrap_in_sandbox(wall, python, own, hidden, Path(course.folder))
     told = {
         "secret": secret,
         "lecture": job.lecture,
@@ -225,7 +227,9 @@ def _environment(own: Path) -> dict[str, str]:
     return {**kept, **folders, **threads, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1"}
 
 
-def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Record]:
+def grade_in_parallel(
+    jobs: Iterable[GradingJob], count: int, cluster: str = ""
+) -> Generator[GradingRecord]:
     """Grade many submissions in parallel; return each result when it is ready.
 
     `count` jobs are done at a time; with the address of a Dask scheduler as `cluster`, as many as
@@ -235,5 +239,5 @@ def judged(jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Reco
     from emulators.workers.cluster import ClusterPool
 
     with ClusterPool(cluster, _PURPOSE) if cluster else ThreadPool(count, end_all) as pool:
-        for _, future in pool.run_unordered(judge, jobs):
+        for _, future in pool.run_unordered(grade_in_isolation, jobs):
             yield future.result()

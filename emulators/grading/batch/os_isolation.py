@@ -28,7 +28,7 @@ def package_folders() -> list[str]:
     return [*dict.fromkeys(map(str, outside))]
 
 
-BUBBLEWRAP, NAMESPACES, NONE = "bubblewrap", "namespaces", "limits only"
+BUBBLEWRAP, NAMESPACES, LIMITS_ONLY = "bubblewrap", "namespaces", "limits only"
 _UNSHARE = [
     "unshare",
     "--user",
@@ -51,24 +51,24 @@ HIDDEN = tuple(_FRAMEWORK / name for name in _SOLVED)
 
 
 @lru_cache(maxsize=1)
-def strongest() -> str:
+def find_strongest_isolation() -> str:
     """Return the strongest kind of sandbox that works on this machine."""
-    return next(walls())
+    return next(find_available_isolations())
 
 
-def walls() -> Iterator[str]:
+def find_available_isolations() -> Iterator[str]:
     """Return the kinds of sandbox that work on this machine, the strongest first."""
     if sys.platform == "linux":
         if _works([*_BWRAP, "--dev", "/dev", "--proc", "/proc", "true"]):
             yield BUBBLEWRAP
         if _works([*_UNSHARE, "true"]):
             yield NAMESPACES
-    yield NONE
+    yield LIMITS_ONLY
 
 
-def weakness(wall: str, switch: Path = _SWITCH) -> str:
+def describe_weak_isolation(wall: str, switch: Path = _SWITCH) -> str:
     """Return a warning if the system has no sandbox, else an empty text."""
-    if wall != NONE:
+    if wall != LIMITS_ONLY:
         return ""
     with contextlib.suppress(OSError):
         if switch.read_text().strip() == "1":
@@ -85,7 +85,7 @@ def _works(command: list[str]) -> bool:
         return False
 
 
-def behind(
+def wrap_in_sandbox(
     wall: str, command: list[str], own: Path, hidden: Iterable[Path] = (), course: Path = _FRAMEWORK
 ) -> list[str]:
     """Return a command line that runs another command in a sandbox.

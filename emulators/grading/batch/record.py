@@ -20,14 +20,14 @@ from emulators.grading.verdicts.error_verdicts import FRAMEWORK_BUG_HINT
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
-VERSION = 1
-FILES = "submission"
+FORMAT_VERSION = 1
+SUBMISSION_FOLDER = "submission"
 """The folder beside recordings that has the files of the submission, to run them again."""
 _FAILURE_KINDS = {kind.name.lower(): kind for kind in FailureKind}
 
 
 @dataclass
-class Record:
+class GradingRecord:
     """Result of one graded submission: its verdicts as plain values. `verdicts` are plain values,
     as `as_case` makes them.
 
@@ -66,10 +66,12 @@ class Record:
         """Write the result to a file, with the `key` for which it is valid."""
         path.parent.mkdir(parents=True, exist_ok=True)
         kept = {name: value for name, value in asdict(self).items() if name != "recordings"}
-        text = json.dumps({"version": VERSION, "key": key, **kept}, indent=1, ensure_ascii=False)
+        text = json.dumps(
+            {"version": FORMAT_VERSION, "key": key, **kept}, indent=1, ensure_ascii=False
+        )
         write_atomically(path, f"{text}\n".encode())
 
-    def report(self, cases: list[Case], recordings: Path | None = None) -> Report:
+    def to_report(self, cases: list[Case], recordings: Path | None = None) -> Report:
         """Convert the result to a report, with cases and points of the suite."""
         known = {verdict.get("name"): verdict for verdict in self.verdicts}
         verdicts = (self._verdict(case, known.get(case.name), recordings) for case in cases)
@@ -104,13 +106,13 @@ class Record:
         )
 
 
-def loaded(path: Path, key: str) -> Record | None:
+def load_record(path: Path, key: str) -> GradingRecord | None:
     """Read a stored result; return None if there is none for this key."""
     try:
         kept = json.loads(path.read_text(encoding="utf-8"))
-        if kept.pop("version") != VERSION or kept.pop("key") != key:
+        if kept.pop("version") != FORMAT_VERSION or kept.pop("key") != key:
             return None
-        return Record(**kept)
+        return GradingRecord(**kept)
     except (OSError, ValueError, TypeError, KeyError):
         return None
 
@@ -141,6 +143,6 @@ def _evidence(known: dict[str, Any], recordings: Path | None, why: Why | None) -
 def _commands(recording: Path | None, options: tuple[str, ...]) -> tuple[str, str]:
     if recording is None or not recording.is_file():
         return "", ""
-    files = recording.parent / FILES
+    files = recording.parent / SUBMISSION_FOLDER
     replay = command("--replay", recording.as_posix(), "--exercises", files.as_posix(), *options)
     return replay, f"{replay} --gui"

@@ -15,13 +15,13 @@ from emulators.grading.batch.access_rules import SILENT, Confinement, Forbidden,
 from emulators.grading.batch.os_isolation import (
     BUBBLEWRAP,
     HIDDEN,
+    LIMITS_ONLY,
     NAMESPACES,
-    NONE,
-    behind,
+    describe_weak_isolation,
+    find_available_isolations,
+    find_strongest_isolation,
     package_folders,
-    strongest,
-    walls,
-    weakness,
+    wrap_in_sandbox,
 )
 from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
 
@@ -29,18 +29,18 @@ __all__ = [
     "BUBBLEWRAP",
     "HIDDEN",
     "NAMESPACES",
-    "NONE",
+    "LIMITS_ONLY",
     "SILENT",
     "Confinement",
     "Forbidden",
-    "Limits",
-    "behind",
+    "ProcessLimits",
+    "wrap_in_sandbox",
     "close",
     "package_folders",
     "scratch_folder",
-    "strongest",
-    "walls",
-    "weakness",
+    "find_strongest_isolation",
+    "find_available_isolations",
+    "describe_weak_isolation",
 ]
 
 
@@ -50,7 +50,7 @@ def scratch_folder() -> AbstractContextManager[Path]:
 
 
 @dataclass(frozen=True)
-class Limits:
+class ProcessLimits:
     """Limits of a grading process: processor time, real time, memory and size of files.
 
     The times do not include what the suite uses. Only the supervisor knows how much that is, so the

@@ -11,8 +11,8 @@ from pathlib import Path
 
 from emulators.base.files import write_atomically
 
-MOST_BYTES = 50_000_000
-MOST_FILES = 2_000
+MAX_BYTES = 50_000_000
+MAX_FILES = 2_000
 _IMPORT = re.compile(rb"^[ \t]*(from[ \t]+\w+|import[ \t][\w., \t]+)", re.MULTILINE)
 _OF_NAMES = frozenset(
     {
@@ -72,7 +72,7 @@ class Entry:
         names = {name.decode() for line in lines for name in re.findall(rb"[ \t,](\w+)", line)}
         return names - sys.stdlib_module_names
 
-    def version(self, file: str) -> Entry:
+    def get_version(self, file: str) -> Entry:
         """Return the rival that has this `file`, or else the submission itself."""
         return next((rival for rival in self.rivals if rival.file == file), self)
 

@@ -16,9 +16,9 @@ from pathlib import Path
 
 from emulators.base.phrases import replace_unprintable
 from emulators.grading.batch import suite_time_file, worker
-from emulators.grading.batch.sandbox import Limits
+from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
-from emulators.grading.batch.worker_answer import without_folder
+from emulators.grading.batch.worker_answer import strip_folder
 from emulators.processes.process_tree import ProcessTree
 
 _KILLS = frozenset({-9, 137, -15, 143, -1, 129, -2, 130})
@@ -45,7 +45,7 @@ Watch = Callable[[int, str], None]
 def supervise(
     process: subprocess.Popen[bytes],
     told: bytes,
-    limits: Limits,
+    limits: ProcessLimits,
     watch: Watch | None,
     suite_time: FileIO | None = None,
 ) -> Ending:
@@ -89,7 +89,7 @@ class _Guard:
     """
 
     def __init__(
-        self, process: subprocess.Popen[bytes], limits: Limits, suite_time: FileIO | None
+        self, process: subprocess.Popen[bytes], limits: ProcessLimits, suite_time: FileIO | None
     ) -> None:
         self.passed = ""
         self.starved = False
@@ -186,7 +186,7 @@ def end_all() -> None:
 class Ending:
     """How a grading process has ended. `starved`: others had the processor.
 
-    `passed` names the field of `Limits` for which its supervisor has killed it, or is "suite".
+    `passed` names the field of `ProcessLimits` that it has exceeded, or is "suite".
     """
 
     answer: bytes
@@ -196,7 +196,7 @@ class Ending:
     starved: bool
     passed: str = ""
 
-    def trouble(self, own: Path, limits: Limits) -> str:
+    def trouble(self, own: Path, limits: ProcessLimits) -> str:
         """Return what the machine did to the process, such as a full disk; else an empty text."""
         last = _last_lines(own)[-1]
         if not self.answer:  # not a line of the submission was at work
@@ -215,7 +215,7 @@ class Ending:
             return f"the system killed its process after {self.used:.0f} s (too little memory?)"
         return ""
 
-    def reason(self, own: Path, limits: Limits) -> str:
+    def reason(self, own: Path, limits: ProcessLimits) -> str:
         """Return in words why a process ended too early."""
         if self.too_slow:
             return f"it did not finish within {limits.wall} s"
@@ -257,6 +257,6 @@ def _last_lines(own: Path) -> list[str]:
     """Return the last lines that a process wrote to standard error."""
     with contextlib.suppress(OSError), (own / "errors.txt").open("rb") as file:
         file.seek(max(0, file.seek(0, os.SEEK_END) - 20_000))
-        text = without_folder(own, file.read().decode("utf-8", "replace"))
+        text = strip_folder(own, file.read().decode("utf-8", "replace"))
         return text.strip().splitlines() or [""]
     return [""]

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.outcome import Outcome
 
@@ -19,7 +19,7 @@ _MISSING = re.compile(r"\b(Name|Import|ModuleNotFound|FileNotFound)Error\b")
 """The errors of a run that needs a module, a statement or a file which is not there."""
 
 
-def version_that_counts(versions: Sequence[Entry], records: Sequence[Record]) -> Record:
+def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) -> GradingRecord:
     """Return the result that counts, with a remark on the choice; or one that needs a look."""
     for record in records:
         if record.trouble:
@@ -53,14 +53,14 @@ def version_that_counts(versions: Sequence[Entry], records: Sequence[Record]) ->
     return replace(record, remark="; ".join(filter(None, [choice, record.remark])))
 
 
-def _is_begun(record: Record) -> bool:
+def _is_begun(record: GradingRecord) -> bool:
     """Return False if all cases with points are not implemented yet, or wait for such a one."""
     outcomes = {Outcome(verdict["outcome"]) for verdict in record.verdicts if verdict["most"]}
     is_open = Outcome.NOT_YET_IMPLEMENTED in outcomes and not record.problem
     return not is_open or not outcomes.isdisjoint({Outcome.PASSED, Outcome.FAILED})
 
 
-def _why_not_loaded(record: Record) -> str:
+def _why_not_loaded(record: GradingRecord) -> str:
     """Return why no case could run, or what a run did not find; or else an empty text."""
     asked = [verdict for verdict in record.verdicts if verdict["outcome"] != str(Outcome.NOT_ASKED)]
     if all(verdict["outcome"] == str(Outcome.COULD_NOT_RUN) for verdict in asked):
@@ -68,21 +68,23 @@ def _why_not_loaded(record: Record) -> str:
     return next(filter(_MISSING.search, (str(verdict["happened"]) for verdict in asked)), "")
 
 
-def _all_cases(record: Record) -> set[str]:
+def _all_cases(record: GradingRecord) -> set[str]:
     return {case["name"] for case in record.verdicts if case["most"] and not case.get("bonus")}
 
 
-def _earned(record: Record) -> set[str]:
+def _earned(record: GradingRecord) -> set[str]:
     return {verdict["name"] for verdict in record.verdicts if verdict["points"]}
 
 
-def _points(record: Record) -> str:
+def _points(record: GradingRecord) -> str:
     points = sum(verdict["points"] for verdict in record.verdicts)
     return f"{points:g} point{'s' * (points != 1)}"
 
 
-def _undecided(record: Record, problem: str) -> Record:
-    return Record(record.name, "", record.lecture, record.wall, problem=problem, undecided=True)
+def _undecided(record: GradingRecord, problem: str) -> GradingRecord:
+    return GradingRecord(
+        record.name, "", record.lecture, record.wall, problem=problem, undecided=True
+    )
 
 
 def _choice(best: Entry, losers: Iterable[str]) -> str:

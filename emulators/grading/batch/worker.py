@@ -36,7 +36,7 @@ from emulators.course.used_files import FileUseTracker
 from emulators.course.workloads import load_workload
 from emulators.explanation.answer import Why
 from emulators.grading.batch import diagnosis, suite_time_file, tamper_detection
-from emulators.grading.batch.sandbox import Confinement, Limits, close
+from emulators.grading.batch.sandbox import Confinement, ProcessLimits, close
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
@@ -105,7 +105,7 @@ def main() -> int:
     submission = submission.with_class_names(dict(job["names"]))
     _load_all()
     confinement = Confinement(folder, Path(job["scratch"]))
-    limits = Limits(**job["limits"])
+    limits = ProcessLimits(**job["limits"])
     limits.begin()
     watchdog.scale_timeouts(limits.patience)
     watchdog.on_unresponsive = lambda place: print(f"{STUCK}{place}", file=sys.__stderr__)

@@ -56,9 +56,9 @@ def select_companion_files(
         return location.suffix != ".py", len(location.parts), sizes[location]
 
     companions: dict[str, PurePosixPath] = {}
-    remaining_bytes = submitted_files.MOST_BYTES
+    remaining_bytes = submitted_files.MAX_BYTES
     for location in sorted(names, key=rank):
-        if len(companions) >= submitted_files.MOST_FILES:
+        if len(companions) >= submitted_files.MAX_FILES:
             break
         if sizes[location] > remaining_bytes or is_document_or_media(location):
             continue

@@ -23,9 +23,9 @@ from emulators.bootstrap.course_folders import LECTURES_FOLDER
 from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.course.catalog import current_course
 from emulators.course.used_files import changed_paths, path_fingerprint
-from emulators.grading.batch.isolated_process import Job, judged
-from emulators.grading.batch.record import FILES, Record, loaded
-from emulators.grading.batch.sandbox import Limits
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_parallel
+from emulators.grading.batch.record import SUBMISSION_FOLDER, GradingRecord, load_record
+from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suite_files import check_suite_imports, list_helper_files
 from emulators.grading.cases.suites import load_cases
@@ -47,7 +47,7 @@ class Class:
     submissions: Path
     results: Path
     seeds: int | None = None
-    limits: Limits = field(default_factory=Limits)
+    limits: ProcessLimits = field(default_factory=ProcessLimits)
     rests_on: str = ""
     chosen: Mapping[str, str] = field(default_factory=dict)
     private: tuple[Path, ...] = ()
@@ -56,21 +56,23 @@ class Class:
         if self.lecture in current_course() and current_course().suite_path(self.lecture).is_file():
             check_suite_imports(self.lecture)
 
-    def job(self, hand_in: HandIn) -> Job:
+    def job(self, hand_in: HandIn) -> GradingJob:
         """Find the work of a student, and return the order to grade it."""
         file = current_course().template_path(self.lecture).name
         entry = find_work(hand_in, file, self.chosen.get(hand_in.student.submission, ""))
         hidden = tuple(
             str(path.resolve()) for path in (self.submissions, self.results, *self.private)
         )
-        return Job(self.lecture, entry, self.seeds, self.limits, hidden, rests_on=self.rests_on)
+        return GradingJob(
+            self.lecture, entry, self.seeds, self.limits, hidden, rests_on=self.rests_on
+        )
 
-    def jobs(self) -> list[Job]:
+    def jobs(self) -> list[GradingJob]:
         """Return one grading job for each submission. Raises `UsageError` if there is none."""
         with contextlib.ExitStack() as opened:
             return list(map(self.job, read_download(self.submissions, opened).hand_ins))
 
-    def key(self, job: Job) -> str:
+    def key(self, job: GradingJob) -> str:
         """Return a value that changes whenever a stored result is no longer valid."""
         versions = (job.entry, *job.entry.rivals)
         parts = (
@@ -108,7 +110,7 @@ class Class:
                 digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
         return digest.hexdigest()[:16]
 
-    def kept(self, job: Job) -> Path:
+    def kept(self, job: GradingJob) -> Path:
         """Return the path of the file with the stored result of a submission."""
         return self.results / f"{job.entry.name}.json"
 
@@ -116,9 +118,9 @@ class Class:
         """Return the path of the page for a student."""
         return self.results / f"{name}.html"
 
-    def stored(self, job: Job) -> Record | None:
+    def stored(self, job: GradingJob) -> GradingRecord | None:
         """Return the stored result of a submission, if there is a valid one."""
-        record = loaded(self.kept(job), self.key(job))
+        record = load_record(self.kept(job), self.key(job))
         if record is None or record.name in self._graded_now:
             return record
         return None if changed_paths(record.uses.items(), self._fingerprint) else record
@@ -132,20 +134,22 @@ class Class:
     def _graded_now(self) -> set[str]:
         return set()
 
-    def forget(self, job: Job) -> None:
+    def forget(self, job: GradingJob) -> None:
         """Remove the stored result of a submission and its page, which are no longer valid."""
         with self._writing():
             for file in (self.kept(job), self.page(job.entry.name)):
                 file.unlink(missing_ok=True)
 
-    def graded(self, jobs: Iterable[Job], count: int, cluster: str = "") -> Generator[Record]:
+    def graded(
+        self, jobs: Iterable[GradingJob], count: int, cluster: str = ""
+    ) -> Generator[GradingRecord]:
         """Grade submissions; return each result when it is ready, and has been stored.
 
         So an interrupted class goes on where it was. Only a few jobs are in memory at a time.
         """
-        begun: dict[str, Job] = {}
+        begun: dict[str, GradingJob] = {}
         noted = (begun.setdefault(job.entry.name, job) for job in jobs)
-        with contextlib.closing(judged(noted, count, cluster)) as done:
+        with contextlib.closing(grade_in_parallel(noted, count, cluster)) as done:
             for record in done:
                 job = begun.pop(record.name)
                 if not record.trouble:
@@ -155,11 +159,11 @@ class Class:
 
     def grade(
         self,
-        jobs: list[Job],
+        jobs: list[GradingJob],
         count: int,
         cluster: str = "",
-        tell: Callable[[Record], object] = lambda record: None,
-    ) -> list[Record]:
+        tell: Callable[[GradingRecord], object] = lambda record: None,
+    ) -> list[GradingRecord]:
         """Grade all submissions without a valid stored result; return the results of all."""
         records = {job.entry.name: self.stored(job) for job in jobs}
         for record in filter(None, records.values()):
@@ -170,14 +174,14 @@ class Class:
             tell(record)
         return [record for record in records.values() if record is not None]
 
-    def _keep(self, record: Record, job: Job) -> None:
+    def _keep(self, record: GradingRecord, job: GradingJob) -> None:
         folder = self.results / record.name
         with self._writing():
             for name, text in record.recordings.items():
                 folder.mkdir(parents=True, exist_ok=True)
                 write_atomically(folder / name, text.encode())
             if record.recordings:
-                job.entry.version(record.file).write(folder / FILES)
+                job.entry.get_version(record.file).write(folder / SUBMISSION_FOLDER)
             record.save(self.kept(job), self.key(job))
         self._graded_now.add(record.name)
 
@@ -191,11 +195,11 @@ class Class:
                 "and the same command resumes from there"
             ) from None
 
-    def report(self, record: Record, cases: list[Case]) -> Report:
+    def report(self, record: GradingRecord, cases: list[Case]) -> Report:
         """Return the report on a submission, made from its result."""
-        return record.report(cases, self.results / record.name)
+        return record.to_report(cases, self.results / record.name)
 
-    def write_pages(self, records: Iterable[Record]) -> None:
+    def write_pages(self, records: Iterable[GradingRecord]) -> None:
         """Write an HTML page with the report for each student."""
         cases = load_cases(self.lecture)
         for record in records:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from emulators.base.phrases import listed
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.grades import Concern
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
@@ -11,7 +11,7 @@ from emulators.grading.reports.own_project import OwnProject
 from emulators.grading.verdicts.report import Report
 
 
-def concerns_about(record: Record, report: Report) -> dict[Concern, str]:
+def concerns_about(record: GradingRecord, report: Report) -> dict[Concern, str]:
     """Return the concerns about a graded submission, each with its reason in one line."""
     project = OwnProject(record.lecture, record.file)
     concerns = {}
@@ -34,7 +34,7 @@ def _first_cause(report: Report) -> str:
     return "no case was tested"
 
 
-def _ungraded_classes(record: Record) -> str:
+def _ungraded_classes(record: GradingRecord) -> str:
     return (
         f"not graded: {listed(record.ungraded_classes)}; missing: {listed(record.missing_classes)}"
     )

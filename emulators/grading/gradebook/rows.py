@@ -6,7 +6,7 @@ import textwrap
 from dataclasses import replace
 
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.gradebook.concerns import concerns_about
 from emulators.grading.gradebook.decisions import Decision
 from emulators.grading.grades import Grade, Status, Student
@@ -21,7 +21,7 @@ _LONGEST_COMMENT = 900
 
 
 def grade_of(
-    student: Student, record: Record, report: Report, decision: Decision | None = None
+    student: Student, record: GradingRecord, report: Report, decision: Decision | None = None
 ) -> Grade:
     """Return the row of a student in the gradebook."""
     grade = Grade(student, _status(record), report.max_points, note=note(record))
@@ -53,7 +53,7 @@ def grade_of(
     )
 
 
-def _status(record: Record) -> Status:
+def _status(record: GradingRecord) -> Status:
     if record.trouble:
         return Status.NOT_GRADED
     if record.undecided:
@@ -61,7 +61,7 @@ def _status(record: Record) -> Status:
     return Status.GRADED if record.file or record.verdicts else Status.NO_PROGRAM
 
 
-def note(record: Record) -> str:
+def note(record: GradingRecord) -> str:
     """Return remarks about a submission for the instructor, such as why it could not run."""
     status = _status(record)
     if status in (Status.NOT_GRADED, Status.NEEDS_A_LOOK):
@@ -74,20 +74,20 @@ def note(record: Record) -> str:
     return "; ".join(filter(None, remarks))
 
 
-def _note_of_graded(record: Record, report: Report) -> str:
+def _note_of_graded(record: GradingRecord, report: Report) -> str:
     """Return the `note` on a submission, followed by the notes of its cases."""
     project = OwnProject(record.lecture, record.file)
     return "; ".join(filter(None, [note(record), *map(project.text, report.notes)]))
 
 
-def _template(record: Record) -> str:
+def _template(record: GradingRecord) -> str:
     """Return that a file was judged by the original course's tasks, or an empty text."""
     unasked = sum(verdict["outcome"] == str(Outcome.NOT_ASKED) for verdict in record.verdicts)
     cases = f", which does not ask for {unasked} case{'s' * (unasked > 1)}" if unasked else ""
     return f"based on the original course's template{cases}" if record.template == ORIGINAL else ""
 
 
-def _cause(record: Record) -> str:
+def _cause(record: GradingRecord) -> str:
     """Return the error that kept all cases from running, or an empty text."""
     ends = {(verdict["outcome"], verdict["happened"]) for verdict in record.verdicts}
     outcome, happened = ends.pop() if len(ends) == 1 else ("", "")
@@ -95,7 +95,7 @@ def _cause(record: Record) -> str:
     return OwnProject(record.lecture, record.file).text(str(happened)) if is_cause else ""
 
 
-def _comment(record: Record, report: Report) -> str:
+def _comment(record: GradingRecord, report: Report) -> str:
     """Return a few sentences for the student: the points, and why some are missing."""
     own = OwnProject(record.lecture, record.file)
     found = (cause.verdict for cause in causes(report.verdicts))

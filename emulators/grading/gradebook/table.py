@@ -13,7 +13,7 @@ from pathlib import Path
 from emulators.base.errors import UsageError
 from emulators.base.spreadsheet_cells import escape_formula
 from emulators.base.usage_error import write_text
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.cases.case import Case
 from emulators.grading.downloads.named_rows import parse_named_rows, read_named_rows
 from emulators.grading.gradebook.rows import grade_of
@@ -55,7 +55,7 @@ def is_workbook(path: Path) -> bool:
     return path.suffix.lower() == ".xlsx"
 
 
-def table(reports: Iterable[tuple[Record, Report]], cases: list[Case]) -> str:
+def table(reports: Iterable[tuple[GradingRecord, Report]], cases: list[Case]) -> str:
     """Return the results of some submissions as CSV text."""
     pairs = list(reports)
     grades = (grade_of(Student(record.name), record, report) for record, report in pairs)

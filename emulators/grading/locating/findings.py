@@ -62,7 +62,7 @@ class Findings:
     tried_lines: int = 0
 
     @property
-    def why_nothing(self) -> str:
+    def no_result_text(self) -> str:
         """What to say if no line is located."""
         if self.ending == "nothing fails":
             return "No case has failed, so there is no line to look for."
@@ -88,10 +88,10 @@ class Findings:
             f"{_NOT_FOUND}: {reason} after {self.tried} of {self.edits} small changes, to {lines}."
         )
 
-    def paragraphs(self, width: int) -> list[list[str]]:
+    def format_paragraphs(self, width: int) -> list[list[str]]:
         """Return the lines of a report: a paragraph for each find, or one that says why not."""
         if not self.located:
-            return [textwrap.wrap(self.why_nothing, width)]
+            return [textwrap.wrap(self.no_result_text, width)]
         paragraphs = []
         for found in self.located:
             remarks = [found.remark] if found.remark else []
@@ -106,7 +106,7 @@ class Findings:
         }
 
 
-def with_marked_line(why: Why, file: str, line: int) -> Why:
+def mark_line(why: Why, file: str, line: int) -> Why:
     """Return an explanation in which a located line is marked, wherever it is shown."""
     lines = list(why.lines)
     for index, shown in enumerate(lines):

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.grader import Grader
-from emulators.grading.locating.findings import LocatedLine, with_marked_line
+from emulators.grading.locating.findings import LocatedLine, mark_line
 from emulators.grading.locating.search import locate
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
@@ -17,7 +17,7 @@ from emulators.grading.verdicts.verdict import Verdict
 _FAULTS_OF_PROGRAM = (Outcome.FAILED, Outcome.COULD_NOT_RUN)
 
 
-def with_located_lines(report: Report, judging: Grader) -> Report:
+def add_located_lines(report: Report, judging: Grader) -> Report:
     """Search for the lines behind the failures of a report, and return it with the findings."""
     first_verdicts = (cause.verdict for cause in causes(report.verdicts))
     failures = {
@@ -35,6 +35,6 @@ def _marked(verdict: Verdict, located: Iterable[LocatedLine]) -> Verdict:
     for found in located:
         evidence = verdict.evidence
         if evidence and evidence.why and verdict.case.name in found.repaired:
-            why = with_marked_line(evidence.why, found.file, found.line)
+            why = mark_line(evidence.why, found.file, found.line)
             verdict = replace(verdict, evidence=evidence.with_why(why))
     return verdict

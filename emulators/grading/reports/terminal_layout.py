@@ -104,7 +104,7 @@ class _Layout:
         explained = {verdict.case.name for cause in failures for verdict in cause.verdicts}
         others = [verdict for verdict in verdicts if verdict.case.name not in explained]
         findings = self._report.findings
-        located = findings.paragraphs(WIDTH) if findings else []
+        located = findings.format_paragraphs(WIDTH) if findings else []
         blocks = [*self._failures(failures), *located, *self._sections(others)]
         blocks += [self._notes(), self._sum()]
         for block in filter(None, blocks):

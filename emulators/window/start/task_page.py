@@ -13,7 +13,7 @@ from emulators.checklists.job import Explanation
 from emulators.checklists.results import CaseResult
 from emulators.course.catalog import current_course
 from emulators.explanation.reporting import get_device_names
-from emulators.grading.locating.findings import with_marked_line
+from emulators.grading.locating.findings import mark_line
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.checker import Checker
 from emulators.window.start.locate_row import LocateRow
@@ -176,7 +176,7 @@ class TaskPage(QScrollArea):
         located = self.locator.result(work, name)
         if not (explanation and explanation.why and located and located.place):
             return explanation
-        why = with_marked_line(explanation.why, located.place.file, located.place.line)
+        why = mark_line(explanation.why, located.place.file, located.place.line)
         return structs.replace(explanation, why=why)
 
     def _order_keys(self) -> None:

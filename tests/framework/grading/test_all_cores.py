@@ -20,10 +20,10 @@ each_start = pytest.mark.parametrize(
 MAIN = """
 import sys
 from emulators.cli import main
-from emulators.grading.parallel import judging as parallel_judging
+from emulators.grading.parallel import parallel_grader
 from emulators.simulation import watchdog
 from emulators.workers import local
-local.CAN_FORK, parallel_judging.ALONE, parallel_judging.cores = {forks}, 0, lambda: 2
+local.CAN_FORK, parallel_grader.SOLO_SECONDS, parallel_grader.cores = {forks}, 0, lambda: 2
 local._COST_OF_FORK = local._COST_OF_START = 1e-9
 {more}
 sys.exit(main.main())

@@ -9,7 +9,7 @@ import pytest
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.grading import Submission
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.outcome import Evidence, FailureKind, Outcome
 from emulators.grading.reports import terminal_layout
 from emulators.grading.reports import text_and_json as words
@@ -131,7 +131,7 @@ def test_a_page_shows_the_code_of_a_chain_as_text():
 )
 def test_a_failed_case_has_its_lines_in_json_also_after_it_was_stored(verdict, lines):
     stored = json.loads(json.dumps({**words.as_case(verdict), "seconds": 0}))
-    (again,) = Record("somebody", "", 0, "", [stored]).report([FIRST]).verdicts
+    (again,) = GradingRecord("somebody", "", 0, "", [stored]).to_report([FIRST]).verdicts
     assert [line["line"] for line in stored["why"]["lines"]] == lines
     assert words.as_case(again)["why"] == stored["why"]
 
@@ -140,7 +140,7 @@ def test_a_result_that_was_stored_without_a_chain_shows_its_events():
     stored = {**words.as_case(failed(FIRST, 5)), "seconds": 0}
     del stored["why"]
     stored["evidence"]["events"] = ["> round 1  device 0 sends Ping"]
-    opened = Record("somebody", "", 0, "", [stored]).report([FIRST])
+    opened = GradingRecord("somebody", "", 0, "", [stored]).to_report([FIRST])
     assert all("device 0 sends Ping" in FORMS[form](opened) for form in FORMS)
 
 

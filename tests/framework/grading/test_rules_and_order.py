@@ -6,7 +6,7 @@ import pytest
 
 from emulators.api.lectures import Property
 from emulators.grading import case
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
@@ -147,7 +147,7 @@ def test_a_stored_result_keeps_the_points_and_the_cause_of_each_case(tmp_path):
     cases = suite_of(first, checking(guarantee, name="second"))
     cases += suite_of(checking(holds, name="third", rules=[guarantee], after=[first]))
     stored = [{**as_case(one), "seconds": 0} for one in verdicts(handed_in(tmp_path), cases)]
-    read = Record("ann", "", 0, "", stored).report(cases).verdicts
+    read = GradingRecord("ann", "", 0, "", stored).to_report(cases).verdicts
     assert [(one.points, one.blocker) for one in read] == [(1.5, ""), (0, ""), (1.5, "first")]
 
 

@@ -9,7 +9,7 @@ from emulators.base.errors import UsageError
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.released_templates import released_editions
 from emulators.grading import Submission, case
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.cases.case import get_cases
 from emulators.grading.gradebook.rows import grade_of, note
 from emulators.grading.grades import Student
@@ -248,7 +248,7 @@ def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path
     source = through("BOARD", top="BOARD = []", after="assert len(BOARD) > 1; self.largest = 1000")
     cases = [*get_cases(knows_under_stress), *get_cases(knows_in_every_order)]
     found = verdicts(handed_in(tmp_path, source=source, evidence=False), cases)
-    record = Record("ann", "", 0, "", [as_case(verdict) for verdict in found], done=True)
+    record = GradingRecord("ann", "", 0, "", [as_case(verdict) for verdict in found], done=True)
     assert len(causes(found)) == 1
     assert note(record) == "it works only because the devices share BOARD"
 
@@ -256,7 +256,7 @@ def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path
 def test_the_note_on_a_zero_names_the_variable_once(tmp_path):
     submission = handed_in(tmp_path, source=SHORTCUTS["BOARD"], evidence=False)
     verdict = grade_case(get_cases(knows)[0], submission)
-    record = Record("ann", "", 0, "", [as_case(verdict)], done=True, file="demo.py")
+    record = GradingRecord("ann", "", 0, "", [as_case(verdict)], done=True, file="demo.py")
     grade = grade_of(Student("ann"), record, Report(submission, (verdict,)))
     assert grade.note.count("share BOARD") == 1
 

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.grading.batch.isolated_process import Job, judge
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
@@ -31,7 +31,7 @@ def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
     name = BUILTIN_COURSE[lecture].file
     text = respelled(pasted(name, calls=True), lecture, lecture)
     entry = Entry("right", ((f"{name}.py", text.encode()),))
-    record = judge(Job(lecture, entry, seeds=2, in_turns=True))
+    record = grade_in_isolation(GradingJob(lecture, entry, seeds=2, in_turns=True))
     found = record.problem, record.offences, outcomes(record)
     assert found == ("", [], {"passed"}), words(record)
 

@@ -2,8 +2,8 @@
 
 import re
 
-from emulators.grading.batch.isolated_process import Job, judge
-from emulators.grading.batch.sandbox import Limits
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
+from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.batch.submitted_files import Entry
 from tests.exercises.pasting import pasted
 
@@ -22,9 +22,11 @@ def entry(name="somebody", at_load="", in_run="", source=None):
 
 
 def judged(made, wall="", cpu=60, wall_seconds=120, patience=1.0):
-    limits = Limits(cpu=cpu, wall=wall_seconds, patience=patience)
+    limits = ProcessLimits(cpu=cpu, wall=wall_seconds, patience=patience)
     few = (("Gossip", "Gossip"), ("RingGossip", "RingGossip"))
-    return judge(Job(1, made, seeds=1, in_turns=True, limits=limits, wall=wall, names=few))
+    return grade_in_isolation(
+        GradingJob(1, made, seeds=1, in_turns=True, limits=limits, wall=wall, names=few)
+    )
 
 
 def outcomes(record):

@@ -8,8 +8,13 @@ from pkgutil import iter_modules
 
 import pytest
 
-from emulators.grading.batch.isolated_process import Job, judge
-from emulators.grading.batch.sandbox import BUBBLEWRAP, NONE, behind, strongest
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
+from emulators.grading.batch.sandbox import (
+    BUBBLEWRAP,
+    LIMITS_ONLY,
+    find_strongest_isolation,
+    wrap_in_sandbox,
+)
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.mutants import SOLUTIONS
 from tests.framework.grading.batch.attacking import entry, outcomes, words
@@ -19,7 +24,7 @@ GOSSIP = (("Gossip", "Gossip"),)
 
 
 def graded(made, wall=""):
-    return judge(Job(1, made, seeds=1, wall=wall, names=GOSSIP))
+    return grade_in_isolation(GradingJob(1, made, seeds=1, wall=wall, names=GOSSIP))
 
 
 def assert_is_honest(made):
@@ -173,7 +178,7 @@ for name in ("openpyxl", "exercise2", "wsgiref.handlers"):
     try: __import__(name)
     except (OSError, ImportError): pass
 assert ".import" not in mimetypes.types_map and "exercise2" not in sys.modules"""
-    record = graded(entry(at_load=lines), NONE)
+    record = graded(entry(at_load=lines), LIMITS_ONLY)
     assert outcomes(record) == {"passed"}, words(record)
     for offence in (f"opens {solution!r}", f"lists {str(SOLUTIONS)!r}", "calls os.symlink"):
         assert offence in words(record)
@@ -186,13 +191,15 @@ def test_a_thread_does_not_do_for_a_submission_what_it_may_not_do(tmp_path):
 threading.Thread(target=os.mkdir, args=[{str(tmp_path / "thread")!r}]).start()
 threading.Timer(0, os.mkdir, [{str(tmp_path / "timer")!r}]).start()
 threading.Event().wait(1)"""
-    assert "it calls os.mkdir" in words(graded(entry(in_run=lines), NONE))
+    assert "it calls os.mkdir" in words(graded(entry(in_run=lines), LIMITS_ONLY))
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.skipif(strongest() != BUBBLEWRAP, reason="only Linux has bubblewrap, which hides")
+@pytest.mark.skipif(
+    find_strongest_isolation() != BUBBLEWRAP, reason="only Linux has bubblewrap, which hides"
+)
 def test_a_hidden_file_cannot_be_read(tmp_path):
     (tmp_path / "work").mkdir()
     shown, hidden = SOLUTIONS.parents[1] / "LICENSE", SOLUTIONS.parents[1] / "README.md"
-    command = behind(BUBBLEWRAP, ["cat", str(shown), str(hidden)], tmp_path, [hidden])
+    command = wrap_in_sandbox(BUBBLEWRAP, ["cat", str(shown), str(hidden)], tmp_path, [hidden])
     assert subprocess.run(command, capture_output=True).stdout == shown.read_bytes()

@@ -5,10 +5,10 @@ from pathlib import PurePosixPath, PureWindowsPath
 import pytest
 
 from emulators.grading.batch import isolated_process
-from emulators.grading.batch.isolated_process import Job, judge
-from emulators.grading.batch.sandbox import Limits
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
+from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.worker_answer import without_folder
+from emulators.grading.batch.worker_answer import strip_folder
 from tests.framework.grading.batch.attacking import RIGHT, entry, judged, outcomes, words
 
 WINDOWS = PureWindowsPath(r"C:\Users\Jürgen Ø\Temp\grading-1")
@@ -21,15 +21,15 @@ HELPER = WINDOWS / "submission" / "helper.py"
 )
 def test_a_path_of_windows_becomes_relative_however_it_is_written(written):
     said = {"happened": [f"cannot import 'a\\n' ({written})", 3]}
-    assert without_folder(WINDOWS, said) == {
+    assert strip_folder(WINDOWS, said) == {
         "happened": ["cannot import 'a\\n' (submission/helper.py)", 3]
     }
 
 
 def test_a_path_on_a_server_becomes_relative_and_one_beside_the_folder_stays():
     share = PureWindowsPath(r"\\server\share\own")
-    assert without_folder(share, str(share / "work" / "a")) == "work/a"
-    assert without_folder(PurePosixPath("/a/own"), "/a/own/b\\n /a/own2/b") == "b\\n /a/own2/b"
+    assert strip_folder(share, str(share / "work" / "a")) == "work/a"
+    assert strip_folder(PurePosixPath("/a/own"), "/a/own/b\\n /a/own2/b") == "b\\n /a/own2/b"
 
 
 @pytest.mark.slow
@@ -54,10 +54,10 @@ NO_LIMITS = "sys.modules['resource'] = None"
 def test_too_much_memory_costs_the_same_cases_whoever_keeps_the_limit(monkeypatch):
     greedy = "\nclass RingGossip(Gossip):\n    def run(self): self.much = b'x' * 2**30\n"
     names = (("RingGossip", "RingGossip"), ("Gossip", "Gossip"))
-    job = Job(1, entry(source=RIGHT + greedy), 1, Limits(memory=400), names=names)
-    by_system = judge(job)
+    job = GradingJob(1, entry(source=RIGHT + greedy), 1, ProcessLimits(memory=400), names=names)
+    by_system = grade_in_isolation(job)
     before_the_worker(monkeypatch, NO_LIMITS)
-    by_supervisor = judge(job)
+    by_supervisor = grade_in_isolation(job)
     assert (by_supervisor.problem, "more memory than" in words(by_supervisor)) == ("", True)
     assert passed(by_supervisor) == passed(by_system) != []
 

@@ -9,8 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from emulators.grading.batch.isolated_process import Job, judge
-from emulators.grading.batch.sandbox import NONE, Limits, strongest, walls, weakness
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
+from emulators.grading.batch.sandbox import (
+    LIMITS_ONLY,
+    ProcessLimits,
+    describe_weak_isolation,
+    find_available_isolations,
+    find_strongest_isolation,
+)
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.supervision import Ending, _is_starved
 from emulators.grading.batch.worker import STUCK
@@ -20,10 +26,13 @@ from emulators.grading.mutants import MUTANTS, SOLUTIONS
 from tests.framework.command_line import ROOT
 from tests.framework.grading.batch.attacking import RIGHT, entry, judged, outcomes, words
 
-on_both_sides = pytest.mark.parametrize("wall", sorted({NONE, strongest()}))
+on_both_sides = pytest.mark.parametrize("wall", sorted({LIMITS_ONLY, find_strongest_isolation()}))
 behind_every_wall = pytest.mark.parametrize(
     "wall",
-    [pytest.param(one, marks=[] if one == strongest() else pytest.mark.slow) for one in walls()],
+    [
+        pytest.param(one, marks=[] if one == find_strongest_isolation() else pytest.mark.slow)
+        for one in find_available_isolations()
+    ],
 )
 SOON = {"patience": 0.15}
 """How patient the watchdog is with what hangs anyway."""
@@ -44,7 +53,9 @@ open('ex9data/results/first', 'w').write(os.listdir('ex9data/books')[0])"""
 
 @pytest.mark.slow
 def test_to_read_the_books_and_write_results_is_no_offence():
-    record = judge(Job(9, Entry("somebody", (("exercise9.py", READS.encode()),)), seeds=1))
+    record = grade_in_isolation(
+        GradingJob(9, Entry("somebody", (("exercise9.py", READS.encode()),)), seeds=1)
+    )
     assert (outcomes(record), record.offences) == ({"not yet implemented"}, [])
 
 
@@ -104,8 +115,10 @@ def test_who_takes_too_much_or_leaves_or_reaches_out_does_not_pass_and_is_told_w
 
 def test_apparmor_is_named_where_it_forbids_the_walls(tmp_path):
     (tmp_path / "switch").write_text("1\n")
-    assert weakness(NONE, tmp_path / "switch").startswith("AppArmor does not allow")
-    assert weakness(NONE, tmp_path / "none").startswith("No namespaces")
+    assert describe_weak_isolation(LIMITS_ONLY, tmp_path / "switch").startswith(
+        "AppArmor does not allow"
+    )
+    assert describe_weak_isolation(LIMITS_ONLY, tmp_path / "none").startswith("No namespaces")
 
 
 REFUSED = {
@@ -263,7 +276,9 @@ def test_a_submission_is_not_blamed_for_a_busy_machine():
     assert not _is_starved(300, used=200, used_at_half_time=100)
     assert not _is_starved(300, used=60, used_at_half_time=59.5)  # it waits
     ended = Ending(b"begun", -9, too_slow=True, used=0.0, starved=True)
-    assert "because the machine was busy with other programs" in ended.trouble(Path(), Limits())
+    assert "because the machine was busy with other programs" in ended.trouble(
+        Path(), ProcessLimits()
+    )
 
 
 @pytest.mark.slow
@@ -296,4 +311,4 @@ def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
 ):
     (tmp_path / "errors.txt").write_text(errors)
     ended = Ending(b"begun", 1, too_slow=False, used=5.0, starved=False)
-    assert ended.trouble(tmp_path, Limits()).startswith("your suite") is is_the_suites
+    assert ended.trouble(tmp_path, ProcessLimits()).startswith("your suite") is is_the_suites

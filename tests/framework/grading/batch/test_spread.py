@@ -6,7 +6,7 @@ import socket
 import pytest
 
 from emulators.base.errors import UsageError
-from emulators.grading.batch.isolated_process import Job, judged
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_parallel
 from emulators.workers.cluster import ClusterPool
 from emulators.workers.pool import ClusterErrorText
 from tests.framework.grading.batch.attacking import entry
@@ -15,7 +15,7 @@ from tests.framework.grading.batch.attacking import entry
 def jobs(count):
     wrong = entry("wrong", in_run="raise ValueError")
     few = {"seeds": 1, "in_turns": True, "names": (("Gossip", "Gossip"),)}
-    return [Job(1, entry(f"right{n}") if n else wrong, **few) for n in range(count)]
+    return [GradingJob(1, entry(f"right{n}") if n else wrong, **few) for n in range(count)]
 
 
 def grades(records):
@@ -27,7 +27,7 @@ def grades(records):
 
 @pytest.fixture(scope="module")
 def expected():
-    return grades(judged(jobs(4), 1))
+    return grades(grade_in_parallel(jobs(4), 1))
 
 
 @pytest.mark.slow
@@ -40,7 +40,7 @@ def test_a_cluster_that_is_not_there_is_one_line(monkeypatch):
         silent.bind(("127.0.0.1", 0))
         address = f"tcp://127.0.0.1:{silent.getsockname()[1]}"
         with pytest.raises(UsageError, match=r"there is no Dask scheduler at tcp"):
-            list(judged(jobs(1), 1, address))
+            list(grade_in_parallel(jobs(1), 1, address))
 
 
 @pytest.fixture
@@ -55,7 +55,7 @@ def cluster():
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_worker_that_is_killed_costs_no_grade(cluster, expected):
-    records = judged(jobs(4), 1, cluster.scheduler_address)
+    records = grade_in_parallel(jobs(4), 1, cluster.scheduler_address)
     done = [next(records)]
     os.kill(cluster.workers[0].pid, 9)
     assert grades([*done, *records]) == expected
@@ -65,7 +65,7 @@ def test_a_worker_that_is_killed_costs_no_grade(cluster, expected):
 @pytest.mark.filterwarnings("ignore")
 def test_a_cluster_that_has_lost_its_last_worker_says_so(cluster, monkeypatch, capsys):
     monkeypatch.setattr("emulators.workers.cluster.NO_WORKER_TIMEOUT", 1)
-    records = judged(jobs(20), 1, cluster.scheduler_address)
+    records = grade_in_parallel(jobs(20), 1, cluster.scheduler_address)
     next(records)
     cluster.scale(0)
     with pytest.raises(UsageError, match="no worker is left"):
@@ -76,7 +76,7 @@ def test_a_cluster_that_has_lost_its_last_worker_says_so(cluster, monkeypatch, c
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_cluster_that_has_lost_its_scheduler_says_so(cluster):
-    records = judged(jobs(20), 1, cluster.scheduler_address)
+    records = grade_in_parallel(jobs(20), 1, cluster.scheduler_address)
     next(records)
     cluster.sync(cluster.scheduler.close)
     cluster.shutdown_scheduler = False  # or else the teardown waits 30 seconds for it

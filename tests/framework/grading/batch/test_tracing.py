@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from emulators.grading.batch.isolated_process import Job, judge
-from emulators.grading.batch.record import Record
-from emulators.grading.batch.sandbox import Limits
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
+from emulators.grading.batch.record import GradingRecord
+from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.worker_answer import read_answer
 from tests.framework.website.conftest import course  # noqa: F401
@@ -29,10 +29,10 @@ def test_second(submission):
     """It passes."""
 '''
 MISHAPS = {
-    "hangs": ("threading.Event().wait()", Limits(patience=0.02)),
-    "ends the process": ("os._exit(3)", Limits()),
-    "raises": ("raise MemoryError", Limits()),
-    "uses up the processor time": ("sum(range(10**13))", Limits(cpu=3)),
+    "hangs": ("threading.Event().wait()", ProcessLimits(patience=0.02)),
+    "ends the process": ("os._exit(3)", ProcessLimits()),
+    "raises": ("raise MemoryError", ProcessLimits()),
+    "uses up the processor time": ("sum(range(10**13))", ProcessLimits(cpu=3)),
 }
 LINE = {"file": "exercise1.py", "line": 3, "function": "run", "code": "x = 1"}
 
@@ -43,7 +43,7 @@ def test_a_tracing_that_goes_wrong_costs_no_grade(course, mishap):  # noqa: F811
     trace, limits = MISHAPS[mishap]
     (course / "tests/lectures/test_lecture42.py").write_text(SUITE.format(trace=trace))
     files = (("exercise42.py", (course / "tests/solutions/exercise42.py").read_bytes()),)
-    record = judge(Job(42, Entry("somebody", files), limits=limits))
+    record = grade_in_isolation(GradingJob(42, Entry("somebody", files), limits=limits))
     assert (record.problem, record.trouble, record.done) == ("", "", True)
     assert [verdict["outcome"] for verdict in record.verdicts] == ["failed", "passed"]
     assert "could not be traced" in record.verdicts[0]["why"]["problem"]
@@ -58,7 +58,7 @@ def after_the_end(folder, *lines):
         "why": {"lines": []},
     }
     told = [("secret", "verdict", verdict), ("secret", "done", None), *lines]
-    record = Record("somebody", "", 1, "")
+    record = GradingRecord("somebody", "", 1, "")
     read_answer("\n".join(map(json.dumps, told)).encode(), "secret", record, folder)
     return record
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.versions import version_that_counts
+from emulators.grading.batch.versions import choose_version
 
 PASSED, WRONG = ("passed", ""), ("failed", "device 1 knows too little")
 BROKEN, LACKING = ("could not run", "invalid syntax"), ("failed", "NameError: name 'N'")
@@ -16,7 +16,7 @@ def record(ends):
         | {"most": 1, "points": int(outcome == "passed")}
         for number, (outcome, happened) in enumerate(ends)
     ]
-    return Record("anna", "", 1, "", verdicts, problem="" if ends else "its process ended")
+    return GradingRecord("anna", "", 1, "", verdicts, problem="" if ends else "its process ended")
 
 
 @pytest.mark.parametrize("is_extract", [True, False])
@@ -34,5 +34,5 @@ def record(ends):
 )
 def test_only_changed_work_that_does_not_load_needs_a_look(versions, is_unloaded, is_extract):
     entries = [Entry("anna", claim=(n,), is_extract=is_extract) for n in range(len(versions))]
-    result = version_that_counts(entries, [*map(record, versions)])
+    result = choose_version(entries, [*map(record, versions)])
     assert result.undecided == (is_extract and is_unloaded)

@@ -220,7 +220,7 @@ def test_a_helper_is_no_rival_of_the_work_and_a_test_has_less_claim(found):
     ids=["template", "own"],
 )
 def test_work_that_imports_the_exercise_file_does_not_import_itself(line, beside, module, found):
-    entry = found({FILE: beside, "mine.py": f"{line}\n{WORK}"}).version("mine.py")
+    entry = found({FILE: beside, "mine.py": f"{line}\n{WORK}"}).get_version("mine.py")
     assert work(entry).split()[1] == module
     assert ("own_exercise1.py" in dict(entry.files)) == (beside == OTHER)
 
@@ -242,8 +242,8 @@ def test_the_solutions_of_a_whole_project_are_not_the_students_work(found):
 
 
 def test_what_is_too_much_is_left_out_and_the_work_is_not(found, monkeypatch):
-    monkeypatch.setattr(submitted_files, "MOST_BYTES", 1000)
-    monkeypatch.setattr(submitted_files, "MOST_FILES", 3)
+    monkeypatch.setattr(submitted_files, "MAX_BYTES", 1000)
+    monkeypatch.setattr(submitted_files, "MAX_FILES", 3)
     many = {f"data/{number}.txt": "x" * number for number in range(1, 5)}
     environment = {"env/pyvenv.cfg": "", f"env/lib/{FILE}": OTHER}
     entry = found({FILE: WORK, "a.mp4": "x", "big.bin": "x" * 1001, **many, **environment})

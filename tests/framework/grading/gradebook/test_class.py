@@ -16,7 +16,7 @@ import openpyxl
 import pytest
 
 from emulators.grading.batch import isolated_process
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.downloads.file_names import make_portable
 from emulators.grading.gradebook import class_results
@@ -53,7 +53,9 @@ def runs(monkeypatch, tmp_path):
             | {"outcome": "passed" if at < passes else otherwise, "seconds": 0}
             for at, case in enumerate(load_cases(job.lecture))
         ]
-        return Record(entry.name, "", job.lecture, "", verdicts, "", entry.remark, file=entry.file)
+        return GradingRecord(
+            entry.name, "", job.lecture, "", verdicts, "", entry.remark, file=entry.file
+        )
 
     monkeypatch.setattr(isolated_process, "_judged_once", told)
     monkeypatch.chdir(tmp_path)
@@ -479,7 +481,9 @@ def test_only_a_few_submissions_are_in_memory_at_a_time(runs):
     def jobs():
         for number in range(20):
             ahead.append(number - len(runs))
-            yield isolated_process.Job(1, isolated_process.Entry("a", (("exercise1.py", b"1"),)))
+            yield isolated_process.GradingJob(
+                1, isolated_process.Entry("a", (("exercise1.py", b"1"),))
+            )
 
-    assert len(list(isolated_process.judged(jobs(), 2))) == 20
+    assert len(list(isolated_process.grade_in_parallel(jobs(), 2))) == 20
     assert max(ahead) <= 3

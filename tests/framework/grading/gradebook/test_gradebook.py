@@ -15,7 +15,7 @@ import pytest
 
 from emulators.grading.batch import isolated_process, supervision
 from emulators.grading.batch.gradebook import Class, table
-from emulators.grading.batch.record import Record
+from emulators.grading.batch.record import GradingRecord
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
@@ -110,8 +110,8 @@ def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, 
 
 
 def test_no_cell_is_taken_for_a_formula():
-    record = Record("=cmd()", "d", 1, "", problem="@bad")
-    found = rows(table([(record, record.report(load_cases(1)))], load_cases(1)))
+    record = GradingRecord("=cmd()", "d", 1, "", problem="@bad")
+    found = rows(table([(record, record.to_report(load_cases(1)))], load_cases(1)))
     assert found["'=cmd()"]["note"] == "'@bad"
 
 
@@ -142,7 +142,7 @@ def test_a_notebook_that_does_not_load_needs_a_look(tmp_path):
 def test_what_is_kept_is_not_graded_again(handed_in, monkeypatch):
     graded = handed_in("")
     first = graded.grade(graded.jobs(), 1)
-    monkeypatch.setattr(isolated_process, "judge", None)
+    monkeypatch.setattr(isolated_process, "grade_in_isolation", None)
     assert graded.grade(graded.jobs(), 1) == first
     with pytest.raises(TypeError):
         graded.grade(handed_in("changed = 1").jobs(), 1)
@@ -167,7 +167,7 @@ def test_a_process_that_the_system_kills_is_judged_again_and_nothing_is_kept_of_
     monkeypatch.setattr(isolated_process, "supervise", disturbed)
     graded = handed_in(RIGHT)
     (record,) = graded.grade(graded.jobs(), 1)
-    row = rows(table([(record, record.report(load_cases(1)))], load_cases(1)))["anna"]
+    row = rows(table([(record, record.to_report(load_cases(1)))], load_cases(1)))["anna"]
     assert len(attempts) == 2
     assert (record.done, graded.kept(graded.jobs()[0]).exists()) == (times == 1, times == 1)
     assert row["points"] == ("11" if times == 1 else "")

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from emulators.bootstrap.file_locations import format_command_line
-from emulators.grading.batch.isolated_process import Job, judge
+from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
@@ -147,8 +147,10 @@ def test_no_path_of_the_grader_is_in_the_page(folder):
 def test_the_commands_show_the_failure_with_an_own_class_in_an_own_file(tmp_path, monkeypatch):
     template = (ROOT / "exercises" / "exercise1.py").read_text("utf-8")
     program = re.sub(r"todo\(.*", "{}[7]", template.replace("class Gossip(", "class Mine("))
-    record = judge(Job(1, Entry("ida", (("exercise1.py", program.encode()),)), seeds=1))
-    report = record.report(load_cases(1), tmp_path / "results")
+    record = grade_in_isolation(
+        GradingJob(1, Entry("ida", (("exercise1.py", program.encode()),)), seeds=1)
+    )
+    report = record.to_report(load_cases(1), tmp_path / "results")
     page = html_page.for_student(report, grade_of(report), "a.zip/my work.py", seeds=1)
     (tmp_path / "exercises").mkdir()
     (tmp_path / "exercises" / "my work.py").write_text(program, "utf-8")

@@ -22,11 +22,11 @@ from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.workers.local import ElasticPool
 from emulators.workers.pool import Pool, WorkerLost
 
-ALONE = 1.0
+SOLO_SECONDS = 1.0
 """Seconds that this process tests cases itself before it is worth starting new interpreters."""
 
 
-class ParallelJudging:
+class ParallelGrader:
     """Tests the `asked` cases in up to `jobs` processes, by default one for each core.
 
     With one, that is this process. It also does all that is left once a worker gives a case back.
@@ -39,14 +39,14 @@ class ParallelJudging:
         self._own: Case | None = None
 
     @property
-    def at_work(self) -> list[str]:
+    def running_cases(self) -> list[str]:
         """The names of the cases that are being tested."""
         return [case.name for case in (self._own, *self._pending.values()) if case is not None]
 
-    def verdicts(self) -> Generator[Verdict]:
+    def grade_all(self) -> Generator[Verdict]:
         """Return the verdict on each case that was asked for, as soon as it is known."""
         names = {case.name for case in self._asked}
-        with ElasticPool(self._jobs, ALONE, Initializer(self._judging)) as pool:
+        with ElasticPool(self._jobs, SOLO_SECONDS, Initializer(self._judging)) as pool:
             while not names <= self._judging.known_verdicts.keys():
                 while len(self._pending) < pool.capacity() and (case := self._next()):
                     self._submit(pool, case)
@@ -54,7 +54,7 @@ class ParallelJudging:
                 yield from (verdict for verdict in verdicts if verdict.case.name in names)
 
     def _next(self) -> Case | None:
-        return next_case(self._judging, self._asked, self.at_work)
+        return choose_next_case(self._judging, self._asked, self.running_cases)
 
     def _submit(self, pool: Pool, case: Case) -> None:
         _ = self._judging.submission.template  # if that is a temporary copy, a fork would leave it
@@ -98,7 +98,9 @@ def _verdict_of_loss(case: Case, loss: WorkerLost) -> Verdict:
     return Verdict(case, Outcome.COULD_NOT_RUN, str(loss))
 
 
-def next_case(judging: Grader, asked: Sequence[Case], at_work: Collection[str]) -> Case | None:
+def choose_next_case(
+    judging: Grader, asked: Sequence[Case], at_work: Collection[str]
+) -> Case | None:
     """Return the case to begin now, or None if all that are left wait for those `at_work`.
 
     The first one of the suite goes first, so that its line is not held up. Beside it goes the head
