@@ -25,7 +25,7 @@ RELATED = {
         events.statistics.Statistics base.errors.Failure explanation.answer.Why
         kernel.drifting_clock.DriftingClock""",
     "lectures": "properties.violation.Violation",
-    "suites": "grading.stories.stage.Rule",
+    "suites": "grading.stories.message_rule.Rule",
 }
 """Types that users work with, but that the entry module does not export."""
 

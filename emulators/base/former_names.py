@@ -676,12 +676,17 @@ MOVED = {
     "grading.cases.suite_files grading.cases.algorithm_option",
     "grading.execution.graded_run": "grading.execution.run_execution "
     "grading.execution.resource_limits runs.recorded_violation",
+    "grading.failures.evidence": "grading.failures.replay_commands",
     "grading.grader": "grading.verdicts.error_verdicts grading.verdicts.single_case "
     "grading.verdicts.report",
     "grading.parallel.case_worker": "workers.worker",
     "grading.parallel.parallel_grader": "workers.local",
     "grading.reports.text_and_json": "grading.reports.terminal_layout",
-    "grading.series.runs": "grading.series.schedules grading.failures.short_runs",
+    "grading.series.coverage": "grading.execution.graded_run",
+    "grading.series.long_runs": "grading.execution.graded_run",
+    "grading.series.runs": "grading.series.schedules grading.failures.short_runs "
+    "grading.execution.builtin_checks grading.execution.unfinished_parts",
+    "grading.stories.stage": "grading.stories.message_rule",
     "grading.submission": "grading.series.run_matrix",
     "grading.verdicts.verdict": "grading.outcome",
     "handout.front_pages": "course.manual",
@@ -1849,12 +1854,44 @@ RENAMED = {
         "MOST_VERSIONS": "MAX_VERSIONS",
         "work_of": "find_work",
     },
+    "grading.execution.builtin_checks": {
+        "FAILS": "NO_FAILURE_CHECK",
+    },
+    "grading.execution.graded_run": {
+        "in_words": "format_exemptions",
+        "work_of": "estimate_work",
+    },
+    "grading.execution.resource_limits": {
+        "CPU_OF_EACH": "CPU_BUDGET_PER_RUN",
+        "Effort": "ResourceLimiter",
+        "LONG_RUN": "VIOLATION_CHECK_INTERVAL",
+        "MOST_BYTES": "MAX_BYTES",
+        "MOST_CPU": "MAX_CPU_PER_RUN",
+        "MOST_CPU_OF_ALL": "MIN_CPU_BUDGET",
+        "ResourceLimiter.look_at_memory": "check_memory",
+        "too_slow": "check_cpu_budget",
+    },
+    "grading.execution.run_execution": {
+        "MOST_OUTPUT": "MAX_OUTPUT_LENGTH",
+    },
+    "grading.execution.unfinished_parts": {
+        "missing_class": "build_missing_class_error",
+        "no_class": "describe_missing_class",
+        "template_of": "find_template",
+    },
     "grading.failures.evidence": {
         "MOST_PLAYED": "MAX_PLAYED_EVENTS",
         "MOST_REPEATED": "MAX_REPEATED_MESSAGES",
         "described": "describe_run",
         "evidence": "build_evidence",
         "is_costly": "is_costly_to_repeat",
+    },
+    "grading.failures.replay_commands": {
+        "replay_of": "format_recording_command",
+    },
+    "grading.failures.short_runs": {
+        "EFFORT": "BASE_SHRINK_EFFORT",
+        "LONGEST": "MAX_SHRINKABLE_MESSAGES",
     },
     "grading.grader": {
         "Grader.ahead": "grade_ahead",
@@ -1875,15 +1912,37 @@ RENAMED = {
         "ParallelJudging": "ParallelGrader",
         "next_case": "choose_next_case",
     },
+    "grading.series.long_runs": {
+        "CUT_SHORT": "LOWER_LIMITS_NOTE",
+        "FREE": "TOLERATED_WASTE",
+        "LEAST": "MIN_RUN_BUDGET",
+        "LongRuns.cut": "lower_limits",
+        "LongRuns.cuts": "should_lower_limits",
+        "LongRuns.note": "add_run",
+        "SHARED": "SHARED_BUDGET",
+    },
     "grading.series.runs": {
         "Runs.one": "run_without_adversary",
         "SENTENCES_OF_ANY_RUN": "GENERAL_EXPECTATIONS",
     },
+    "grading.stories.stage": {
+        "Otherwise": "TextSource",
+        "Which": "MessagePredicate",
+        "Who": "DeviceOrIndex",
+    },
     "grading.stories.story_runner": {
         "Director": "StoryRunner",
+        "LONGEST_STORY": "MAX_STORY_SECONDS",
+        "StoryRunner.ask": "call_method",
+        "StoryRunner.block": "suspend",
+        "StoryRunner.illustrated": "add_illustration",
+        "StoryRunner.lines": "format_steps",
+        "StoryRunner.note": "report_step",
     },
     "grading.submission": {
+        "BOTH": "BOTH_TYPES",
         "FormerMethods": "Submission",
+        "Hostile": "ScenarioSource",
         "Submission.algorithms": "list_classes",
         "Submission.judged_by": "for_case",
         "Submission.missing": "list_missing_algorithms",

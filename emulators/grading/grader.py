@@ -187,9 +187,8 @@ class Grader:
         if case.name in self._early_verdicts:
             return self._early_verdicts[case.name]
         if case.given and case.algorithm in self.unchanged_classes:
-            verdict = self._grade_case(
-                case, BriefTest.from_submission(self.submission, self.unchanged_classes)
-            )
+            brief_test = BriefTest.from_submission(self.submission, self.unchanged_classes)
+            verdict = self._grade_case(case, brief_test)
             if verdict.outcome is Outcome.PASSED:
                 looked_at = f"{_BRIEF_TEST_NOTE}: {verdict.looked_at}".strip(": ")
                 return replace(verdict, looked_at=looked_at)

@@ -1,7 +1,7 @@
 """`Submission`: one student's exercise file for one lecture, as a test case sees it.
 
-`run_matrix` works out which runs a case gets, and `classes.matching` decides which of the student's
-classes implements which algorithm.
+This is the entry point of every suite, so most of the file is its reference documentation. The
+base class `StudentProgram` reads the file, and the package `series` does the checking.
 """
 
 from __future__ import annotations
@@ -15,76 +15,78 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from emulators.base.errors import UsageError
-from emulators.course.catalog import current_course, default_exercises_folder
-from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import promised
-from emulators.course.template_detection import detect_template
-from emulators.course.unchanged_classes import find_duplicated_class, is_unchanged_class
 from emulators.course.unfinished import UNTOUCHED, has_unfinished_parts, open_parts
 from emulators.grading.cases.current_case import CurrentCase
-from emulators.grading.classes.matching import match_best_classes, select_student_classes
 from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.execution.run_execution import graded_run
+from emulators.grading.execution.unfinished_parts import build_missing_class_error
 from emulators.grading.failures.recording_names import build_recording_name
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.series.coverage import Coverage
-from emulators.grading.series.run_limits import Budget, build_limit_options, build_limited_models
-from emulators.grading.series.run_matrix import Hostile, combinations, network_for, with_drawn_mixes
-from emulators.grading.series.runs import Runs, missing_class, template_of
+from emulators.grading.series.run_limits import Budget, build_limited_models, has_duration_limit
+from emulators.grading.series.run_matrix import (
+    DecisionSource,
+    RunMatrix,
+    ScenarioSource,
+    apply_mix,
+    apply_random_mixes,
+    build_network,
+)
+from emulators.grading.series.runs import Runs
 from emulators.grading.series.stress_runs import Stress
 from emulators.grading.stories.stage import Stage
-from emulators.grading.stories.story_runner import LONGEST_STORY, StoryRunner
+from emulators.grading.stories.story_runner import MAX_STORY_SECONDS, StoryRunner
+from emulators.grading.student_program import StudentProgram
 from emulators.inspection.class_source import source_with_dependencies
-from emulators.inspection.device_classes import find_algorithms
-from emulators.runs.config import exercise_file
-from emulators.runs.corner_cases import resolve_mix
+from emulators.runs.config import RunConfig
 from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.program import constant_of
-from emulators.runs.run import RunConfig, validate_config
-from emulators.runs.validation import validate_options
 from emulators.scenarios.schedule_options import Bounds
 from emulators.simulation.faults.adversary import Adversary
 
-if TYPE_CHECKING:  # few suites need the model checker, which takes a while to import
+if TYPE_CHECKING:  # Few suites need the model checker, which takes a while to import.
     from emulators.explore.fault_model import Faults
     from emulators.explore.monitors.conditions import Predicate
-    from emulators.grading.series.schedules import Goal, Schedules
+    from emulators.grading.series.schedules import Schedules
+    from emulators.grading.series.search_arguments import Goal
 
-BOTH = ("sync", "async")
-_BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
+BOTH_TYPES = ("sync", "async")
+_PROBE_LIMITS: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
+"""The limits of a run that only finds out whether the program works with a number of devices."""
 
 _Method = TypeVar("_Method", bound=Callable[..., Any])
 
 
-def _uses_defaults(method: _Method) -> _Method:
+def _apply_defaults(method: _Method) -> _Method:
     """Decorate a method so that `Submission.defaults` fills in the keywords that a call omits."""
 
     @wraps(method)
     def call_with_defaults(submission: Submission, *arguments: Any, **options: Any) -> Any:
-        return method(submission, *arguments, **{**submission.defaults, **options})
+        all_options = {**submission.defaults, **options}
+        return method(submission, *arguments, **all_options)
 
     return cast("_Method", call_with_defaults)
 
 
 @dataclass(frozen=True)
-class Submission:
-    """One student's work for a lecture, as passed to a test case.
+class Submission(StudentProgram):
+    """One student's work for a lecture, as it is passed to a test case.
 
-    `runs`, `stress` and `schedules` describe what to try, and calling `satisfy` on their result
-    does the checking. All three use the algorithm of the case, unless you name another. They raise
-    `NotYetImplemented` if the file has no such class, and `CouldNotRun` if it cannot be loaded.
+    A case first describes what to try, and then calls `satisfy` on the result to check it, as in
+    `submission.runs(devices=(3, 5)).satisfy("termination")`. There are three ways to try a program:
+
+    - `runs` performs ordinary runs with many seeds. A scenario or a story can add faults.
+    - `stress` performs runs against an adversary, which injects the faults by itself.
+    - `schedules` searches all orders of messages among a few devices.
+
+    All three use the algorithm of the case, unless you pass the published name of another. They
+    raise `NotYetImplemented` if the file has no such class, and `CouldNotRun` if it cannot be read.
+
+    A submission never changes. Methods such as `with_defaults` return a copy.
     """
 
-    lecture: int
-    folder: Path = field(default_factory=default_exercises_folder)
-    """The folder with the student's exercise files, or the file itself."""
-    names: tuple[tuple[str, str], ...] = ()
-    """The student's own names for published classes, as the user has given them."""
-    stand_ins: tuple[tuple[str, str], ...] = ()
-    """The classes that were found to stand for published ones."""
-    ungraded_classes: tuple[str, ...] = ()
-    """The student's remaining classes, if published ones are missing."""
     seeds: int | None = None
     """Replaces the number of seeds in every case."""
     first: int = 1
@@ -98,255 +100,40 @@ class Submission:
     algorithm: str = ""
     """The published name of the class that the current case checks."""
     case: CurrentCase | None = None
-    rests_on: str = ""
-    """The template of the file, `"ours"` or `"original"`. By default, it is detected."""
     coverage: Coverage = field(default_factory=Coverage, compare=False, repr=False)
+    """What the current case has checked so far. Copies of the submission share it."""
     pages: bool = True
-    """Whether the evidence has the data of a page that plays its run."""
+    """Whether the evidence has the data for playing its run in an HTML page."""
     on_run: Callable[[CurrentCase, GradedRun], object] | None = field(default=None, compare=False)
-    """Is told the runs that a case has judged, but for those of a search."""
+    """A function that is called with each ordinary run that a case has checked."""
     evidence_builder: Callable[[GradedRun, str], Evidence] | None = field(
         default=None, compare=False
     )
-    """Makes the evidence of a failed run and its context, in place of `evidence.evidence`."""
+    """A function that replaces `build_evidence`. It takes the failed run and the context."""
     sound_cases: Collection[str] | None = field(default=None, compare=False)
-    """The cases that the reference solution passes, where that cannot be tried when it matters."""
+    """The cases that the reference solution passes. If this is None, it is tested when needed."""
     until_failure: bool = False
     """Whether the first run that fails ends a case, because only its points matter."""
     traces: bool = True
-    """Whether a failed run is traced with its verdict; else that is left to `Evidence.trace`."""
+    """Whether a failed run is traced at once. Otherwise the caller uses `Evidence.trace` later."""
     run_options: Mapping[str, Any] = field(default_factory=dict, compare=False)
     """Fields of `RunConfig` that replace those of every run, when a case is tested again."""
     defaults: Mapping[str, Any] = field(default_factory=dict, compare=False)
     """The keyword arguments of `runs` that apply if a call omits them."""
 
-    @property
-    def is_original(self) -> bool:
-        """Whether the file is based on the template of the original course."""
-        return self.template_name == ORIGINAL
+    # -- trying the program
 
-    @property
-    def template_name(self) -> str:
-        """What the file is judged as resting on: ``ours`` or ``original``."""
-        return self.rests_on or detect_template(self.lecture, self.file)
-
-    def with_class_names(self, names: dict[str, str]) -> Submission:
-        """Return the submission with other class names for the published algorithms."""
-        return replace(self, names=tuple(names.items()))
-
-    def list_missing_algorithms(self, published: Iterable[str]) -> list[str]:
-        """Return the published algorithms for which the file has no finished class."""
-        there = self.list_classes()
-        return [name for name in published if self._is_missing(name, there)]
-
-    def list_student_classes(self) -> list[str]:
-        """Return the device classes that the student has written and given names of their own."""
-        named = dict(self.names).values()
-        unnamed = [name for name in self.list_classes() if name not in named]
-        return select_student_classes(unnamed, self.file, self.template)
-
-    def with_best_fits(
-        self, published: Iterable[str], tried: Callable[[str], dict[str, int]]
-    ) -> Submission:
-        """Find for each missing algorithm the class that does its task best, whatever its name.
-
-        `tried` returns the marks of a class. Among equals, the one whose name fits is taken.
-        """
-        try:
-            classes = self.list_classes()
-        except CouldNotRun:
-            return self
-        missing = [name for name in published if self._is_missing(name, classes)]
-        if not missing or self.names:
-            return self
-        scores = {
-            name: tried(name) for name in classes if not has_unfinished_parts(self.file, name)
-        }
-        matches = match_best_classes(missing, scores, dict(self.stand_ins))
-        candidates = (*self.ungraded_classes, *dict(self.stand_ins).values())
-        unmatched = [name for name in candidates if name not in matches.values()]
-        return self.with_stand_ins(matches, unmatched)
-
-    def with_stand_ins(self, found: Mapping[str, str], others: Sequence[str]) -> Submission:
-        """Return the submission with classes that stand for published ones, and those left over."""
-        return replace(self, stand_ins=tuple(found.items()), ungraded_classes=tuple(others))
-
-    def or_improved(self, given: str, *proof: Judgement, **options: Any) -> Submission:
-        """Return a submission in which the class `given` stands in for a missing class.
-
-        This is for a student who has improved the provided class itself instead of a copy. It
-        applies only if that class has been changed, and if the runs with these `options` satisfy
-        the checks in `proof`. Otherwise the submission is returned unchanged.
-        """
-        try:
-            there = self.list_classes()
-            own = self.name_of(given)
-            if not self._is_missing(self.algorithm, there) or self.algorithm in dict(
-                self.stand_ins
-            ):
-                return self
-            if own not in there or self.is_as_given(given):
-                return self
-            other = replace(self, stand_ins=(*self.stand_ins, (self.algorithm, own)))
-            if proof:
-                replace(other, evidence=False).runs(**options).satisfy(*proof)
-        except NotPassed:
-            return self
-        return other
-
-    @contextmanager
-    def trying_improved(self, given: str) -> Iterator[Submission]:
-        """Return a context manager that yields `or_improved(given)`, for an optional task.
-
-        A student may have changed the class `given` for another task. So if that class stands in,
-        and fails in the block or cannot be tested, the outcome is only *not implemented yet*.
-        """
-        candidate = self.or_improved(given)
-        try:
-            yield candidate
-        except (Failed, CouldNotRun) as failure:
-            if candidate is self:
-                raise
-            raise NotYetImplemented(
-                f"{self.file.name} has no class {self.algorithm}; "
-                f"with {given} in its place, {failure.happened}"
-            ) from None
-
-    def constant(self, name: str, usual: int) -> int:
-        """Return an integer constant of the program, or `usual` if the program has no such
-        constant.
-        """
-        value = self._constant(name)
-        return value if isinstance(value, int) else usual
-
-    def has_constant(self, name: str) -> bool:
-        """Return whether the program can be loaded, and has this constant with a value other than
-        None.
-        """
-        return self._constant(name) is not None
-
-    def known_settings(self, **settings: Any) -> dict[str, Any]:
-        """Return those of the settings for which the program has a constant.
-
-        Use it for constants that students may remove, as in
-        `runs(settings=submission.known_settings(PAUSE=0))`.
-        """
-        return {name: value for name, value in settings.items() if self.has_constant(name)}
-
-    def _constant(self, name: str) -> object:
-        config = RunConfig(self.lecture, "", exercises=self.folder, **self.run_options)
-        return constant_of(config, name)
-
-    @property
-    def promises(self) -> tuple[str, ...]:
-        """The names of the properties that the algorithm of the case promises."""
-        return promised(self.lecture, self.algorithm)
-
-    def aside(self) -> Submission:
-        """Return a copy of the submission for exploratory runs, which reports do not count."""
-        return replace(self, coverage=Coverage())
-
-    def with_defaults(self, **options: Any) -> Submission:
-        """Return a copy of the submission with defaults for any keyword arguments of `runs`, as in
-        `submission.with_defaults(types=("async",), limits=LONG)`.
-
-        An argument of a call replaces its default as a whole. `stress` uses only the default for
-        `limits`, and `schedules` uses none.
-        """
-        return replace(self, defaults={**self.defaults, **options})
-
-    def with_seeds(self, seeds: int | None) -> Submission:
-        """Return a copy of the submission whose runs have this many seeds, even under `--seeds`.
-
-        With None, each call of `runs` gets exactly the `seeds` that it asks for.
-        """
-        return replace(self, seeds=seeds, in_turns=False)
-
-    def quietly(self) -> Submission:
-        """Return a copy of the submission whose failing runs are not shrunk, recorded or explained.
-
-        This saves time if the case catches the failure instead of reporting it.
-        """
-        return replace(self, evidence=False)
-
-    def passes(self, test: Callable[[Submission], object], *, until_failure: bool = False) -> bool:
-        """Call `test` with the submission, and return False instead of raising `Failed`.
-
-        `test` is an earlier case, or any other function that checks a submission. Use it so that
-        one mistake does not cost points twice. `until_failure` works as it does for `Runs.passes`.
-        """
-        probe = replace(self.quietly(), until_failure=until_failure or self.until_failure)
-        try:
-            test(probe)
-        except Failed:
-            return False
-        return True
-
-    def only_a_rule(self) -> AbstractContextManager[None]:
-        """Return a context manager for a part of a case that checks nothing but a rule of the text.
-
-        Use it for a story, or for a check that raises `Failed` itself. A failure in the block
-        counts like one of the `rules` of `Runs.satisfy`, and the case goes on after the block. An
-        exception or an endless loop in a device still fails the case.
-        """
-        return self.coverage.rules.in_block()
-
-    @property
-    def has_broken_a_rule(self) -> bool:
-        """Whether a rule has failed in this case so far.
-
-        A rule often exposes a bug that rarely does harm. Once it is broken, a case may therefore
-        want more runs before it accepts that the guarantees hold.
-        """
-        return self.coverage.rules.broken is not None
-
-    def needs_devices(self, usual: int, few: int) -> bool:
-        """Return whether the class names a device that is among `usual` but not among `few`."""
-
-        def breaks(size: int) -> bool:
-            plain = replace(self, seeds=1, first=1, defaults={})
-            (config,) = plain.runs(types=("async",), devices=(size,), **_BRIEF).configs
-            try:
-                run = graded_run(config)
-            except UsageError:  # the case says so
-                return False
-            lacks = any(one.problem.startswith(("KeyError", "IndexError")) for one in run.failures)
-            return lacks or any(run.trace.of("undeliverable"))
-
-        return breaks(few) and not breaks(usual)
-
-    @property
-    def stand_in_note(self) -> str:
-        """Text that says which classes of the student were graded as which algorithm."""
-        taken = [f"{own} is graded as {name}" for name, own in self.stand_ins]
-        left = (
-            [f"not graded: {', '.join(self.ungraded_classes)}"]
-            if self.ungraded_classes and not self.names
-            else []
-        )
-        return "; ".join(taken + left)
-
-    def _is_missing(self, name: str, classes: list[str]) -> bool:
-        if name in dict(self.names):
-            return False
-        return name not in classes or has_unfinished_parts(self.file, name)
-
-    def for_case(self, case: CurrentCase) -> Submission:
-        """Return a copy of the submission for one case."""
-        coverage = Coverage(self.on_run and partial(self.on_run, case))
-        return replace(self, case=case, algorithm=case.algorithm, coverage=coverage)
-
-    @_uses_defaults
+    @_apply_defaults
     def runs(
         self,
         algorithm: str = "",
         *,
-        types: Sequence[str] = BOTH,
+        types: Sequence[str] = BOTH_TYPES,
         devices: Iterable[int] = (2, 3, 5),
         seeds: int = 10,
         limits: Budget | None = None,
-        network: Hostile | None = None,
-        decisions: Callable[[int, int], Iterable[float]] | None = None,
+        network: ScenarioSource | None = None,
+        decisions: DecisionSource | None = None,
         judged_apart: str = "",
         adversary: Callable[[], Adversary] | None = None,
         story: Callable[[Stage], object] | None = None,
@@ -354,17 +141,20 @@ class Submission:
         smaller: Sequence[Mapping[str, Any]] = (),
         **options: Any,
     ) -> Runs:
-        """Return `Runs` for every combination of network type, number of devices, and seed from 1
-        to `seeds`.
+        """Return `Runs` with one run for every combination of network type, number of devices and
+        seed. Call `satisfy` on the result.
 
+        - `types`: the types of network, `"sync"`, `"async"` or both.
+        - `devices`: the numbers of devices. The smallest is tried first.
+        - `seeds`: the number of seeds, which count from 1. `grade --seeds` overrides it.
         - `limits`: where each run is stopped, as in `Limits(time=100, messages=20_000)`, or a
           function of the number of devices that returns such limits. `max_rounds`, `max_time` and
-          `max_messages` replace one limit each.
+          `max_messages` replace one limit each. The default is the lecture's limits.
         - `network`: a scenario as a dictionary, or a function of the number of devices and the seed
           that returns one. For a named scenario, use `Network.load(name).plain()`.
         - `decisions`: a function of the number of devices and the seed that returns the first
           random numbers of the run, for example to choose what the devices propose.
-        - `judged_apart`: the name of a function in the exercise file whose failure does not count,
+        - `judged_apart`: the name of a function in the exercise file whose exceptions do not count,
           because a property checks the same thing more precisely.
         - `adversary`: a subclass of `Adversary`. Each run gets a new instance.
         - `story`: a function that directs each run through a `Stage`. A run cannot have both a
@@ -377,66 +167,73 @@ class Submission:
           arguments, and adds to `settings`. These runs have no mix, and are tried only after a run
           with more than 40 messages has failed. One of them is shown if it fails the same check.
           They never change the points, but every correct program has to pass them.
-        - `options`: other fields of `RunConfig`, such as `settings`, `fifo`, `latency`, `load` and
-          `max_rounds`.
+        - `options`: other fields of `RunConfig`. The most useful are `settings`, which overrides
+          constants of the exercise file, and `fifo`, `latency` and `load`.
         """
-        name = self.name_of(algorithm or self.algorithm)
-        template = self.template_name
         sizes = sorted(devices)
-        asked: dict[str, Any] = {"types": types, "devices": sizes, "seeds": seeds}
-        asked |= {
+        arguments = {
+            "types": types,
+            "devices": sizes,
+            "seeds": seeds,
             "limits": limits,
             "network": network,
             "decisions": decisions,
             "adversary": adversary,
             "story": story,
+            **options,
         }
-        makers = [partial(self._smaller, algorithm, asked | options, form) for form in smaller]
+        smaller_runs = [
+            partial(self._build_smaller_runs, algorithm, arguments, changes) for changes in smaller
+        ]
+
         if story is not None:
             if adversary is not None:
                 raise ValueError("a run has a story or an adversary, not both")
             adversary = partial(StoryRunner, story, Stage)
-            # Unless the case says how long a run may take, the story has all the time it can use.
-            limit_names = options.keys() | build_limit_options(limits, max(sizes, default=0)).keys()
-            if limit_names.isdisjoint({"max_rounds", "max_time"}):
-                options = {"max_time": LONGEST_STORY, **options}
-        seed_range = range(self.first, self.first + (self.seeds or seeds))
-        configs = [
-            RunConfig(
-                self.lecture,
-                name,
-                kind,
-                size,
-                seed,
-                self.folder,
-                network=network_for(network, size, seed),
-                decisions=tuple(decisions(size, seed)) if decisions else (),
-                stands_for=self._stands_for(algorithm),
-                template=template,
-                **{**build_limit_options(limits, size), **options, **self.run_options},
-            )
-            for size, seed, kind in combinations(sizes, seed_range, types, self.in_turns)
-        ]
-        if not configs:
-            raise ValueError("there is no run: devices, seeds or types is empty")
-        for config in {(config.type, config.devices): config for config in configs}.values():
-            validate_options(config)
-        self._check(configs[0])
-        if mix:
-            configs = [resolve_mix(replace(config, mix=tuple(mix))) for config in configs]
-        elif mix is None and story is None and decisions is None:
-            configs = with_drawn_mixes(configs, self.case.name if self.case else "")
-        runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
-        attacker = None if adversary is None else lambda config: adversary()
-        runs = replace(runs, pages=self.pages, evidence_builder=self.evidence_builder)
-        runs = replace(runs, until_failure=self.until_failure, smaller=makers)
-        return replace(runs, coverage=self.coverage, adversary=attacker)
+            if not has_duration_limit(limits, options, devices=max(sizes, default=0)):
+                options["max_time"] = MAX_STORY_SECONDS
 
-    def _smaller(self, algorithm: str, asked: Mapping[str, Any], form: Mapping[str, Any]) -> Runs:
-        """Return the runs that were `asked` for in a smaller `form`, the same on any seeds."""
-        settings = {**asked.get("settings", {}), **form.get("settings", {})}
-        usual = replace(self, seeds=None, first=1, in_turns=False)
-        return usual.runs(algorithm, **{**asked, "mix": (), **form, "settings": settings})
+        matrix = RunMatrix(
+            types=types,
+            sizes=sizes,
+            seeds=range(self.first, self.first + (self.seeds or seeds)),
+            in_turns=self.in_turns,
+            limits=limits,
+            network=network,
+            decisions=decisions,
+            options={**options, **self.run_options},
+        )
+        configs = matrix.build_configs(self, algorithm or self.algorithm)
+        if mix:
+            configs = apply_mix(configs, mix)
+        elif mix is None and story is None and decisions is None:
+            configs = apply_random_mixes(configs, case_name=self.case.name if self.case else "")
+
+        return Runs(
+            configs,
+            recording=self._recording_path,
+            case=self.case,
+            shown=self.evidence,
+            judged_apart=judged_apart,
+            coverage=self.coverage,
+            adversary=None if adversary is None else lambda config: adversary(),
+            pages=self.pages,
+            evidence_builder=self.evidence_builder,
+            until_failure=self.until_failure,
+            smaller=smaller_runs,
+        )
+
+    def _build_smaller_runs(
+        self, algorithm: str, arguments: Mapping[str, Any], changes: Mapping[str, Any]
+    ) -> Runs:
+        """Call `runs` with the `arguments` of an earlier call, changed by one item of `smaller`.
+
+        The suite vouches only for the seeds that it names, so those of the user do not apply.
+        """
+        settings = {**arguments.get("settings", {}), **changes.get("settings", {})}
+        smaller_arguments = {**arguments, "mix": (), **changes, "settings": settings}
+        with_suite_seeds = replace(self, seeds=None, first=1, in_turns=False)
+        return with_suite_seeds.runs(algorithm, **smaller_arguments)
 
     def stress(
         self,
@@ -449,39 +246,48 @@ class Submission:
         judged_apart: str = "",
         **bounds: Any,
     ) -> Stress:
-        """Return runs against the adversary of the `stress` command. The runs are the same each
-        time.
+        """Return runs against the adversary of the `stress` command. Call `satisfy` on the result,
+        as you would on `Runs`. Without any checks, it checks what the algorithm promises.
 
         The adversary injects the faults listed in the algorithm's `survives`, within the bounds in
-        its `assumes`. To override the declaration, pass `faults`, `victims`, `devices`, `types` or
-        any field of `Assumptions`. `settings`, `network`, `smaller`, `judged_apart` and `limits`
-        work as they do for `runs`, with two exceptions: `network` cannot be a function, and the
-        limit on time applies only to asynchronous runs, and that on rounds only to the others.
+        its `assumes`. It attacks in the same way each time, and a failing run is shrunk.
 
-        Call `satisfy` on the result, as you would on `Runs`. A failing run is shrunk. If any check
-        is not the name of a property, each run has one shared clock and no early timeouts, recovers
-        from its faults, and continues to its end.
+        - `runs`: the number of runs. `grade --seeds` overrides it.
+        - `settings`, `smaller` and `judged_apart` work as they do for `runs`. So does `network`,
+          except that it cannot be a function.
+        - `limits` works as it does for `runs`, except that the limit on time applies only to
+          asynchronous runs, and that on rounds only to the others.
+        - `faults`, `victims`, `devices`, `types` and the fields of `Assumptions` override the
+          algorithm's declaration.
+
+        If any check is not the name of a property, the adversary is milder: each run has one shared
+        clock and no early timeouts, recovers from its faults, and continues to its end.
         """
-        settings = dict(settings or {})
         if "limits" in self.defaults:
             bounds.setdefault("limits", self.defaults["limits"])
-        plain = replace(self, defaults={}).runs(
+        # These runs are never performed. They supply the configuration and the way to report.
+        prototype = replace(self, defaults={}).runs(
             algorithm,
             devices=(2,),
             seeds=1,
-            settings=settings,
+            settings=dict(settings or {}),
             mix=(),
             smaller=smaller,
             judged_apart=judged_apart,
         )
-        config = replace(plain.configs[0], network=network_for(network, 0, 0))
+        config = replace(prototype.configs[0], network=build_network(network, devices=0, seed=0))
         try:
             models = build_limited_models(config, **bounds)
-        except UnknownAlgorithm:  # a star import could have brought it
-            raise missing_class(self.file, config.algorithm) from None
+        except UnknownAlgorithm:  # With a star import in the file, only loading it can show this.
+            raise build_missing_class_error(self.file, config.algorithm) from None
         except UsageError as error:
             raise CouldNotRun(str(error)) from None
-        return Stress(models, self.first - 1, self.seeds or runs, replace(plain, configs=[]))
+        return Stress(
+            models,
+            first=self.first - 1,
+            runs=self.seeds or runs,
+            plain=replace(prototype, configs=[]),
+        )
 
     def schedules(
         self,
@@ -514,8 +320,8 @@ class Submission:
         """Return a search through all possible message orders. This is practical for only a few
         devices, or for a few steps after a story.
 
-        Call `satisfy` on the result with the names of properties. The search also checks that no
-        device fails. Check only what must hold under arbitrary delays.
+        Call `satisfy` on the result with the names of properties, and optionally with `rules`. The
+        search also checks that no device fails. Check only what must hold under arbitrary delays.
 
         - `type` and `devices`: one type of network, and one number of devices.
         - `story`: a function that directs a run, as for `runs`. It is told with one seed, and the
@@ -569,37 +375,35 @@ class Submission:
         such as `seconds`, still work.
         """
         from emulators.explore.fault_model import Faults
-        from emulators.grading.series.schedules import (
-            Schedules,
-            check_search_options,
-            named_conditions,
-        )
+        from emulators.grading.series import search_arguments
+        from emulators.grading.series.schedules import Schedules
 
-        decisions = tuple(decisions)
-        if story is None and decisions:
-            raise ValueError("schedules takes decisions only together with a story")
-        if story_type and (story is None or story_type not in ("sync", type)):
-            raise ValueError('schedules takes story_type="sync" only, and only with a story')
-        if story is not None and byzantine:
-            raise ValueError("with a story, name the Byzantine devices in its network")
-        runs = replace(self, seeds=None, in_turns=False, defaults={}).runs(
+        has_story = story is not None
+        first_decisions = tuple(decisions)
+        search_arguments.check_story_arguments(
+            has_story, story_type, type, first_decisions, byzantine
+        )
+        # Without a story, this run is never performed, and only supplies the configuration.
+        story_runs = replace(self, seeds=None, in_turns=False, defaults={}).runs(
             algorithm,
             types=(story_type or type,),
             devices=(devices,),
             seeds=1,
             network=network,
-            decisions=lambda size, seed: decisions,
+            decisions=lambda size, seed: first_decisions,
             story=story,
             settings=dict(settings or {}),
             fifo=fifo,
         )
-        config = replace(runs.configs[0], type=type, seed=1)
+        config = replace(story_runs.configs[0], type=type, seed=1)
+
+        asked.pop("progress", None)  # Earlier releases accepted it, but nobody watches a grader.
         options = {
             **asked,
             "strategy": "auto" if moves else "bfs",
             "states": states,
             "moves": moves,
-            "invariants": tuple(named_conditions(invariants, "invariants")),
+            "invariants": tuple(search_arguments.name_conditions(invariants, "invariants")),
             "prunes": tuple(prunes),
             "stages": tuple(stages),
             "faults": faults or Faults(),
@@ -610,97 +414,213 @@ class Submission:
             "timeouts": timeouts,
             "timers": timers,
         }
-        options.pop("progress", None)  # Earlier releases accepted it, but nobody watches a grader.
-        goal_list = named_conditions(goals, "goals")
-        check_search_options(config, options, goal_list, has_story=story is not None)
+        named_goals = search_arguments.name_conditions(goals, "goals")
+        search_arguments.check_search_options(config, options, named_goals, has_story)
         return Schedules(
             config,
-            self._recording(),
-            self.case,
-            options,
-            self.coverage,
-            goals=goal_list,
-            story=None if story is None else runs,
+            recording=self._recording_path,
+            case=self.case,
+            options=options,
+            coverage=self.coverage,
+            goals=named_goals,
+            story=story_runs if has_story else None,
             byzantine=byzantine,
         )
 
-    def _stands_for(self, algorithm: str) -> str:
-        """Return the published name of a class that the student has called differently."""
-        published = algorithm or self.algorithm
-        return "" if self.name_of(published) == published else published
-
-    def has(self, algorithm: str) -> bool:
-        """Return whether the exercise file has a class for an algorithm."""
-        return self.name_of(algorithm) in self.list_classes()
-
-    def is_as_given(self, algorithm: str) -> bool:
-        """Return whether the class for an algorithm is unchanged from the template."""
-        return is_unchanged_class(self.file, self.name_of(algorithm), self.template)
-
-    def is_user_defined_solution(self) -> bool:
-        """Return whether the author of a lecture checks its solution, and so its template."""
-        course = current_course()
-        solution = course.solution_path(self.lecture).resolve()
-        is_solution = self.folder.resolve() in (solution, solution.parent)
-        return is_solution and course.is_user_defined(self.lecture)
-
-    def is_unfinished(self) -> bool:
-        """Return whether the class of the case has a method that is empty or calls `todo`."""
-        name = self.name_of(self.algorithm)
-        return has_unfinished_parts(self.file, name) or bool(
-            open_parts(self.file, name, self.template)
-        )
-
-    def require_work(self, untouched: int = 0) -> None:
-        """End the case as *not implemented yet* if more than `untouched` of the methods that the
-        student has to write are unchanged from the template.
-        """
-        parts = open_parts(self.file, self.name_of(self.algorithm))
-        if sum(UNTOUCHED in part for part in parts) > untouched:
-            raise NotYetImplemented("; ".join(parts))
-
-    def name_of(self, algorithm: str) -> str:
-        """Return the student's name for a published class."""
-        return {**dict(self.stand_ins), **dict(self.names)}.get(algorithm, algorithm)
-
-    def list_classes(self) -> list[str]:
-        """Return the device classes in the exercise file. Raises `CouldNotRun`."""
-        try:
-            return find_algorithms(self.file)
-        except SyntaxError as error:
-            raise CouldNotRun(f"{self.file.name}, line {error.lineno}: {error.msg}") from None
-        except OSError as error:
-            raise CouldNotRun(f"{self.file.name} cannot be read: {error.strerror}") from None
-
     @property
-    def file(self) -> Path:
-        """The path of the exercise file. Raises `CouldNotRun` if there is none."""
-        try:
-            return exercise_file(RunConfig(self.lecture, "", exercises=self.folder))
-        except UsageError as error:
-            raise CouldNotRun(str(error)) from None
-
-    @property
-    def template(self) -> Path:
-        """The path of the exercise file as the course has it."""
-        return template_of(self.lecture, self.file)
-
-    def _check(self, config: RunConfig) -> None:
-        name = config.algorithm
-        known = self.list_classes()
-        try:
-            validate_config(config)
-        except UsageError as error:
-            if name in known:
-                raise CouldNotRun(str(error)) from None
-            raise missing_class(self.file, name, self.ungraded_classes) from None
-        if base := find_duplicated_class(self.file, name, self.template):
-            raise NotYetImplemented(f"{name} adds nothing to {base}, which is given")
-
-    def _recording(self) -> Path | None:
+    def _recording_path(self) -> Path | None:
+        """The file for the failing run of the current case, or None if nothing is recorded."""
         if self.out is None or self.case is None:
             return None
         return self.out / build_recording_name(self.lecture, self.case.name)
+
+    # -- copies that run differently
+
+    def for_case(self, case: CurrentCase) -> Submission:
+        """Return the copy of the submission that a case receives, with nothing checked yet."""
+        on_run = None if self.on_run is None else partial(self.on_run, case)
+        return replace(self, case=case, algorithm=case.algorithm, coverage=Coverage(on_run))
+
+    def with_defaults(self, **options: Any) -> Submission:
+        """Return a copy of the submission with defaults for any keyword arguments of `runs`, as in
+        `submission.with_defaults(types=("async",), limits=LONG)`.
+
+        An argument of a call replaces its default as a whole. `stress` uses only the default for
+        `limits`, and `schedules` uses none.
+        """
+        return replace(self, defaults={**self.defaults, **options})
+
+    def with_seeds(self, seeds: int | None) -> Submission:
+        """Return a copy of the submission whose runs have this many seeds, even under `--seeds`.
+
+        With None, each call of `runs` gets exactly the `seeds` that it asks for.
+        """
+        return replace(self, seeds=seeds, in_turns=False)
+
+    def quietly(self) -> Submission:
+        """Return a copy of the submission whose failing runs are not shrunk, recorded or explained.
+
+        This saves time if the case catches the failure instead of reporting it.
+        """
+        return replace(self, evidence=False)
+
+    def aside(self) -> Submission:
+        """Return a copy of the submission whose runs do not appear in the report of the case.
+
+        Use it for runs that only find out what kind of program this is. A rule that is broken in
+        them does not count either.
+        """
+        return replace(self, coverage=Coverage())
+
+    def passes(self, test: Callable[[Submission], object], *, until_failure: bool = False) -> bool:
+        """Call `test` with the submission, and return False instead of raising `Failed`.
+
+        `test` is an earlier case, or any other function that checks a submission. Use it so that
+        one mistake does not cost points twice. `until_failure` works as it does for `Runs.passes`.
+        """
+        probe = replace(self.quietly(), until_failure=until_failure or self.until_failure)
+        try:
+            test(probe)
+        except Failed:
+            return False
+        return True
+
+    # -- rules of the lecture's text
+
+    def only_a_rule(self) -> AbstractContextManager[None]:
+        """Return a context manager for a part of a case that checks nothing but a rule of the text.
+
+        Use it for a story, or for a check that raises `Failed` itself. A failure in the block
+        counts like one of the `rules` of `Runs.satisfy`, and the case goes on after the block. An
+        exception or an endless loop in a device still fails the case.
+        """
+        return self.coverage.rules.treat_failure_as_rule()
+
+    @property
+    def has_broken_a_rule(self) -> bool:
+        """Whether a rule has failed in this case so far.
+
+        A rule often exposes a bug that rarely does harm. Once it is broken, a case may therefore
+        want more runs before it accepts that the guarantees hold.
+        """
+        return self.coverage.rules.broken is not None
+
+    # -- asking about the program
+
+    @property
+    def promises(self) -> tuple[str, ...]:
+        """The names of the properties that the algorithm of the case promises."""
+        return promised(self.lecture, self.algorithm)
+
+    def constant(self, name: str, usual: int) -> int:
+        """Return the value of an integer constant of the program, such as a number of retries.
+
+        Returns `usual` if the constant is missing or is not an integer, or if the program cannot be
+        loaded.
+        """
+        value = self._read_constant(name)
+        return value if isinstance(value, int) else usual
+
+    def has_constant(self, name: str) -> bool:
+        """Return whether the program can be loaded, and has this constant with a value other than
+        None.
+        """
+        return self._read_constant(name) is not None
+
+    def known_settings(self, **settings: Any) -> dict[str, Any]:
+        """Return those of the settings for which the program has a constant.
+
+        Use it for constants that students may remove, as in
+        `runs(settings=submission.known_settings(PAUSE=0))`.
+        """
+        return {name: value for name, value in settings.items() if self.has_constant(name)}
+
+    def _read_constant(self, name: str) -> object:
+        config = RunConfig(self.lecture, algorithm="", exercises=self.folder, **self.run_options)
+        return constant_of(config, name)
+
+    def is_unfinished(self) -> bool:
+        """Return whether the class of the case has a method that is empty or calls `todo`."""
+        class_name = self.name_of(self.algorithm)
+        if has_unfinished_parts(self.file, class_name):
+            return True
+        return bool(open_parts(self.file, class_name, self.template))
+
+    def require_work(self, untouched: int = 0) -> None:
+        """End the case as *not implemented yet* if the student has done too little.
+
+        That is so if more than `untouched` of the methods that the student has to write are still
+        as in the template. Use it in a case that the template itself would pass.
+        """
+        parts = open_parts(self.file, self.name_of(self.algorithm))
+        untouched_parts = [part for part in parts if UNTOUCHED in part]
+        if len(untouched_parts) > untouched:
+            raise NotYetImplemented("; ".join(parts))
+
+    def needs_devices(self, usual: int, few: int) -> bool:
+        """Return whether the program has a number of devices built in.
+
+        That is so if it addresses a missing device in a network of `few`, but not of `usual` ones.
+        """
+        return self._addresses_missing_device(few) and not self._addresses_missing_device(usual)
+
+    def _addresses_missing_device(self, devices: int) -> bool:
+        """Return whether a short run sends to a device that does not exist, or looks one up."""
+        probe = replace(self, seeds=1, first=1, defaults={})
+        [config] = probe.runs(types=("async",), devices=(devices,), **_PROBE_LIMITS).configs
+        try:
+            run = graded_run(config)
+        except UsageError:  # The real runs of the case will report it.
+            return False
+        if any(failure.problem.startswith(("KeyError", "IndexError")) for failure in run.failures):
+            return True
+        return any(run.trace.of("undeliverable"))
+
+    # -- a provided class that the student has improved in place
+
+    def or_improved(self, given: str, *proof: Judgement, **options: Any) -> Submission:
+        """Return a submission in which the provided class `given` stands in for the case's class.
+
+        This is for a student who has improved the provided class itself instead of a copy. It
+        applies only if the class of the case is missing, if `given` has been changed, and if
+        `runs(**options)` of it satisfy the checks in `proof`. Otherwise the submission is returned
+        unchanged.
+        """
+        try:
+            is_missing = bool(self.list_missing_algorithms([self.algorithm]))
+            if not is_missing or self.algorithm in dict(self.stand_ins):
+                return self
+            if not self.has(given) or self.is_as_given(given):
+                return self
+            stand_in = (self.algorithm, self.name_of(given))
+            candidate = replace(self, stand_ins=(*self.stand_ins, stand_in))
+            if proof:
+                candidate.quietly().runs(**options).satisfy(*proof)
+        except NotPassed:
+            return self
+        return candidate
+
+    @contextmanager
+    def trying_improved(self, given: str) -> Iterator[Submission]:
+        """Return a context manager that yields `or_improved(given)`, for an optional task.
+
+        A student may have changed the class `given` for another task. So if that class stands in,
+        and fails in the block or cannot be tested, the outcome is only *not implemented yet*.
+        """
+        candidate = self.or_improved(given)
+        try:
+            yield candidate
+        except (Failed, CouldNotRun) as failure:
+            if candidate is self:
+                raise
+            raise self._excuse_stand_in(given, failure) from None
+
+    def _excuse_stand_in(self, given: str, failure: NotPassed) -> NotYetImplemented:
+        """Return the outcome for a provided class that has failed in place of the case's class."""
+        return NotYetImplemented(
+            f"{self.file.name} has no class {self.algorithm}; "
+            f"with {given} in its place, {failure.happened}"
+        )
 
     # -- only for suites of earlier releases: no verdict should rest on source text
 
@@ -710,29 +630,25 @@ class Submission:
         return self.file.read_text(encoding="utf-8", errors="replace")
 
     def source(self, algorithm: str = "", only_bases: bool = False) -> str:
-        """Return the text of the judged class, or of another, with all that it uses or extends."""
-        return source_with_dependencies(
-            self.file, self.name_of(algorithm or self.algorithm), only_bases
-        )
+        """Return the source of an algorithm's class and of all that it uses, or only extends."""
+        class_name = self.name_of(algorithm or self.algorithm)
+        return source_with_dependencies(self.file, class_name, only_bases)
 
     def with_own_names(self, cases: Iterable[CurrentCase]) -> Submission:
-        """Return the submission with the only class that is left in the place of the first task."""
+        """Return a copy in which the student's only unused class stands in for the first task."""
         try:
-            return assign_stand_ins(self, list(cases), lambda name, kind: 0)
+            return assign_stand_ins(self, list(cases), lambda algorithm, class_name: 0)
         except CouldNotRun:
             return self
 
     @contextmanager
     def or_built_into(self, given: str, words: str) -> Iterator[Submission]:
-        """Yield the submission with `given` in place of a missing class, if it has such `words`."""
+        """Like `trying_improved`, but only if the source of `given` matches the pattern `words`."""
         has_words = re.search(words, self.source(given), re.IGNORECASE)
-        other = self.or_improved(given) if has_words else self
+        candidate = self.or_improved(given) if has_words else self
         try:
-            yield other
-        except Failed as failed:
-            if other is self:
+            yield candidate
+        except Failed as failure:
+            if candidate is self:
                 raise
-            raise NotYetImplemented(
-                f"{self.file.name} has no class {self.algorithm}; "
-                f"with {given} in its place, {failed.happened}"
-            ) from None
+            raise self._excuse_stand_in(given, failure) from None

@@ -134,9 +134,7 @@ def _find_decorator_candidates(source: str | bytes) -> list[tuple[str, ast.Call]
     for node in ast.walk(tree):
         if isinstance(node, ast.FunctionDef):
             expressions.extend((node.name, decorator) for decorator in node.decorator_list)
-    for statement in tree.body:
-        if isinstance(statement, ast.Expr):
-            expressions.append(("", statement.value))  # noqa: PERF401
+    expressions.extend(("", node.value) for node in tree.body if isinstance(node, ast.Expr))
     return [(name, call) for name, call in expressions if isinstance(call, ast.Call)]
 
 

@@ -37,7 +37,7 @@ class ClassProvider(Protocol):
     def list_missing_algorithms(self, published: Iterable[str]) -> list[str]:
         """Return the `published` algorithms for which the file has no finished class."""
 
-    def with_stand_ins(self, found: Mapping[str, str], others: Sequence[str]) -> Self:
+    def with_stand_ins(self, stand_ins: Mapping[str, str], ungraded: Sequence[str]) -> Self:
         """Return a copy with the stand-ins `found` for algorithms, and the unmatched `others`."""
 
 

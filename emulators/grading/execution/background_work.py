@@ -1,4 +1,4 @@
-"""Detects whether a device keeps working in the background during its critical section."""
+"""Detects whether a device stays responsive while it works in its critical section."""
 
 from __future__ import annotations
 
@@ -13,53 +13,73 @@ if TYPE_CHECKING:
 
 
 class WorkBeside(Observer):
-    """An observer that determines which thread of a device is in the critical section.
+    """An observer that finds out what a device does beside its work in the critical section.
 
     Pass it to `graded_run` in `observers`, and pass its `attach_to` method as `repair`. Afterward,
-    `in_thread` says whether a thread other than `run` did the work, and `goes_on` says whether
-    `run` continued or listened for messages in the meantime. `listens` says whether a device, in
-    any thread, looked for messages while it was inside; that shows reliably only in `async`.
+    it has three flags:
+
+    - `in_thread`: a thread other than `run` has done the work.
+    - `goes_on`: `run` has continued, or has waited for messages, during the work.
+    - `listens`: the device, in any of its threads, has looked for messages during the work. This
+      shows reliably only in an asynchronous run.
     """
 
     def __init__(self) -> None:
-        self.in_thread = self.goes_on = self.listens = False
-        self._run: Any = None
-        self._entered: dict[object, int] = {}  # by the task of `run`
+        self.in_thread = False
+        self.goes_on = False
+        self.listens = False
+        self._simulation: Any = None
+        self._entry_times: dict[object, int] = {}
+        """For the main task of each device that is inside, the time at which it has entered."""
 
     def attach_to(self, devices: list[Device]) -> None:
         """Start following the run of these devices, which is about to begin."""
-        self._run = devices[0]._medium._emulator
-        self._run.scheduler.after_step.append(self._after_step)
+        self._simulation = devices[0]._medium._emulator
+        self._simulation.scheduler.after_step.append(self._note_step)
 
     def on_enter(self, event: RawEvent) -> None:
-        """Begin to watch `run` of a device that enters."""
+        """Note when a device enters the critical section, and in which thread."""
         _, time, device, _ = event
-        main = self._run.ports[device].main_task
-        self._entered[main] = time
-        self.in_thread |= self._run.scheduler.current_task() is not main
+        main_task = self._simulation.ports[device].main_task
+        self._entry_times[main_task] = time
+        if self._simulation.scheduler.current_task() is not main_task:
+            self.in_thread = True
 
     def on_leave(self, event: RawEvent) -> None:
-        """Note whether `run` listens while the work ends."""
+        """Note what a device is doing when it leaves the critical section, and in which thread."""
         _, _, device, _ = event
-        main = self._run.ports[device].main_task
-        self.goes_on |= main is not None and main.wait_reason == "a message"
-        entered_at = self._entered.pop(main, None)
-        if entered_at is not None and not self._run.in_rounds:
-            self.listens |= self._run.ports[device].polled_at > entered_at
-        if not self._run.scheduler.stop_reason:
-            self.in_thread |= self._run.scheduler.current_task() is not main
+        port = self._simulation.ports[device]
+        main_task = port.main_task
+        if main_task is not None and main_task.wait_reason == "a message":
+            self.goes_on = True
+
+        entry_time = self._entry_times.pop(main_task, None)
+        can_tell_polling = entry_time is not None and not self._simulation.in_rounds
+        if can_tell_polling and port.polled_at > entry_time:
+            self.listens = True
+
+        # Once the run has stopped, a device leaves only because its threads are being shut down.
+        scheduler = self._simulation.scheduler
+        if not scheduler.stop_reason and scheduler.current_task() is not main_task:
+            self.in_thread = True
 
     def on_receive(self, event: RawEvent) -> None:
-        """Note a message that a device receives while it is inside."""
+        """Note if a device receives a message while it is in the critical section."""
         _, _, device, _ = event
-        self.listens |= self._run.ports[device].main_task in self._entered
+        if self._simulation.ports[device].main_task in self._entry_times:
+            self.listens = True
 
-    def _after_step(self, task: Any) -> None:
-        if task in self._entered and self._run.time > self._entered[task]:
-            self.goes_on |= not _is_in_do_work(task)
+    def _note_step(self, task: Any) -> None:
+        """Note if the task that has just run is the `run` of a device that has entered earlier."""
+        entry_time = self._entry_times.get(task)
+        if entry_time is None or self._simulation.time <= entry_time:
+            return
+        if not _is_in_do_work(task):
+            self.goes_on = True
 
 
 def _is_in_do_work(task: Task) -> bool:
     """Return whether a task has yet to return from `do_work`, where it may poll for its thread."""
-    frames = task.coroutine.frames() if task.coroutine else ()
-    return any(frame.f_code.co_name == "do_work" for frame in frames)
+    if not task.coroutine:
+        return False
+    return any(frame.f_code.co_name == "do_work" for frame in task.coroutine.frames())

@@ -6,18 +6,20 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import ModuleType
 
 from emulators.base.cannot_tell import Missing
 from emulators.base.errors import Failure
+from emulators.base.phrases import devices as format_devices
+from emulators.base.time_units import ROUND
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.Device import Device
-from emulators.events.model import Event, Trace, as_event
+from emulators.events.model import CALL, Event, Trace, as_event
 from emulators.events.statistics import Statistics
-from emulators.grading.series.long_runs import work_of
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
 from emulators.properties.property import Property
@@ -27,40 +29,22 @@ from emulators.runs.config import exercise_file
 from emulators.runs.recorded_violation import event_key
 from emulators.runs.run import RunConfig
 
-FAILS = "no_failure"
-"""What the failure of a device is called among the violations of its run."""
+DEVICE_ROUNDS_PER_MESSAGE = 5
+"""Simulating one device for this many rounds takes about as long as simulating one message."""
+_MAX_EXEMPTION_REASONS = 3
 
-
-_ASIDES = (
+_ASIDE_PATTERNS = (
     r"\d[\d.]* ?(rounds?|phases?|messages?|elections?|votes?|times|devices|seconds)\b",
     r"\b(initial\w*|start\w*|propos\w+|round|phase|mult)\b[a-z _]*[:= ]+\d+",
     r"\(.*?\)",
 )
-
-
-def result_in(text: str, device: int) -> int | None:
-    """Return the number that a line of output reports as its result, or None.
-
-    This is the last number in the text, ignoring the index of `device` and asides such as "in 3
-    rounds". If the index is the only number and the text contains no negation such as "no" or
-    "unknown", the index is the result.
-    """
-    text = text.lower()
-    denies = re.search(r"\b(no|not|none|nobody|unknown)\b", text)
-    found = None
-    for aside in ("^", *_ASIDES):
-        text = re.sub(aside, "", text)
-        others = [int(digits) for digits in re.findall(r"\d+", text)]
-        if device in others:
-            others.remove(device)
-            found = device if found is None else found
-        found = others[-1] if others else None if denies else found
-    return found
+"""Phrases whose numbers are not a result, such as "3 rounds", "proposed 7" or any parenthesis."""
+_NEGATION_PATTERN = r"\b(no|not|none|nobody|unknown)\b"
 
 
 @dataclass(frozen=True)
 class NothingToJudge:
-    """Answer of a judgement that has seen nothing right and nothing wrong."""
+    """The answer of a check that has seen nothing right and nothing wrong. It is falsy."""
 
     reason: str
 
@@ -70,7 +54,11 @@ class NothingToJudge:
 
 @dataclass
 class GradedRun:
-    """One finished run of a submission, as passed to a `Judgement` function."""
+    """One finished run of a submission, as it is passed to a check that is a function.
+
+    Such a check looks at the events in `trace`, at the `messages`, or at the `results` that the
+    devices have printed. It returns None if all is well, and otherwise the result of `wrong`.
+    """
 
     config: RunConfig
     """The configuration of the run."""
@@ -81,7 +69,7 @@ class GradedRun:
     `reads`.
     """
     failures: list[Failure]
-    """What went wrong in the devices."""
+    """What went wrong in the devices, such as exceptions and endless loops."""
     trace: Trace
     """All events. To select events by kind, write `run.trace.of("send", "enter")`."""
     statistics: Statistics
@@ -89,38 +77,77 @@ class GradedRun:
     module: ModuleType
     """The student's module. Read only the names that the lecture declares in `reads`."""
     output: str
-    """What was printed during the run."""
+    """What the devices printed during the run, without their `results`."""
     printed: list[str]
+    """The same as `results`, but reading it does not set `prints_matter`."""
     violations: list[Violation] = field(default_factory=list)
-    """What the properties found."""
+    """What the checks have found wrong so far. Properties are checked before functions."""
     hangs: bool = False
-    """Whether the run was stopped because it cost too much."""
+    """Whether the run was stopped because of an endless loop or a resource limit."""
     prints_matter: bool = False
+    """Whether a check has read `results`. Only then does an exception in `print_result` count."""
     warnings: list[Failure] = field(default_factory=list)
+    """What the simulator has found suspicious, but not wrong."""
     exempted: dict[int, str] = field(default_factory=dict)
     """The devices that were not checked, each with the reason."""
     judged: list[str] = field(default_factory=list)
-    """The checks that had something to judge."""
+    """The names of the checks that had something to check."""
     unjudged: dict[str, str] = field(default_factory=dict)
-    """The checks that had nothing to check, each with the reason."""
+    """The names of the checks that had nothing to check, each with the reason."""
     doubt: Exception | None = None
-    """Why a check cannot tell, or its exception in a run that failed anyway."""
+    """Why a check cannot tell, or its exception in a run that has failed anyway."""
     liars: set[int] = field(default_factory=set)
-    """The devices that the scenario makes Byzantine."""
+    """The indices of the devices that the scenario makes Byzantine."""
     stopped_by: str = ""
-    """The limit that stopped the run, such as `"messages"`, or an empty string."""
+    """The limit that stopped the run: `"rounds"`, `"time"`, `"messages"`, or an empty string."""
     story: list[str] = field(default_factory=list)
-    """The story of the case in words, with a line for each step."""
+    """The story of the case as text, with a line for each step."""
     clocks: dict[int, DriftingClock] = field(default_factory=dict)
+    """The clocks of the devices, if the scenario lets them drift."""
     judgements: Sequence[Judgement] = ()
     """The checks that were applied to the run."""
     reached: dict[str, bool] = field(default_factory=dict)
-    """Whether each situation of the story came about."""
+    """For each situation that the story has waited for, whether it came about."""
     expects_since: int = 0
-    """When the story last started to wait for something that has to happen."""
+    """The time, in ticks, at which the story last began to wait for something that must happen."""
+
+    # -- for checks: looking at the run
+
+    @property
+    def results(self) -> list[str]:
+        """What `print_result` printed, as one string for each device.
+
+        Once a check has read this, an exception in `print_result` fails the run.
+        """
+        self.prints_matter = True
+        return self.printed
+
+    def number_printed(self, device: int) -> int | None:
+        """Return the number that `result_in` finds in the result of a device, or None."""
+        return result_in(self.results[device], device)
+
+    def messages(self, kind: str = "send", of: str = "") -> Iterator[tuple[Event, MessageStub]]:
+        """Yield an `(event, message)` pair for each event of one kind, as in
+        `run.messages("send", of="Vote")`.
+
+        `of` is the name of a message class, and selects that class and its subclasses. Raises
+        `Missing` if the lecture lists that class in `reads` and the program does not define it.
+        """
+        if of in self.config.declared_lecture.reads and not _is_visible_in(self.module, of):
+            raise Missing(exercise_file(self.config).name, of, f"class {of}")
+        is_selected_by_class: dict[type, bool] = {}  # A run has many messages, but few classes.
+        for event in self.trace.of(kind):
+            message_class = event.envelope.cls
+            if message_class not in is_selected_by_class:
+                base_names = [base.__name__ for base in message_class.__mro__]
+                is_selected_by_class[message_class] = not of or of in base_names
+            if is_selected_by_class[message_class]:
+                message = event.message
+                assert message is not None
+                yield event, message
 
     def clock_of(self, device: int) -> DriftingClock:
-        """Return the clock that a device had in this run."""
+        """Return the clock that a device had in this run. Without drift, that is an exact clock."""
         return self.clocks.get(device, DriftingClock())
 
     @property
@@ -128,39 +155,7 @@ class GradedRun:
         """Whether the file is based on the template of the original course."""
         return self.config.template == ORIGINAL
 
-    @property
-    def work(self) -> int:
-        """What the run has cost, counted in messages."""
-        return work_of(self.statistics.sent, self.config.devices, self.statistics.time)
-
-    @property
-    def results(self) -> list[str]:
-        """What `print_result` printed, as one string for each device."""
-        self.prints_matter = True
-        return self.printed
-
-    def messages(self, kind: str = "send", of: str = "") -> Iterator[tuple[Event, MessageStub]]:
-        """Yield an `(event, message)` pair for each event of one kind, as in
-        `run.messages("send", of="Vote")`.
-
-        `of` selects a message class and its subclasses. Raises `Missing` if that class is listed in
-        the lecture's `reads` and the program does not define it.
-        """
-        if of in self.config.declared_lecture.reads and not _has_class(self.module, of):
-            raise Missing(exercise_file(self.config).name, of, f"class {of}")
-        fits: dict[type, bool] = {}  # to ask each class once
-        for event in self.trace.of(kind):
-            sent = event.envelope.cls
-            if sent not in fits:
-                fits[sent] = not of or of in (base.__name__ for base in sent.__mro__)
-            if fits[sent]:
-                message = event.message
-                assert message is not None
-                yield event, message
-
-    def number_printed(self, device: int) -> int | None:
-        """Return the number that `result_in` finds in the result of a device, or None."""
-        return result_in(self.results[device], device)
+    # -- for checks: answering
 
     def wrong(
         self,
@@ -170,43 +165,73 @@ class GradedRun:
         at_end: bool = False,
         about: Subjects = (),
     ) -> Violation:
-        """Create a violation for a check to return, from the reason, the events that prove it, and
-        the subjects in `about`.
+        """Return a violation for a check to return, as in
+        `return run.wrong("device 2 votes twice", first_vote, second_vote)`.
 
-        The run that is shown ends at the last of the events. If the violation is that something is
-        missing, and it might still happen after that event, say so with `at_end=True` or
-        `about.missing`. Add a `hint` only if the run provides evidence for it.
+        - `reason`: what has happened, as a clause in the present tense.
+        - `events`: the events that prove it. The run that is shown ends at the last of them.
+        - `hint`: what to look at. Add one only if the run provides evidence for it.
+        - `at_end`: true if the violation is that something is missing, and it might still happen
+          after the last of the events. `about.missing` says the same.
+        - `about`: the values, messages and calls that the report traces back to the program.
         """
+        # The name and the sentence of the check are filled in when it returns.
         return Violation(
-            "", "", reason, tuple(map(as_event, events)), hint, at_end, about=as_subjects(about)
+            property="",
+            sentence="",
+            reason=reason,
+            events=tuple(as_event(event) for event in events),
+            hint=hint,
+            at_end=at_end,
+            about=as_subjects(about),
         )
 
-    def exempt(self, device: int, reason: str) -> None:
-        """Note in the report that a device is not checked, as in `run.exempt(0, "it lies")`."""
-        self.exempted.setdefault(device, reason)
-
     def nothing_to_judge(self, reason: str) -> NothingToJudge:
-        """Return the result for an inconclusive run, as in
+        """Return the answer for a run that shows nothing either way, as in
         `return run.nothing_to_judge("nobody has voted")`.
+
+        If no run of the series gives any check something to check, the case is *not tested*.
         """
         return NothingToJudge(reason)
 
+    def exempt(self, device: int, reason: str) -> None:
+        """Note in the report that a device is not checked, as in `run.exempt(0, "it lies")`.
+
+        This only adds the note. The check itself has to skip the device.
+        """
+        self.exempted.setdefault(device, reason)
+
+    # -- for the grader
+
+    @property
+    def work(self) -> int:
+        """What the run has cost, as `estimate_work` counts it."""
+        return estimate_work(self.statistics.sent, self.config.devices, self.statistics.time)
+
     @property
     def length(self) -> int:
-        """Number of events up to the violation, to find the shortest failed run."""
-        guilty = {event_key(event) for one in self.violations[:1] for event in one.events}
-        called = max((time for kind, time, *_ in guilty if kind == "call"), default=-1)  # no event
-        events = enumerate(self.trace if guilty else (), start=1)
-        places = (n for n, event in events if event_key(event) in guilty or event[1] <= called)
-        return max(places, default=len(self.trace))
+        """The number of events up to the first violation, or of all events if that has no place."""
+        if not self.violations or not self.violations[0].events:
+            return len(self.trace)
+        proof = {event_key(event) for event in self.violations[0].events}
+        # Calls are not in the trace, so a call stands for all events up to its time.
+        call_times = [time for kind, time, _, _ in proof if kind == CALL]
+        last_call_time = max(call_times, default=-1)
+
+        length = len(self.trace)
+        for number, event in enumerate(self.trace, start=1):
+            if event_key(event) in proof or event.time <= last_call_time:
+                length = number
+        return length
 
     @property
     def todos(self) -> list[str]:
-        """Reports of parts that are not implemented yet, with file and line."""
-        return [
-            f"{text} ({Path(file).name}, line {line})"
-            for _, _, _, (text, file, line) in self.trace.of("todo")
-        ]
+        """The text of each call of `todo` in the run, with its file and line."""
+        todos = []
+        for event in self.trace.of("todo"):
+            text, file, line = event.subject
+            todos.append(f"{text} ({Path(file).name}, line {line})")
+        return todos
 
 
 Answer = str | Violation | NothingToJudge | None
@@ -226,13 +251,76 @@ Judgement = str | Property | type[Property] | Callable[[GradedRun], Answer]
 """
 
 
-def _has_class(module: ModuleType, name: str) -> bool:
-    """Return whether a program has a class, or a file from which it imports."""
-    values = vars(module).values()
-    bases = (base for value in values if isinstance(value, type) for base in value.__mro__)
-    methods = (member for base in bases for member in vars(base).values())
-    return (
-        name in vars(module)
-        or any(name in vars(value) for value in values if isinstance(value, ModuleType))
-        or any(name in getattr(method, "__globals__", ()) for method in methods)
-    )
+def result_in(text: str, device: int) -> int | None:
+    """Return the number that a line of output reports as its result, or None.
+
+    This is the last number in the text, ignoring the index of `device` and asides such as "in 3
+    rounds". If the index is the only number and the text contains no negation such as "no" or
+    "unknown", the index is the result.
+    """
+    text = text.lower()
+    is_negated = re.search(_NEGATION_PATTERN, text) is not None
+    versions = [text]
+    for pattern in _ASIDE_PATTERNS:
+        versions.append(re.sub(pattern, "", versions[-1]))
+
+    # Each version has fewer asides, and overrules the earlier ones if it still has a number.
+    result = None
+    for version in versions:
+        numbers = [int(digits) for digits in re.findall(r"\d+", version)]
+        has_index = device in numbers
+        if has_index:
+            numbers.remove(device)
+        if numbers:
+            result = numbers[-1]
+        elif is_negated:
+            result = None
+        elif has_index and result is None:
+            result = device
+    return result
+
+
+def estimate_work(messages: int, devices: int, time: int) -> int:
+    """Return the cost of a run that lasts `time` ticks, as an equivalent number of messages.
+
+    Unlike CPU time, this is the same on every machine, so budgets are based on it.
+    """
+    device_rounds = devices * (time // ROUND)
+    return messages + device_rounds // DEVICE_ROUNDS_PER_MESSAGE
+
+
+def format_exemptions(exempt: Iterable[tuple[int, str]]) -> str:
+    """Return a text such as ``devices 0 and 2 (crashed)`` for pairs of a device and a reason."""
+    devices_by_reason = defaultdict(set)
+    for device, reason in exempt:
+        devices_by_reason[reason].add(device)
+    groups = [
+        f"{format_devices(devices)} ({reason})" for reason, devices in devices_by_reason.items()
+    ]
+    if len(groups) > _MAX_EXEMPTION_REASONS:
+        groups = [*groups[:_MAX_EXEMPTION_REASONS], "and others"]
+    return ", ".join(groups)
+
+
+def _is_visible_in(module: ModuleType, name: str) -> bool:
+    """Return whether a name is defined in a module, or in another file that the module uses.
+
+    Those files are the modules that it imports, and the ones that define its classes' methods.
+    """
+    if name in vars(module):
+        return True
+    for value in vars(module).values():
+        if isinstance(value, ModuleType) and name in vars(value):
+            return True
+        if isinstance(value, type) and _is_visible_to_methods(value, name):
+            return True
+    return False
+
+
+def _is_visible_to_methods(cls: type, name: str) -> bool:
+    """Return whether a global name exists for any method that a class defines or inherits."""
+    for base in cls.__mro__:
+        for member in vars(base).values():
+            if name in getattr(member, "__globals__", ()):
+                return True
+    return False

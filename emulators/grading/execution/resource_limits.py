@@ -1,7 +1,7 @@
 """Limits on the time, memory and traffic of a program that is being graded.
 
 A run of a correct solution needs less than a second and a megabyte. A run that grows without end
-would keep the grader busy for hours, and its cause is the same after the first seconds. The time
+would keep the grader busy for hours, although its cause is clear after the first seconds. The time
 that the suite uses does not count: see simulation/suite_time.py.
 """
 
@@ -9,131 +9,142 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from functools import partial
 
 from emulators.base.errors import Unresponsive
 from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
 from emulators.events.model import Observer, RawEvent, as_event
 from emulators.events.statistics import Statistics
+from emulators.grading.execution.builtin_checks import EFFORT_CHECK, REASONABLE_EFFORT
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation
 from emulators.simulation.memory import MAX_MEMORY_GROWTH
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.suite_time import program_time
 
-MOST_BYTES = 10_000_000
-"""Bytes of all messages of a run, as its statistics count them."""
-MOST_CPU = 10.0 * TIME_LIMIT_FACTOR
-"""Seconds of processor time of one run."""
-MOST_CPU_OF_ALL = 60.0 * TIME_LIMIT_FACTOR
-"""Seconds of processor time of all runs of a case, at least …"""
-CPU_OF_EACH = 3.0 * TIME_LIMIT_FACTOR
-"""… and so many for each of its runs."""
-REASONABLE_EFFORT = "A run reaches its end or its limit within reasonable time and memory."
-LONG_RUN = 2_000
-"""Messages after which, again and again, a run is stopped if it has failed for good."""
-_LOOK = 0.02
-"""Real seconds between two looks at processor time and memory."""
+MAX_BYTES = 10_000_000
+"""The limit on the total size of a run's messages, as its statistics count it."""
+MAX_CPU_PER_RUN = 10.0 * TIME_LIMIT_FACTOR
+"""The limit on the CPU seconds of one run."""
+CPU_BUDGET_PER_RUN = 3.0 * TIME_LIMIT_FACTOR
+"""The CPU seconds that the runs of a series may use on average."""
+MIN_CPU_BUDGET = 60.0 * TIME_LIMIT_FACTOR
+"""The CPU seconds that a series may use in total, however few runs it has."""
+VIOLATION_CHECK_INTERVAL = 2_000
+"""Each time a run has sent this many more messages, it is stopped if it has already failed."""
+_SAMPLE_INTERVAL = 0.02
+"""Real seconds between two measurements of CPU time and memory."""
+_BYTES_PER_MEGABYTE = 1_000_000
 
 
-class Effort(Observer):
-    """Observer that stops a graded run which costs too much, or goes on long after it has failed.
-
-    `reached` says that it cost too much. `violation` is why; an endless loop has a failure of its
-    own. `is_decided` says that it was stopped because nothing could make up for a violation.
-    """
+class ResourceLimiter(Observer):
+    """An observer that stops a run which costs too much, or goes on long after it has failed."""
 
     def __init__(self) -> None:
-        self.reached = self.is_decided = False
+        self.is_over_limit = False
+        """Whether the run was stopped because of an endless loop or a resource limit."""
         self.violation: Violation | None = None
-        self._began = program_time()
-        self._next_look = time.monotonic() + min(_LOOK, MOST_CPU)
-        self._growth: Callable[[], int] = int
+        """The limit that the run has exceeded. An endless loop is a device's failure instead."""
+        self.has_stopped_failed_run = False
+        """Whether the run was stopped because nothing could make up for a violation in it."""
+        self._start_time = program_time()
+        self._next_sample_time = time.monotonic() + min(_SAMPLE_INTERVAL, MAX_CPU_PER_RUN)
+        # These are placeholders until `watch` is called. The program is loaded before that.
+        self._emulator: Simulation | None = None
+        self._measure_memory_growth: Callable[[], int] = lambda: 0
         self._statistics = Statistics(0)
-        self._stop: Callable[[str], object] = lambda reason: None
-        self._judges: list[Property] = []
+        self._properties: list[Property] = []
 
     def watch(self, emulator: Simulation, growth: Callable[[], int]) -> None:
-        """Set the run to check and to stop; `growth` returns the bytes that it has taken."""
-        self._growth = growth
+        """Begin to watch a run. `growth` returns by how many bytes the process has grown."""
+        self._emulator = emulator
+        self._measure_memory_growth = growth
         self._statistics = emulator.statistics
-        self._stop = partial(_stop, emulator)
-        self._judges = [guard.checker for guard in emulator.properties]
+        self._properties = [guard.checker for guard in emulator.properties]
 
     def on_fail(self, event: RawEvent) -> None:
         """Stop the run after an endless loop, since each further one would cost as much time."""
         _, _, _, failure = event
         if failure.problem == str(Unresponsive()):
-            self.reached = True
-            self._stop("hang")
+            self.is_over_limit = True
+            self._stop_run("hang")
 
     def on_send(self, event: RawEvent) -> None:
         """Stop the run if it has sent too many bytes, has failed for good, or costs too much."""
-        _, _, sender, envelope = event  # the hot path
-        _, serial, _, destination, kind, _, _, _ = envelope
-        if self._statistics.bytes > MOST_BYTES:
-            self._give_up(
+        # This is the hot path, so the raw tuples are unpacked directly.
+        _, _, sender, envelope = event
+        _, serial, _, destination, message_class, _, _, _ = envelope
+        if self._statistics.bytes > MAX_BYTES:
+            self._fail_run(
                 f"{self._statistics.sent} messages have {self._statistics.bytes:,} bytes in total "
-                f"when device {sender} sends a {kind.__name__} to device {destination}; "
-                f"{MOST_BYTES:,} are enough for a whole run",
+                f"when device {sender} sends a {message_class.__name__} to device {destination}; "
+                f"{MAX_BYTES:,} are enough for a whole run",
                 "does the content of a message keep doubling?",
                 event,
             )
-        if serial % LONG_RUN == 0 and any(map(_is_final, self._judges)):
-            self.is_decided = True
-            self._stop("interrupted")
-        self.on_receive(event)
+        if serial % VIOLATION_CHECK_INTERVAL == 0 and self._has_final_violation():
+            self.has_stopped_failed_run = True
+            self._stop_run("interrupted")
+        self._check_time_and_memory(event)
 
-    def on_receive(self, event: RawEvent) -> None:
-        """Stop the run if it is too slow or too large."""
-        if time.monotonic() < self._next_look:  # quicker to ask for than what follows
+    def _check_time_and_memory(self, event: RawEvent) -> None:
+        """Stop the run if it is too slow or too large. `event` is the one that is happening."""
+        if time.monotonic() < self._next_sample_time:  # This is far cheaper than the measurements.
             return
-        self._next_look = time.monotonic() + _LOOK
-        if program_time() - self._began > MOST_CPU:
+        self._next_sample_time = time.monotonic() + _SAMPLE_INTERVAL
+        if program_time() - self._start_time > MAX_CPU_PER_RUN:
+            reason = f"a run takes more than {MAX_CPU_PER_RUN:.0f} s of CPU time"
             _, _, device, _ = event
-            who = "" if device is None else f"; device {device} was running when it was stopped"
-            self._give_up(
-                f"a run takes more than {MOST_CPU:.0f} s of CPU time{who}",
-                "does the code loop again and again over something that keeps growing?",
-                event,
-            )
-        self.look_at_memory(event)
+            if device is not None:
+                reason += f"; device {device} was running when it was stopped"
+            hint = "does the code loop again and again over something that keeps growing?"
+            self._fail_run(reason, hint, event)
+        self.check_memory(event)
 
-    def look_at_memory(self, *events: RawEvent) -> None:
-        """Stop the run if it is too large. The watchdog asks, too: a run may have no events."""
-        if self._growth() > MAX_MEMORY_GROWTH:
-            self._give_up(
-                f"a run takes more than {MAX_MEMORY_GROWTH // 1_000_000} MB of memory",
+    on_receive = _check_time_and_memory
+    on_round = _check_time_and_memory
+
+    def check_memory(self, *events: RawEvent) -> None:
+        """Stop the run if it has taken too much memory, and blame the current event, if any.
+
+        The watchdog calls this too, because a run can grow without any events.
+        """
+        if self._measure_memory_growth() > MAX_MEMORY_GROWTH:
+            self._fail_run(
+                f"a run takes more than {MAX_MEMORY_GROWTH // _BYTES_PER_MEGABYTE} MB of memory",
                 "does a device store something that keeps growing?",
                 *events,
             )
 
-    on_round = on_receive
+    def _has_final_violation(self) -> bool:
+        """Return whether a property is violated in a way that the rest of the run cannot undo."""
+        return any(checker.final and checker.violation is not None for checker in self._properties)
 
-    def _give_up(self, reason: str, hint: str, *events: RawEvent) -> None:
-        if not self.reached:
-            self.reached = True
-            shown = tuple(map(as_event, events))
-            self.violation = Violation("effort", REASONABLE_EFFORT, reason, shown, hint)
-            self._stop("interrupted")  # what is not over is not judged
+    def _fail_run(self, reason: str, hint: str, *events: RawEvent) -> None:
+        """Record that the run has exceeded a limit, and stop it. Only the first limit counts."""
+        if self.is_over_limit:
+            return
+        self.is_over_limit = True
+        proof = tuple(as_event(event) for event in events)
+        self.violation = Violation(EFFORT_CHECK, REASONABLE_EFFORT, reason, proof, hint)
+        self._stop_run("interrupted")  # Properties do not check the end of an interrupted run.
+
+    def _stop_run(self, reason: str) -> None:
+        emulator = self._emulator
+        if emulator is None:
+            return
+        emulator.scheduler.stop(reason)
+        # A device that sends without ever waiting would not notice that the scheduler has stopped.
+        emulator.max_messages = min(emulator.max_messages, emulator.sent)
 
 
-def _stop(emulator: Simulation, reason: str) -> None:
-    """Stop a run, also where a device sends and sends without ever waiting."""
-    emulator.scheduler.stop(reason)
-    emulator.max_messages = min(emulator.max_messages, emulator.sent)
+def check_cpu_budget(runs: int, began: float) -> Violation | None:
+    """Return a violation if a number of `runs` have together used too much CPU time, or else None.
 
-
-def _is_final(judge: Property) -> bool:
-    return judge.final and judge.violation is not None
-
-
-def too_slow(runs: int, began: float) -> Violation | None:
-    """Return a violation if so many runs took too long. `began` is a value of `program_time`."""
-    most = max(MOST_CPU_OF_ALL, CPU_OF_EACH * runs)
-    if program_time() - began <= most:
+    `began` is the value that `program_time` had before the first of them.
+    """
+    budget = max(MIN_CPU_BUDGET, CPU_BUDGET_PER_RUN * runs)
+    if program_time() - began <= budget:
         return None
-    reason = f"the runs of this case take more than {most:.0f} s of CPU time"
-    return Violation(
-        "effort", REASONABLE_EFFORT, reason, hint="what takes so long in each of them?"
-    )
+    reason = f"the runs of this case take more than {budget:.0f} s of CPU time"
+    hint = "what takes so long in each of them?"
+    return Violation(EFFORT_CHECK, REASONABLE_EFFORT, reason, hint=hint)

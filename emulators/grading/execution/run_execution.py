@@ -1,4 +1,4 @@
-"""Performs one run of a submission within the resource limits, and applies a case's checks to it.
+"""Performs one run of a submission within the resource limits, and applies checks to it.
 
 The result is a `GradedRun`, which holds the violations and the captured output.
 """
@@ -15,8 +15,8 @@ from emulators.base.blame import raise_if_framework_fault
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.time_units import seconds
 from emulators.Device import Device
-from emulators.grading.execution.graded_run import GradedRun, Judgement, NothingToJudge
-from emulators.grading.execution.resource_limits import Effort
+from emulators.grading.execution.graded_run import Answer, GradedRun, Judgement, NothingToJudge
+from emulators.grading.execution.resource_limits import ResourceLimiter
 from emulators.grading.outcome import NotPassed
 from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.properties.mistakes import errors_as_mistakes
@@ -33,10 +33,25 @@ if TYPE_CHECKING:
     from emulators.explanation.tracing.tracer import Tracer
     from emulators.export.run_data import RunRecorder
 
-MOST_OUTPUT = 1_000_000
-"""Characters that are kept of what a run prints."""
+MAX_OUTPUT_LENGTH = 1_000_000
+"""How many characters of a run's output are kept."""
+_SECONDS_AFTER_STORY = 2
+"""The time limit of a story's recording is this much later than the second in which it ends."""
+
 Repair = Callable[[list[Device]], None]
-"""What undoes a mistake in the devices before they run, so that the rest can be judged."""
+"""A function that fixes a known mistake in the devices, so that the rest can be checked."""
+_CheckFunction = Callable[[GradedRun], Answer]
+
+
+class BoundedText(TextCapture):
+    """An output stream that keeps only the first `MAX_OUTPUT_LENGTH` characters."""
+
+    def write(self, text: str) -> int:
+        """Store as much of the text as fits, but report all of it as written."""
+        capacity = MAX_OUTPUT_LENGTH - self.tell()
+        if capacity > 0:
+            super().write(text[:capacity])
+        return len(text)
 
 
 def graded_run(
@@ -49,163 +64,140 @@ def graded_run(
     adversary: Adversary | None = None,
     tracer: Tracer | None = None,
 ) -> GradedRun:
-    """Perform an exploratory run with one of `runs.configs`, outside the case, and return the run.
+    """Perform one run outside the case, and return it whatever goes wrong in it.
 
-    Violations of the `judgements` do not fail the case, but are collected in the result. `record`
-    writes the run to a file. `repair` is called with the devices before they start. `recorder` and
-    `tracer` are for the framework's own use.
+    The report does not count the run. `Runs.observe` is simpler, unless you need `observers` or a
+    recording.
 
-    Raises `UsageError` if the file cannot be loaded, and propagates any exception that a check
-    raises.
+    - `config`: what to run, usually one of `runs.configs`.
+    - `judgements`: the checks to apply. Their violations do not fail the case, but are collected in
+      the run's `violations`.
+    - `record`: a file to which the run is written.
+    - `observers`: objects that receive the events of the run, as described for `Trace`.
+    - `repair`: a function that is called with the list of devices before they start.
+    - `adversary`: an instance of `Adversary` that attacks the run.
+    - `recorder` and `tracer` are for the framework's own use.
+
+    Raises `UsageError` if the file cannot be loaded. An exception in a check propagates, unless the
+    run has failed anyway.
     """
-    names = [one for one in judgements if isinstance(one, str)]
+    names, properties, functions = _sort_checks(judgements)
     config = replace(config, checks=(*config.checks, *names))
-    asked = [_new(one) for one in judgements if not isinstance(one, str)]
-    properties = [one for one in asked if isinstance(one, Property)]
-    output, effort = BoundedText(), Effort()
-    with (
-        strict_watchdog(effort.look_at_memory) as growth,
-        recorder.listen_to_output() if recorder else contextlib.nullcontext(),
-        capture_output(output),
-        suspend_variable_watch()
-        if repair
-        else contextlib.nullcontext(),  # a repair may set class variables
-        prepared(
-            config,
-            observers=[effort, *observers, *filter(None, [recorder, tracer])],
-            properties=properties,
-            quiet=True,
-            trace=True,
-            record=record,
-            adversary=adversary,
-            source_lines=bool(observers),
-            program=tracer.program if tracer else None,
-        ) as made,
-    ):
-        effort.watch(made.emulator, growth)
+    output = BoundedText()
+    limiter = ResourceLimiter()
+    report_observers = [observer for observer in (recorder, tracer) if observer is not None]
+
+    with contextlib.ExitStack() as stack:
+        memory_growth = stack.enter_context(strict_watchdog(limiter.check_memory))
         if recorder is not None:
-            recorder.watch(made.emulator, config.declared_lecture.picture)
+            stack.enter_context(recorder.listen_to_output())
+        stack.enter_context(capture_output(output))
         if repair is not None:
-            repair(made.emulator.devices)
-        if tracer is not None:
-            tracer.watch(made.emulator)
-        result = made.go_in_series()
-        if recorder is not None:
-            recorder.end(result)
-        undecided = [fault for _, fault in result.property_errors]
-        printed = _printed(result)
-        raise_if_framework_fault(result.failures)
-        run = _as_graded(made, result, output.getvalue(), printed)
+            # A repair may set class variables, which must not count as memory that devices share.
+            stack.enter_context(suspend_variable_watch())
+        prepared_run = stack.enter_context(
+            prepared(
+                config,
+                observers=[limiter, *observers, *report_observers],
+                properties=properties,
+                quiet=True,
+                trace=True,
+                record=record,
+                adversary=adversary,
+                source_lines=bool(observers),
+                program=tracer.program if tracer is not None else None,
+            )
+        )
+        limiter.watch(prepared_run.emulator, memory_growth)
+        result = _simulate(prepared_run, config, recorder, repair, tracer)
+        property_errors = [error for _, error in result.property_errors]
+
+        run = _build_graded_run(prepared_run, result, output)
         run.judgements = judgements
-        is_cut = effort.is_decided and result.ended == "interrupted"
-        run.violations += [
-            judge.violation
-            for judge in result.properties
-            if judge.violation is not None and (judge.final or not is_cut)
-        ]
-        run.hangs = effort.reached
-        if effort.violation is not None:
-            run.violations.append(effort.violation)
-            return run
-        if is_cut:  # what is not over is not judged, and a repetition ends here, too
-            run.config = replace(run.config, max_messages=made.emulator.sent)
-            return run
-        for judge in result.properties:
-            _note(run, judge.name, "" if judge.violation else judge.not_judged())
-            run.exempted |= judge.exempt()
-        if isinstance(adversary, StoryRunner):
-            _add_story(run, adversary)
-            asked = asked if adversary.is_complete else []
-        run.doubt = _first_doubt([*undecided, *_ask_all(asked, run)], run)
-        made.emulator.observers.clear()
+        run.hangs = limiter.is_over_limit
+        is_cut_off = limiter.has_stopped_failed_run and result.ended == "interrupted"
+        run.violations += _list_property_violations(result, is_cut_off)
+        if limiter.violation is not None:
+            run.violations.append(limiter.violation)
+        elif is_cut_off:
+            # With this limit, a repetition of the run ends at the same point.
+            run.config = replace(run.config, max_messages=prepared_run.emulator.sent)
+        else:
+            function_errors = _check_finished_run(run, result, functions, adversary)
+            run.doubt = _select_doubt([*property_errors, *function_errors], run)
+            # The events that occur while the devices are shut down are not part of the run.
+            prepared_run.emulator.observers.clear()
     return run
 
 
-def _add_story(run: GradedRun, runner: StoryRunner) -> None:
-    """Add what its story has found to a run, which has ended with it and so before its own end."""
-    runner.conclude()
-    for early in [violation for violation in run.violations if violation.at_end]:
-        run.violations.remove(early)
-        run.judged[:] = [name for name in run.judged if name != early.property]
-        _note(run, early.property, "the story ends before the run does")
-    _note(run, STORY, runner.idle)
-    run.reached, run.expects_since = {**runner.reached}, runner.expects_since
-    found = [*run.violations, *filter(None, [runner.violation])]
-    run.violations, run.story = [*map(runner.illustrated, found)], runner.lines()
-    run.config = replace(run.config, max_time=int(seconds(run.statistics.time)) + 2)
+def _sort_checks(
+    judgements: Sequence[Judgement],
+) -> tuple[list[str], list[Property], list[_CheckFunction]]:
+    """Sort checks into names of properties, fresh `Property` objects for one run, and functions."""
+    names = []
+    properties = []
+    functions = []
+    for judgement in judgements:
+        if isinstance(judgement, str):
+            names.append(judgement)
+            continue
+        check = _instantiate_check(judgement)
+        if isinstance(check, Property):
+            properties.append(check)
+        else:
+            functions.append(check)
+    return names, properties, functions
 
 
-def _note(run: GradedRun, name: str, nothing_to_judge: str) -> None:
-    if nothing_to_judge:
-        run.unjudged[name] = nothing_to_judge
-    else:
-        run.judged.append(name)
-
-
-def _new(judgement: Judgement) -> Any:
+def _instantiate_check(judgement: Judgement) -> Any:
+    """Return a copy of a property, a new instance of a class, or else the check as it is."""
     if isinstance(judgement, Property):
         return judgement.fork()
-    with errors_as_mistakes(judgement):
-        return judgement() if isinstance(judgement, type) else judgement
+    if isinstance(judgement, type):
+        with errors_as_mistakes(judgement):
+            return judgement()
+    return judgement
 
 
-def _ask_all(judgements: Sequence[Any], run: GradedRun) -> list[Exception]:
-    """Add what some functions find to a run; return the exceptions of those without an answer."""
-    errors = []
-    for judgement in judgements:
-        try:
-            violation = None if isinstance(judgement, Property) else _asked(judgement, run)
-            run.violations += [] if violation is None else [violation]
-        except Exception as error:
-            errors.append(error)
-    return errors
+def _simulate(
+    prepared_run: Run,
+    config: RunConfig,
+    recorder: RunRecorder | None,
+    repair: Repair | None,
+    tracer: Tracer | None,
+) -> Result:
+    """Show the devices to the recorder, the repair and the tracer, and then let them run."""
+    emulator = prepared_run.emulator
+    if recorder is not None:
+        recorder.watch(emulator, config.declared_lecture.picture)
+    if repair is not None:
+        repair(emulator.devices)
+    if tracer is not None:
+        tracer.watch(emulator)
+    result = prepared_run.go_in_series()
+    if recorder is not None:
+        recorder.end(result)
+    return result
 
 
-@calls_suite
-def _asked(judgement: Any, run: GradedRun) -> Violation | None:
-    answer = judgement(run)
-    name = getattr(judgement, "__name__", "")
-    _note(run, name, answer.reason if isinstance(answer, NothingToJudge) else "")
-    if not answer:
-        return None
-    given = answer if isinstance(answer, Violation) else run.wrong(str(answer))
-    sentence = " ".join((judgement.__doc__ or "").split())
-    return replace(given, property=given.property or name, sentence=given.sentence or sentence)
+def _build_graded_run(prepared_run: Run, result: Result, output: BoundedText) -> GradedRun:
+    """Let the devices print their results, and return the run, as yet without violations.
 
-
-def _first_doubt(errors: Sequence[Exception], run: GradedRun) -> Exception | None:
-    """Return why a judgement has no answer. Raises its exception, unless the run has failed."""
-    has_failed = bool(run.failures or run.violations)
-    for error in errors:
-        if isinstance(error, NotPassed) or not (isinstance(error, CannotTell) or has_failed):
-            raise error
-    return min(errors, key=lambda error: isinstance(error, CannotTell), default=None)
-
-
-def _printed(result: Result) -> list[str]:
-    texts = [BoundedText() for _ in result.devices]
-
-    def one_by_one() -> Iterator[Device]:
-        for device, text in zip(result.devices, texts, strict=True):
-            with contextlib.redirect_stdout(text):
-                yield device
-
-    result.emulator.print_result(one_by_one())
-    return [text.getvalue() for text in texts]
-
-
-def _as_graded(made: Run, result: Result, output: str, printed: list[str]) -> GradedRun:
-    assert made.trace is not None
+    Raises `FrameworkFault` if the framework or an observer has failed in the run.
+    """
+    printed_results = _capture_printed_results(result)
+    raise_if_framework_fault(result.failures)
+    assert prepared_run.trace is not None
     return GradedRun(
-        config=made.config,
+        config=prepared_run.config,
         ended=result.ended,
         devices=result.devices,
         failures=result.failures,
-        trace=made.trace,
+        trace=prepared_run.trace,
         statistics=result.statistics,
         module=result.module,
-        output=output,
-        printed=printed,
+        output=output.getvalue(),
+        printed=printed_results,
         warnings=result.emulator.warnings,
         liars=result.emulator.liars,
         stopped_by=result.emulator.stopped_by,
@@ -213,12 +205,127 @@ def _as_graded(made: Run, result: Result, output: str, printed: list[str]) -> Gr
     )
 
 
-class BoundedText(TextCapture):
-    """Output stream that keeps only the first characters."""
+def _capture_printed_results(result: Result) -> list[str]:
+    """Call `print_result` of each device, and return separately what each has printed."""
+    streams = [BoundedText() for _ in result.devices]
 
-    def write(self, text: str) -> int:
-        """Keep the text as far as there is room."""
-        room = MOST_OUTPUT - self.tell()
-        if room > 0:
-            super().write(text[:room])
-        return len(text)
+    def redirect_each_device() -> Iterator[Device]:
+        # The emulator calls a device before it takes the next one, so while the redirection lasts.
+        for device, stream in zip(result.devices, streams, strict=True):
+            with contextlib.redirect_stdout(stream):
+                yield device
+
+    result.emulator.print_result(redirect_each_device())
+    return [stream.getvalue() for stream in streams]
+
+
+def _list_property_violations(result: Result, is_cut_off: bool) -> list[Violation]:
+    """Return what a run's properties have found. In a run that is cut off, only what is final."""
+    violations = []
+    for checker in result.properties:
+        may_be_premature = is_cut_off and not checker.final
+        if checker.violation is not None and not may_be_premature:
+            violations.append(checker.violation)
+    return violations
+
+
+def _check_finished_run(
+    run: GradedRun,
+    result: Result,
+    functions: Sequence[_CheckFunction],
+    adversary: Adversary | None,
+) -> list[Exception]:
+    """Add to `run` what its properties have covered, and what its story and the `functions` find.
+
+    Return the exceptions that the functions have raised.
+    """
+    for checker in result.properties:
+        idle_reason = "" if checker.violation else checker.not_judged()
+        _record_check(run, checker.name, idle_reason)
+        run.exempted |= checker.exempt()
+    if isinstance(adversary, StoryRunner):
+        _add_story(run, adversary)
+        if not adversary.is_complete:
+            return []  # The functions are written for a run whose story has come to its end.
+
+    errors = []
+    for function in functions:
+        try:
+            violation = _call_check(function, run)
+        except Exception as error:
+            errors.append(error)
+            continue
+        if violation is not None:
+            run.violations.append(violation)
+    return errors
+
+
+def _add_story(run: GradedRun, runner: StoryRunner) -> None:
+    """Add the text and the findings of a story to the run that it has directed."""
+    runner.conclude()
+    violations = []
+    for violation in run.violations:
+        if violation.at_end:
+            # The story has ended the run early, so what is missing might still have come.
+            run.judged = [name for name in run.judged if name != violation.property]
+            _record_check(run, violation.property, "the story ends before the run does")
+        else:
+            violations.append(violation)
+    if runner.violation is not None:
+        violations.append(runner.violation)
+    _record_check(run, STORY, runner.idle_reason)
+
+    run.violations = [runner.add_illustration(violation) for violation in violations]
+    run.story = runner.format_steps()
+    run.reached = dict(runner.reached)
+    run.expects_since = runner.expects_since
+    time_limit = int(seconds(run.statistics.time)) + _SECONDS_AFTER_STORY
+    run.config = replace(run.config, max_time=time_limit)
+
+
+def _record_check(run: GradedRun, name: str, idle_reason: str) -> None:
+    """Record in a run that a check was applied. `idle_reason` says why it had nothing to check."""
+    if idle_reason:
+        run.unjudged[name] = idle_reason
+    else:
+        run.judged.append(name)
+
+
+@calls_suite
+def _call_check(function: _CheckFunction, run: GradedRun) -> Violation | None:
+    """Call a suite's function on a run, and return its answer as a violation, or None.
+
+    By default, the violation is named after the function, and its sentence is the docstring.
+    """
+    answer = function(run)
+    name = getattr(function, "__name__", "")
+    idle_reason = answer.reason if isinstance(answer, NothingToJudge) else ""
+    _record_check(run, name, idle_reason)
+    if not answer:
+        return None
+    violation = answer if isinstance(answer, Violation) else run.wrong(str(answer))
+    docstring = function.__doc__ or ""
+    return replace(
+        violation,
+        property=violation.property or name,
+        sentence=violation.sentence or " ".join(docstring.split()),
+    )
+
+
+def _select_doubt(errors: Sequence[Exception], run: GradedRun) -> Exception | None:
+    """Raise the first exception of a check that has to end the case, or return one for later.
+
+    `CannotTell` can wait, and so can a bug in a check if the run has failed anyway, since a broken
+    run may well confuse a check. A bug is returned in preference to `CannotTell`.
+    """
+    has_failed = bool(run.failures or run.violations)
+    bugs = []
+    for error in errors:
+        if isinstance(error, NotPassed):
+            raise error
+        if not isinstance(error, CannotTell):
+            if not has_failed:
+                raise error
+            bugs.append(error)
+    candidates = bugs or errors
+    return candidates[0] if candidates else None

@@ -17,212 +17,271 @@ from emulators.runs.config import RunConfig
 from emulators.runs.validation import validate_options
 from emulators.scenarios.corners import describe_mix
 
-_BUDGET = 4_000
+_WORK_BUDGET = 4_000
 """The work of all further runs of a case, counted in messages."""
 _RUNS_PER_SIZE = 3
 _LARGEST_ADDED_SIZE = 8
 _MAX_FAILING_SIZES = 3
 """If this many further sizes fail and none passes, the size is not the reason."""
+_MIN_RANGE_LENGTH = 3
+"""This many consecutive sizes are written as a range, such as ``4 to 6``."""
 
 
 class TriedRun(NamedTuple):
-    """The circumstances of a run, and whether it has failed.
-
-    `has_scenario` is true if the case has chosen the network, or has set an adversary on the run.
-    """
+    """The circumstances of a run, and whether it has failed."""
 
     devices: int
     type: str
     mix: tuple[str, ...]
     has_scenario: bool
+    """Whether the case has chosen the network, or has set an adversary on the run."""
     has_failed: bool
 
     @classmethod
-    def of(cls, run: GradedRun, has_scenario: bool) -> TriedRun:
-        """Describe a finished run."""
+    def from_run(cls, run: GradedRun, has_scenario: bool) -> TriedRun:
+        """Return the summary of a finished run."""
         config = run.config
         return cls(config.devices, config.type, config.mix, has_scenario, bool(run.violations))
 
 
 class FurtherRuns:
-    """Tries variants of the run that has `failed`. `attempt` does a run with the same checks."""
+    """Tries variants of a failed run, to find out what its failure depends on.
 
-    def __init__(self, failed: GradedRun, attempt: Callable[[RunConfig], GradedRun]) -> None:
-        self._failed = failed
-        self._attempt = attempt
-        is_affordable = not failed.hangs and failed.work <= _BUDGET // 2
-        self._budget = _BUDGET if is_affordable else 0
+    `perform_run` performs a run with the same checks. These runs never change a verdict.
+    """
 
-    def without_scenario(self, config: RunConfig) -> list[TriedRun]:
-        """Try a few seeds of a run that has no scenario, up to the first that fails."""
-        return self._try_in_turn(_with_seeds(config), has_scenario=False)
+    def __init__(
+        self, failed_run: GradedRun, perform_run: Callable[[RunConfig], GradedRun]
+    ) -> None:
+        self._failed_run = failed_run
+        self._perform_run = perform_run
+        is_affordable = not failed_run.hangs and failed_run.work <= _WORK_BUDGET // 2
+        self._remaining_work = _WORK_BUDGET if is_affordable else 0
 
-    def with_other_sizes(
-        self, untried: Sequence[RunConfig], has_scenario: bool, resizable: RunConfig | None
+    def try_variants(
+        self, configs: Sequence[RunConfig], tried: Sequence[TriedRun], has_adversary: bool
     ) -> list[TriedRun]:
-        """Try some of the case's `untried` runs of each size, the smallest first.
+        """Try the failed run without its case's scenario, and with more devices.
 
-        The sizes that the case leaves out are tried too, if there is a `resizable` run.
+        `configs` are all runs of the series, and `tried` are those that were performed so far.
         """
-        by_size: dict[int, list[RunConfig]] = {}
-        for config in untried:
-            by_size.setdefault(config.devices, []).append(config)
-        if resizable is not None:
-            for size in range(resizable.devices + 1, _LARGEST_ADDED_SIZE + 1):
-                by_size.setdefault(size, _with_seeds(replace(resizable, devices=size)))
+        failed_size = self._failed_run.config.devices
+        same_type = [config for config in configs if config.type == self._failed_run.config.type]
+        same_size = [config for config in same_type if config.devices == failed_size]
+        if not same_size:
+            return []
+        model = same_size[0]
+        has_scenario = has_adversary or configs[0].network is not None
 
-        tried: list[TriedRun] = []
-        for size in sorted(by_size):
-            tried += self._try_in_turn(by_size[size][:_RUNS_PER_SIZE], has_scenario)
-            failing, passing = _split_sizes(tried)
-            if len(failing) >= _MAX_FAILING_SIZES and not passing:
+        results = []
+        if has_scenario and not has_adversary:
+            results += self.try_without_scenario(replace(model, network=None))
+        if _is_reliable_failure(tried):
+            larger_runs = [config for config in same_type if config.devices > failed_size]
+            # Checks that a case applies to several sizes are not written for a particular one.
+            has_several_sizes = len({config.devices for config in configs}) > 1
+            if has_several_sizes and not has_scenario and not model.decisions:
+                larger_runs += _fill_in_sizes(model, larger_runs)
+            results += self._try_each_size(larger_runs, has_scenario)
+        return results
+
+    def try_without_scenario(self, config: RunConfig) -> list[TriedRun]:
+        """Try a few seeds of a run that has no scenario, up to the first that fails."""
+        return self._try_until_failure(_vary_seed(config), has_scenario=False)
+
+    def _try_each_size(self, configs: Sequence[RunConfig], has_scenario: bool) -> list[TriedRun]:
+        """Try the first few `configs` with each number of devices, the smallest number first."""
+        results: list[TriedRun] = []
+        for size in sorted({config.devices for config in configs}):
+            same_size = [config for config in configs if config.devices == size]
+            results += self._try_until_failure(same_size[:_RUNS_PER_SIZE], has_scenario)
+            failing_sizes, passing_sizes = _split_sizes(results)
+            if len(failing_sizes) >= _MAX_FAILING_SIZES and not passing_sizes:
                 break
-        return tried
+        return results
 
-    def _try_in_turn(self, configs: Iterable[RunConfig], has_scenario: bool) -> list[TriedRun]:
-        """Do runs up to the first that fails. Return none of them if one is inconclusive."""
-        tried = []
+    def _try_until_failure(
+        self, configs: Iterable[RunConfig], has_scenario: bool
+    ) -> list[TriedRun]:
+        """Perform runs up to the first that fails. Return none of them if one is inconclusive."""
+        results = []
         for config in configs:
-            run = self._try(config)
+            run = self._try_run(config)
             if run is None:
                 return []
-            tried.append(TriedRun.of(run, has_scenario))
+            results.append(TriedRun.from_run(run, has_scenario))
             if run.violations:
                 break
-        return tried
+        return results
 
-    def _try(self, config: RunConfig) -> GradedRun | None:
-        """Do a run if the budget allows it. Return None unless it clearly passes or fails."""
-        if self._budget <= 0:
+    def _try_run(self, config: RunConfig) -> GradedRun | None:
+        """Perform a run if the budget allows it. Return None unless it clearly passes or fails."""
+        if self._remaining_work <= 0:
             return None
-        limit = min(self._budget, config.limits.messages or self._budget)
+        message_limit = self._remaining_work
+        if config.limits.messages:
+            message_limit = min(message_limit, config.limits.messages)
         try:
             validate_options(config)
-            run = self._attempt(replace(config, max_messages=limit))
-        except Exception:  # the checks are written for the runs of their case
+            run = self._perform_run(replace(config, max_messages=message_limit))
+        except Exception:  # The checks are written only for the runs of their case.
             return None
-        except Unresponsive:  # a run that only the report asks for must not change the verdict
-            self._budget = 0
+        except Unresponsive:  # A run that only the report asks for must not change the verdict.
+            self._remaining_work = 0
             return None
-        self._budget -= run.work
+
+        self._remaining_work -= run.work
         if run.hangs or run.stopped_by == "messages":
-            self._budget = 0
+            self._remaining_work = 0
             return None
         if run.violations:
             return run
-        has_checked_as_much = run.unjudged.keys() <= self._failed.unjudged.keys()
+        has_checked_as_much = run.unjudged.keys() <= self._failed_run.unjudged.keys()
         return run if has_checked_as_much and run.statistics.sent else None
 
 
-def _with_seeds(config: RunConfig) -> list[RunConfig]:
+def _fill_in_sizes(model: RunConfig, larger_runs: Sequence[RunConfig]) -> list[RunConfig]:
+    """Return runs like `model` for each larger number of devices that `larger_runs` leave out."""
+    covered_sizes = {config.devices for config in larger_runs}
+    configs = []
+    for size in range(model.devices + 1, _LARGEST_ADDED_SIZE + 1):
+        if size not in covered_sizes:
+            configs += _vary_seed(replace(model, devices=size))
+    return configs
+
+
+def _vary_seed(config: RunConfig) -> list[RunConfig]:
     return [replace(config, seed=seed) for seed in range(1, _RUNS_PER_SIZE + 1)]
 
 
-def setup_of(config: RunConfig) -> tuple[object, ...]:
-    """Return the circumstances of a run that a statement on closeness cannot name.
+def _is_reliable_failure(tried: Sequence[TriedRun]) -> bool:
+    """Return whether no run passes under the circumstances of a failing one.
 
-    Runs are compared only if these are equal. Otherwise, a failure that is due to the latency would
-    be put down to the number of devices, say.
+    Only then do a few passing runs with another number of devices mean much.
+    """
+    failing = {(run.devices, run.type, run.has_scenario) for run in tried if run.has_failed}
+    passing = {(run.devices, run.type, run.has_scenario) for run in tried if not run.has_failed}
+    return failing.isdisjoint(passing)
+
+
+def build_comparison_key(config: RunConfig) -> tuple[object, ...]:
+    """Return the circumstances of a run that `describe_closeness` has no words for.
+
+    Runs are compared only if these are equal. Otherwise a failure that is due to the latency, say,
+    would be put down to the number of devices.
     """
     return config.algorithm, config.settings, config.latency, config.fifo, config.load
 
 
-def fails_reliably(tried: Sequence[TriedRun]) -> bool:
-    """Return whether all runs like the failing ones fail. Only then do a few passes say much."""
-    failing = {(run.devices, run.type, run.has_scenario) for run in tried if run.has_failed}
-    return all(
-        run.has_failed for run in tried if (run.devices, run.type, run.has_scenario) in failing
-    )
-
-
-def fails_only_with_scenario(tried: Sequence[TriedRun]) -> bool:
+def is_due_to_scenario(tried: Sequence[TriedRun]) -> bool:
     """Return whether there are runs without the scenario of the case, and all of them pass."""
-    usual = [run for run in tried if not run.has_scenario]
-    return bool(usual) and not any(run.has_failed for run in usual)
+    ordinary_runs = [run for run in tried if not run.has_scenario]
+    return bool(ordinary_runs) and not any(run.has_failed for run in ordinary_runs)
 
 
 def describe_closeness(tried: Sequence[TriedRun]) -> str:
     """Return a phrase such as ``fails with 2 and 3 devices, passes with 4 to 8``."""
-    fails: list[str] = []
-    passes: list[str] = []
-    relevant = list(tried)
-    for condition in _conditions(relevant):
-        narrowed = [run for run in relevant if condition.holds(run)]
-        if _explains(narrowed, relevant, condition.is_drawn):
-            fails.append(condition.text)
-            passes.append(condition.opposite)
-            relevant = narrowed
+    fails_when: list[str] = []
+    passes_when: list[str] = []
+    relevant_runs = list(tried)
+    for circumstance in _list_circumstances(tried):
+        if _is_explained_by(circumstance, relevant_runs):
+            fails_when.append(circumstance.text)
+            passes_when.append(circumstance.opposite_text)
+            relevant_runs = [run for run in relevant_runs if circumstance.applies_to(run)]
 
-    failing_sizes, passing_sizes = _split_sizes(relevant)
-    if passing_sizes or not fails:
-        fails.insert(0, f"with {_format_sizes(failing_sizes)} devices")
+    failing_sizes, passing_sizes = _split_sizes(relevant_runs)
+    if passing_sizes or not fails_when:
+        fails_when.insert(0, f"with {_format_sizes(failing_sizes)} devices")
     if passing_sizes:
-        passes.insert(0, f"with {_format_sizes(passing_sizes)}")
+        passes_when.insert(0, f"with {_format_sizes(passing_sizes)}")
 
-    comparable = [run for run in relevant if run.devices in failing_sizes]
-    failures = sum(run.has_failed for run in comparable)
-    if failures < len(comparable):
-        fails.insert(0, f"in {failures} of {len(comparable)} runs")
-    elif not passes:
-        fails.insert(0, "in every run" if failures > 1 else "in the first run")
-    text = f"fails {' '.join(fails)}"
-    return f"{text}, passes {' and '.join(passes)}" if passes else text
+    similar_runs = [run for run in relevant_runs if run.devices in failing_sizes]
+    failure_count = count_failures(similar_runs)
+    if failure_count < len(similar_runs):
+        fails_when.insert(0, f"in {failure_count} of {len(similar_runs)} runs")
+    elif not passes_when:
+        fails_when.insert(0, "in every run" if failure_count > 1 else "in the first run")
+
+    text = f"fails {' '.join(fails_when)}"
+    if passes_when:
+        text += f", passes {' and '.join(passes_when)}"
+    return text
 
 
-class _Condition(NamedTuple):
-    """A circumstance on which a failure may depend. It `is_drawn` if it differs with the seed."""
+def count_failures(runs: Iterable[TriedRun]) -> int:
+    """Return how many of these runs have failed."""
+    return sum(1 for run in runs if run.has_failed)
 
-    holds: Callable[[TriedRun], bool]
+
+class _Circumstance(NamedTuple):
+    """A feature of a run on which a failure may depend, with phrases for it and for its absence."""
+
+    applies_to: Callable[[TriedRun], bool]
     text: str
-    opposite: str
-    is_drawn: bool = False
+    opposite_text: str
+    is_random: bool = False
+    """Whether each run draws it from its seed."""
 
 
-def _conditions(tried: Sequence[TriedRun]) -> list[_Condition]:
-    """Return the circumstances of the first failing run."""
-    first = next(run for run in tried if run.has_failed)
-    other_type = "async" if first.type == "sync" else "sync"
-    return [
-        _Condition(lambda run: run.has_scenario, "on this case's network", "on the usual one"),
-        _Condition(lambda run: run.type == first.type, f"in {first.type}", f"in {other_type}"),
-        *map(_corner_condition, first.mix),
+def _list_circumstances(tried: Sequence[TriedRun]) -> list[_Circumstance]:
+    """Return what may explain the first failure: the scenario, its type, and its corner cases."""
+    first_failure = next(run for run in tried if run.has_failed)
+    failing_type = first_failure.type
+    other_type = "async" if failing_type == "sync" else "sync"
+    circumstances = [
+        _Circumstance(lambda run: run.has_scenario, "on this case's network", "on the usual one"),
+        _Circumstance(
+            lambda run: run.type == failing_type, f"in {failing_type}", f"in {other_type}"
+        ),
     ]
+    circumstances += [_build_corner_case_circumstance(name) for name in first_failure.mix]
+    return circumstances
 
 
-def _corner_condition(name: str) -> _Condition:
-    return _Condition(lambda run: name in run.mix, describe_mix([name]), "otherwise", is_drawn=True)
+def _build_corner_case_circumstance(name: str) -> _Circumstance:
+    return _Circumstance(
+        applies_to=lambda run: name in run.mix,
+        text=describe_mix([name]),
+        opposite_text="otherwise",
+        is_random=True,
+    )
 
 
-def _explains(narrowed: Sequence[TriedRun], tried: Sequence[TriedRun], is_drawn: bool) -> bool:
-    """Return whether the `narrowed` runs have all failures, and others of the same sizes pass."""
-    failures = sum(run.has_failed for run in tried)
-    if sum(run.has_failed for run in narrowed) < failures:
+def _is_explained_by(circumstance: _Circumstance, runs: Sequence[TriedRun]) -> bool:
+    """Return whether all failing runs have a circumstance, and runs of their sizes pass without."""
+    failing_sizes, _ = _split_sizes(runs)
+    similar_runs = [run for run in runs if run.devices in failing_sizes]
+    runs_with = [run for run in similar_runs if circumstance.applies_to(run)]
+    runs_without = [run for run in similar_runs if not circumstance.applies_to(run)]
+    if not runs_without or count_failures(runs_without) > 0:
         return False
-    sizes, _ = _split_sizes(tried)
-    inside = sum(run.devices in sizes for run in narrowed)
-    if inside == sum(run.devices in sizes for run in tried):
-        return False
-    # A single failure has some corner cases by chance.
-    return not is_drawn or failures == inside > 1
+    if not circumstance.is_random:
+        return True
+    # Any failing run has some corner cases by chance, so these need stronger evidence.
+    return len(runs_with) > 1 and all(run.has_failed for run in runs_with)
 
 
-def _split_sizes(tried: Sequence[TriedRun]) -> tuple[set[int], set[int]]:
+def _split_sizes(runs: Sequence[TriedRun]) -> tuple[set[int], set[int]]:
     """Return the numbers of devices with which some run fails, and those with which none does."""
-    failing = {run.devices for run in tried if run.has_failed}
-    return failing, {run.devices for run in tried} - failing
+    all_sizes = {run.devices for run in runs}
+    failing_sizes = {run.devices for run in runs if run.has_failed}
+    return failing_sizes, all_sizes - failing_sizes
 
 
 def _format_sizes(sizes: Iterable[int]) -> str:
     """Return a phrase such as ``2 and 3`` or ``4 to 8 and 11``."""
-    stretches: list[list[int]] = []
+    stretches: list[list[int]] = []  # Each has consecutive sizes.
+    previous_size = None
     for size in sorted(sizes):
-        if stretches and stretches[-1][-1] == size - 1:
-            stretches[-1].append(size)
-        else:
-            stretches.append([size])
+        if previous_size != size - 1:
+            stretches.append([])
+        stretches[-1].append(size)
+        previous_size = size
+
     parts: list[object] = []
     for stretch in stretches:
-        if len(stretch) > 2:
+        if len(stretch) >= _MIN_RANGE_LENGTH:
             parts.append(f"{stretch[0]} to {stretch[-1]}")
         else:
             parts.extend(stretch)

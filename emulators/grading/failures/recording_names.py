@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 import zlib
 
-_MAX_LENGTH = 22
-"""Characters for the case. With this many, the report's line with the command has 100."""
+_MAX_NAME_LENGTH = 22
+"""The characters for the case's name. With this many, the line with the command is 100 long."""
 _CHECKSUM_DIGITS = 4
 
 
@@ -15,10 +15,13 @@ def build_recording_name(lecture: int, case_name: str) -> str:
 
     A long name is cut after a word. It then gets a checksum, since other cases may begin alike.
     """
-    name = "-".join(re.findall(r"[^\W_]+", case_name))
-    if len(name) > _MAX_LENGTH:
+    words = re.findall(r"[^\W_]+", case_name)
+    name = "-".join(words)
+    if len(name) > _MAX_NAME_LENGTH:
         checksum = f"{zlib.crc32(case_name.encode()):08x}"[:_CHECKSUM_DIGITS]
-        beginning = name[: _MAX_LENGTH - _CHECKSUM_DIGITS]
-        whole_words, _, _ = beginning.rpartition("-")
-        name = f"{whole_words or beginning[:-1]}-{checksum}"
+        prefix = name[: _MAX_NAME_LENGTH - _CHECKSUM_DIGITS]
+        stem, _, _ = prefix.rpartition("-")
+        if not stem:  # The first word is too long, so only make room for the hyphen.
+            stem = prefix[:-1]
+        name = f"{stem}-{checksum}"
     return f"{lecture}-{name}.jsonl"

@@ -1,22 +1,77 @@
-"""Drops the limits that have not mattered to a run, so that the command to repeat it is short."""
+"""The command lines with which a student can repeat a failed run."""
 
 from __future__ import annotations
 
 from dataclasses import replace
+from pathlib import Path
 
 from emulators.base.time_units import seconds
+from emulators.bootstrap.file_locations import command
+from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
 from emulators.grading.execution.graded_run import GradedRun
-from emulators.runs.config import RunConfig
+from emulators.runs.config import RunConfig, exercise_arguments
+from emulators.runs.replay_hint import format_replay_command
+
+_BASIC_FIELDS = ("lecture", "algorithm", "type", "devices", "seed")
+_LIMIT_FIELDS = ("max_rounds", "max_time", "max_messages")
 
 
-def without_idle_limits(run: GradedRun) -> RunConfig:
-    """Return the configuration of a run, with the lecture's limits if it has reached no limit.
+def format_recording_command(recording: Path, config: RunConfig) -> str:
+    """Return the command line that replays a recording, with the program and checks of `config`."""
+    return format_replay_command(recording, config.exercises, config.checks)
 
-    That is so if it has ended by itself, or in an endless loop, and within the lecture's limits.
+
+def format_rerun_command(run: GradedRun) -> str:
+    """Return a command line that shows the failure of a run without needing a recording.
+
+    Return an empty string if there is none, because the run or its check exists only in the suite.
     """
-    config = replace(run.config, max_rounds=None, max_time=None, max_messages=None)
-    has_reached_limit = run.ended.startswith("limit") or not _is_within_limits(run, run.config)
-    return config if _is_within_limits(run, config) and not has_reached_limit else run.config
+    if not _is_violation_checked_by_name(run):
+        return ""
+    config = _drop_unreached_limits(run)
+    if not _is_expressible_as_options(config):
+        return ""
+    arguments = []
+    for name in _BASIC_FIELDS:
+        arguments += [f"--{name}", str(getattr(config, name))]
+    for name in _LIMIT_FIELDS:
+        if limit := getattr(config, name):
+            arguments += [f"--{name.replace('_', '-')}", str(limit)]
+    arguments += exercise_arguments(config.exercises)
+    if config.checks:
+        arguments += ["--check", ",".join(config.checks)]
+    return command(*arguments)
+
+
+def _is_violation_checked_by_name(run: GradedRun) -> bool:
+    """Return whether a run has failed by a device's failure, or by a property of ``--check``."""
+    properties = run.config.chosen_properties(run.config.checks)
+    names = [factory.kind.name for factory, _ in properties]
+    return run.violations[0].property in (NO_FAILURE_CHECK, *names)
+
+
+def _is_expressible_as_options(config: RunConfig) -> bool:
+    """Return whether a run has nothing special, such as a scenario, a story or settings."""
+    fields = {name: getattr(config, name) for name in (*_BASIC_FIELDS, *_LIMIT_FIELDS)}
+    ordinary_config = RunConfig(
+        **fields,
+        exercises=config.exercises,
+        checks=config.checks,
+        stands_for=config.stands_for,
+        template=config.template,
+    )
+    return config == ordinary_config
+
+
+def _drop_unreached_limits(run: GradedRun) -> RunConfig:
+    """Return a run's configuration, without the case's limits if these have made no difference.
+
+    That is so if the run has stayed within both the case's limits and the lecture's default ones.
+    """
+    if run.ended.startswith("limit") or not _is_within_limits(run, run.config):
+        return run.config
+    with_defaults = replace(run.config, max_rounds=None, max_time=None, max_messages=None)
+    return with_defaults if _is_within_limits(run, with_defaults) else run.config
 
 
 def _is_within_limits(run: GradedRun, config: RunConfig) -> bool:

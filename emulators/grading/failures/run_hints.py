@@ -4,47 +4,74 @@ from __future__ import annotations
 
 from emulators.base.phrases import devices
 from emulators.events.model import Event
-from emulators.grading.execution.graded_run import FAILS, GradedRun
+from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
+from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.failures.failure_order import is_omission
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.violation import Violation
 
-_WITH_GENERAL_HINTS = ("termination", "deadlock")
-"""These properties have the same hint for every run, so one about this run is better."""
-_ERRORS_OF_NO_INPUT = ("IndexError", "KeyError", "ValueError", "ZeroDivisionError", "Statistics")
-"""What Python raises if a program computes with a collection that is empty."""
+_WAITING_PROPERTIES = ("termination", "deadlock")
+"""The properties that a waiting device violates. Their own hints are the same for every run."""
+_EMPTY_INPUT_ERRORS = ("IndexError", "KeyError", "ValueError", "ZeroDivisionError", "Statistics")
+"""How the exceptions begin that Python raises if a program computes with an empty collection."""
 
 
-def hint_for(run: GradedRun) -> str:
+def choose_hint(run: GradedRun) -> str:
     """Return the hint for the first violation of a run, or an empty string if nothing fits."""
     violation = run.violations[0]
-    if violation.hint and violation.property not in _WITH_GENERAL_HINTS:
+    if violation.hint and violation.property not in _WAITING_PROPERTIES:
         return violation.hint
-    return _hint_from_events(run, violation) or violation.hint
+    if violation.property == NO_FAILURE_CHECK:
+        hint = _diagnose_reading_too_early(run, violation)
+    else:
+        hint = _diagnose_omission(run, violation)
+    return hint or violation.hint
 
 
-def _hint_from_events(run: GradedRun, violation: Violation) -> str:
-    if violation.property == FAILS:
-        return _hint_on_reading_too_early(run, violation)
+def _diagnose_reading_too_early(run: GradedRun, violation: Violation) -> str:
+    """Return a hint if a device in a synchronous run fails without having read any message."""
+    if run.config.type != "sync" or not violation.events:
+        return ""
+    _, failure_time, device, failure = violation.events[0]
+    if device is None or not failure.problem.startswith(_EMPTY_INPUT_ERRORS):
+        return ""
+    if _has_received_anything(device, run):
+        return ""
+    if not any(send.time <= failure_time for send in _list_unread_messages(device, run)):
+        return ""
+    return (
+        f"device {device} has read none of its messages: a message arrives in the round after it "
+        "is sent, so call wait_for_next_round() before you receive"
+    )
+
+
+def _diagnose_omission(run: GradedRun, violation: Violation) -> str:
+    """Return a hint if the first device that a violation names has returned or waits in vain."""
     # In a story, and after a crash, messages are left unread on purpose.
     if run.story or not is_omission(violation) or any(run.trace.of("crash", "undeliverable")):
         return ""
-    named = devices_mentioned_in(violation.reason.partition("\n")[0])
-    if not named:
+    first_line, _, _ = violation.reason.partition("\n")
+    named_devices = devices_mentioned_in(first_line)
+    if not named_devices:
         return ""
-    device = named[0]
-    end_times = {event.device: event.time for event in run.trace.of("end")}
-    unread = _unread_by(device, run)
-    if device in end_times:
-        has_waited = end_times[device] > 0 or _has_read(device, run)
-        return _hint_on_returning_early(device, has_waited) if unread else ""
-    senders = {event.device for event in run.trace.of("send") if _is_for(device, event)} - {device}
-    if violation.property in _WITH_GENERAL_HINTS and not unread and senders <= end_times.keys():
-        return _hint_on_waiting_in_vain(device, senders)
+    device = named_devices[0]
+    return_times = {event.device: event.time for event in run.trace.of("end")}
+    has_unread_messages = bool(_list_unread_messages(device, run))
+
+    if device in return_times:
+        if not has_unread_messages:
+            return ""
+        has_waited = return_times[device] > 0 or _has_received_anything(device, run)
+        return _describe_early_return(device, has_waited)
+
+    senders = {send.device for send in _list_sends_to(device, run)} - {device}
+    is_waiting_in_vain = not has_unread_messages and senders <= return_times.keys()
+    if violation.property in _WAITING_PROPERTIES and is_waiting_in_vain:
+        return _describe_futile_wait(device, senders)
     return ""
 
 
-def _hint_on_returning_early(device: int, has_waited: bool) -> str:
+def _describe_early_return(device: int, has_waited: bool) -> str:
     if not has_waited:
         return (
             f"device {device} returns without ever waiting: check the condition on which `run` "
@@ -56,7 +83,8 @@ def _hint_on_returning_early(device: int, has_waited: bool) -> str:
     )
 
 
-def _hint_on_waiting_in_vain(device: int, senders: set[int]) -> str:
+def _describe_futile_wait(device: int, senders: set[int]) -> str:
+    """Return the hint for a device that waits, although all that ever sent to it have returned."""
     if not senders:
         return f"nothing is ever sent to device {device}: which device should send to it?"
     verb = "has" if len(senders) == 1 else "have"
@@ -66,34 +94,15 @@ def _hint_on_waiting_in_vain(device: int, senders: set[int]) -> str:
     )
 
 
-def _hint_on_reading_too_early(run: GradedRun, violation: Violation) -> str:
-    """Return a hint if a device in a run with rounds fails without having read any of its mail."""
-    if run.config.type != "sync" or not violation.events:
-        return ""
-    _, time, device, failure = violation.events[0]
-    if device is None or not failure.problem.startswith(_ERRORS_OF_NO_INPUT):
-        return ""
-    if _has_read(device, run) or not any(event.time <= time for event in _unread_by(device, run)):
-        return ""
-    return (
-        f"device {device} has read none of its messages: a message arrives in the round after it "
-        "is sent, so call wait_for_next_round() before you receive"
-    )
-
-
-def _has_read(device: int, run: GradedRun) -> bool:
+def _has_received_anything(device: int, run: GradedRun) -> bool:
     return any(event.device == device for event in run.trace.of("receive"))
 
 
-def _unread_by(device: int, run: GradedRun) -> list[Event]:
-    """Return the sends of the messages to a device that were neither lost nor received."""
-    gone = {event.envelope.original for event in run.trace.of("receive", "lose")}
-    return [
-        event
-        for event in run.trace.of("send")
-        if _is_for(device, event) and event.envelope.original not in gone
-    ]
+def _list_unread_messages(device: int, run: GradedRun) -> list[Event]:
+    """Return the send events of the messages to a device that were neither lost nor received."""
+    finished = {event.envelope.original for event in run.trace.of("receive", "lose")}
+    return [send for send in _list_sends_to(device, run) if send.envelope.original not in finished]
 
 
-def _is_for(device: int, event: Event) -> bool:
-    return bool(event.envelope.destination == device)
+def _list_sends_to(device: int, run: GradedRun) -> list[Event]:
+    return [event for event in run.trace.of("send") if event.envelope.destination == device]

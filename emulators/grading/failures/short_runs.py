@@ -1,20 +1,25 @@
-"""Short runs: what a failed case shows in place of the run in which it has failed.
+"""Finds a short run to show in place of the one in which a case has failed.
 
-A part of that run, its beginning or what leads to the violation, has to fail in the very same
-words. Any other run has to break a promise of the algorithm, which no right program does, or be one
-of the smaller runs that the case names.
+The short run must still prove that the program is wrong, so it is one of three things:
+
+- An excerpt of the failing run that fails with the very same message: its beginning, or the causal
+  past of its violation.
+- One of the smaller runs that the case declares, all of which a correct program passes.
+- A shrunk variant that breaks a promise of the algorithm, or raises in the same line.
+
+No verdict depends on any of this, so an exception on the way only means that an attempt has failed.
 """
 
 from __future__ import annotations
 
 import contextlib
-import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Protocol
 
-from emulators.grading.execution.graded_run import FAILS, GradedRun, Judgement
+from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
+from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.failures.evidence import is_costly_to_repeat
 from emulators.grading.stories.story_runner import STORY
 from emulators.properties import subjects
@@ -32,265 +37,389 @@ from emulators.stress.shrink import restrict_to_causal_past
 from emulators.stress.size import MAX_READABLE_MESSAGES
 from emulators.stress.trial import Trial
 
-_SHORT = 12
-"""Messages of a run that is shown as it is."""
-EFFORT = 8_000
-"""What it may cost to shrink a long run, in steps of the scheduler: about a second."""
-_MOST_EFFORT, _VARIANTS = 36_000, 100
-"""Where each variant is dear, the effort grows: up to so much, for so many variants."""
-LONGEST = 3_000
-"""Messages of a run that is still shrunk: that repeats it many times."""
-_SPARE = 100
-"""Messages that a variant may have beyond twice those of the run: it might flood."""
-_OF_SMALLER = 6_000
-"""Work of the smaller runs of a case, after which no further one is tried."""
+MAX_SHRINKABLE_MESSAGES = 3_000
+"""A run with more messages than this is not shrunk, because that repeats it many times."""
+BASE_SHRINK_EFFORT = 8_000
+"""The scheduler steps that shrinking a long run may take. That is about a second."""
+_READABLE_RUN_EFFORT = BASE_SHRINK_EFFORT // 4
+"""The same for a run that is already short enough to read."""
+_AFFORDABLE_VARIANTS = 100
+"""The effort grows with the work of the run, so that it is enough for this many more variants."""
+_MAX_SHRINK_EFFORT = 36_000
+_SHORT_RUN_MESSAGES = 12
+"""A run with at most this many messages is shown as it is."""
+_SPARE_MESSAGES = 100
+"""A variant might flood, so it is limited to twice the messages of the run plus this many."""
+_SMALLER_RUNS_BUDGET = 6_000
+"""The work of a case's smaller runs, counted in messages, after which no further one is tried."""
+_EXTRA_RECEIPTS = (4, 8, 16, 32, 64, 128, 256, 512)
+"""How far a run is continued beyond its violation, if it does not fail when it is cut off there."""
+_MAX_CAUSAL_PAST_SHARE = 0.75
+"""The causal past of a violation is shown only if it has at most this share of the messages."""
+_SYNC_LENGTH_PENALTY = 3
 
-Shrink = Callable[[int], StressCounterexample | None]
-"""Returns the short variant of a run that it finds with some effort."""
+ShrinkFunction = Callable[[int], StressCounterexample | None]
+"""A function that takes an effort in scheduler steps, and returns a shrunk variant of a run."""
 
 
-class Repeater(Protocol):
-    """The runs of a case, which can be done again."""
+class RunRepeater(Protocol):
+    """The part of `Runs` with which variants of a failed run are performed."""
 
     def run_without_adversary(
         self, config: RunConfig, judgements: Sequence[Judgement]
     ) -> GradedRun:
-        """Do a run."""
+        """Perform a run whose faults are all in its configuration."""
 
-    def retold(self, run: GradedRun, deadline: int) -> GradedRun:
-        """Tell the story of a run up to a deadline."""
+    def retell_story(self, run: GradedRun, deadline: int) -> GradedRun:
+        """Repeat the story of a run, but give up on its last expectation at the `deadline`."""
 
     def iter_smaller_runs(
         self, judgements: Sequence[Judgement]
-    ) -> Iterator[tuple[GradedRun, Repeater]]:
-        """Do the smaller runs of the case, and return each with what can do it again."""
-
-
-def shortened(
-    run: GradedRun, runs: Repeater, shrink: Shrink | None = None
-) -> tuple[GradedRun, str]:
-    """Return a short run that fails as one of some `runs` does, and in words what was done."""
-    if is_costly_to_repeat(run) or run.statistics.received <= (
-        MAX_READABLE_MESSAGES if run.story else _SHORT
-    ):
-        return run, ""
-    parts = _Parts(runs)
-    best = own = parts.beginning(run)
-    if best.messages > MAX_READABLE_MESSAGES:
-        with contextlib.suppress(Exception):  # no verdict depends on it
-            best = _shortest([best, *_from_smaller(run, runs, best.messages)])
-    if best is own or best.messages > MAX_READABLE_MESSAGES:
-        best = _shortest([_reduced(run, own, parts, shrink), best])
-    if best.run is run:
-        return run, ""
-    before = run.statistics.received
-    if best.messages == before:
-        return best.run, "; simplified"
-    return best.run, f"; shrunk from {before:,} messages to {best.messages:,}{best.remark}"
-
-
-def _shortest(runs: Iterable[_Shown]) -> _Shown:
-    return min(runs, key=lambda shown: shown.messages)
-
-
-def _reduced(run: GradedRun, best: _Shown, parts: _Parts, shrink: Shrink | None) -> _Shown:
-    """Return the shortest variant or part of a run; `best` is its beginning."""
-    # Variants of a run that repeats itself are long, and gain little. Those of a story lose it.
-    if best.messages > (
-        2 * MAX_READABLE_MESSAGES if best.remark else MAX_READABLE_MESSAGES if run.story else _SHORT
-    ):
-        with contextlib.suppress(Exception):  # no verdict depends on it
-            if other := _shrunk(run, best.run, parts, shrink):
-                best = _shortest([parts.beginning(other), best])
-    return parts.causal_past(best) if best.messages > MAX_READABLE_MESSAGES else best
-
-
-def _from_smaller(run: GradedRun, runs: Repeater, messages: int) -> Iterator[_Shown]:
-    """Return the best of the smaller runs that fail as a run does, if it has fewer `messages`."""
-    kind, work = _kind(run.violations[0]), 0
-    best: tuple[GradedRun, _Shown, _Parts] | None = None
-    for small, repeater in runs.iter_smaller_runs(run.judgements):
-        work += small.work
-        if (
-            small.violations
-            and _kind(small.violations[0]) == kind
-            and not is_costly_to_repeat(small)
-        ):
-            parts = _Parts(repeater)
-            if (shown := parts.beginning(small)).messages < messages:
-                best, messages = (small, shown, parts), shown.messages
-        if messages <= MAX_READABLE_MESSAGES or work > _OF_SMALLER or small.hangs:
-            break
-    if best is not None:
-        yield _reduced(*best, None) if messages > MAX_READABLE_MESSAGES else best[1]
-
-
-def prospect(run: GradedRun) -> int:
-    """Return a key by which to choose the failing run that is shown: the lower, the shorter.
-
-    No message can be left out of a run in rounds, so another one may be longer at first.
-    """
-    stays_long = run.config.type == "sync" and run.statistics.received > MAX_READABLE_MESSAGES
-    return run.length * (3 if stays_long and _is_complete(run) else 1)
+    ) -> Iterator[tuple[GradedRun, RunRepeater]]:
+        """Perform the smaller runs of the case, and yield each with the series it belongs to."""
 
 
 @dataclass(frozen=True)
-class _Shown:
-    """A failing run. The `remark` says which part of a longer one it is."""
+class _Candidate:
+    """A failing run that might be shown."""
 
     run: GradedRun
-    remark: str = ""
+    note: str = ""
+    """The end of a sentence that says which part of a longer run this is."""
 
     @property
     def messages(self) -> int:
         return self.run.statistics.received
 
 
-@dataclass(frozen=True)
-class _Parts:
-    """Makes parts of a failing run, and has the case judge them."""
+def shorten_run(
+    run: GradedRun, repeater: RunRepeater, shrink: ShrinkFunction | None = None
+) -> tuple[GradedRun, str]:
+    """Return the shortest run found that fails as `run` does, and a clause on how it was found.
 
-    runs: Repeater
+    If there is no better one, that is `run` itself and an empty string. `shrink` replaces the
+    default way of shrinking.
+    """
+    messages = run.statistics.received
+    if is_costly_to_repeat(run) or messages <= _get_short_enough_length(run):
+        return run, ""
 
-    def beginning(self, run: GradedRun) -> _Shown:
-        """Return a run up to its violation, or until it repeats itself, or else all of it."""
-        if run.config.has_own_clocks:
-            return _Shown(run)
-        if _is_complete(run):
-            return _Shown(self._up_to_violation(run) or run)
-        part = (
-            self._up_to_repetition(run) if run.statistics.received > MAX_READABLE_MESSAGES else None
-        )
-        return _Shown(part, REPETITION_NOTE) if part else _Shown(run)
-
-    def _up_to_repetition(self, run: GradedRun) -> GradedRun | None:
-        """Return a run in which something is missing, as far as it has news."""
-        final = run.violations[0]
-        for time, to_the_end in find_repetitions(
-            [*run.trace], run.statistics.time, run.expects_since
-        ):
-            is_endless = to_the_end and bool(run.stopped_by)
-            if final.property == STORY:
-                if is_endless:
-                    return self._told_until(run, time)
-            elif (part := self.alike(run, truncate_config(run.config, time))) and is_same_violation(
-                part.violations[0], final, is_endless
-            ):
-                return part
-        return None
-
-    def causal_past(self, shown: _Shown) -> _Shown:
-        """Return those steps of a run that lead to the events of its violation."""
-        run, part = shown.run, None
-        violation = run.violations[0]
-        has_place = violation.events or violation.changed is not None
-        if has_place and _is_complete(run) and run.statistics.sent <= LONGEST:
-            with contextlib.suppress(Exception):
-                unjudged = replace(run.config, checks=(NO_CHECKS,))
-                if config := restrict_to_causal_past(model_of_run(run.config), unjudged, violation):
-                    part = self._in_same_words(run, replace(config, checks=run.config.checks))
-        is_better = part is not None and 4 * part.statistics.received <= 3 * shown.messages
-        return _Shown(part, ", those that lead to the violation") if part and is_better else shown
-
-    def _up_to_violation(self, run: GradedRun) -> GradedRun | None:
-        """Return a run up to the last event of its violation, or a little further if need be."""
-        shown = max((event[1] for event in run.violations[0].events), default=0)
-        later = [event.time for event in run.trace.of("receive") if event.time > shown]
-        ends = [shown, *(later[2**power] for power in range(2, 10) if 2**power < len(later) / 2)]
-        parts = (
-            self._in_same_words(run, truncate_config(run.config, end)) for end in ends if later
-        )
-        return next(filter(None, parts), None)
-
-    def _told_until(self, run: GradedRun, end: int) -> GradedRun | None:
+    beginning = _find_failing_beginning(run, repeater)
+    best = beginning
+    if beginning.messages > MAX_READABLE_MESSAGES:
         with contextlib.suppress(Exception):
-            part = self.runs.retold(run, end)
-            is_same = part.story[:-1] == run.story[:-1] and _words(part) == _words(run)
-            return part if is_same and part.statistics.time < run.statistics.time else None
-        return None
+            if smaller := _search_smaller_runs(run, repeater, beginning.messages):
+                best = _choose_shorter(beginning, smaller)
+    if best is beginning or best.messages > MAX_READABLE_MESSAGES:
+        best = _choose_shorter(_reduce_run(run, beginning, repeater, shrink), best)
 
-    def _in_same_words(self, run: GradedRun, config: RunConfig) -> GradedRun | None:
-        part = self.alike(run, config)
-        return part if part is not None and _words(part) == _words(run) else None
-
-    def alike(self, run: GradedRun, config: RunConfig) -> GradedRun | None:
-        """Do another run; return it if it violates the same judgement, or fails in that line."""
-        unnamed = [judgement for judgement in run.judgements if not isinstance(judgement, str)]
-        try:
-            other = self.runs.run_without_adversary(config, unnamed)
-        except Exception:  # a judgement is written for the runs of its case
-            return None
-        kind = _kind(run.violations[0])
-        other.violations[:] = [found for found in other.violations if _kind(found) == kind]
-        return other if other.violations and not other.hangs else None
+    if best.run is run:
+        return run, ""
+    if best.messages == messages:
+        return best.run, "; simplified"
+    return best.run, f"; shrunk from {messages:,} messages to {best.messages:,}{best.note}"
 
 
-def _shrunk(
-    run: GradedRun, part: GradedRun, parts: _Parts, shrink: Shrink | None
-) -> GradedRun | None:
-    """Return another run that fails alike and breaks a promise; `part` is the shortest so far."""
-    name = run.violations[0].property
-    messages = (part if _is_complete(run) else run).statistics.sent
-    if messages > LONGEST:
-        return None
-    checks = tuple(text for text in run.config.checks if text.partition("=")[0] == name)
-    promises = tuple(text for text in run.config.promises if text.partition("=")[0] == name)
-    checks = checks or (promises if "all" in run.config.checks else ())
+def estimate_shown_length(run: GradedRun) -> int:
+    """Return a rough measure of how long a failed run will be once it has been shortened.
 
-    def judged(config: RunConfig) -> GradedRun | None:
-        return parts.alike(
-            run, replace(config, checks=checks, max_messages=run.config.max_messages)
+    No message can be left out of a synchronous run, so a long one counts as even longer.
+    """
+    is_long_sync_run = run.config.type == "sync" and run.statistics.received > MAX_READABLE_MESSAGES
+    if is_long_sync_run and _is_safety_violation(run):
+        return _SYNC_LENGTH_PENALTY * run.length
+    return run.length
+
+
+def _get_short_enough_length(run: GradedRun) -> int:
+    """Return the number of messages up to which a failed run is not worth shrinking."""
+    # A shrunk variant has no story, which makes up for some length.
+    return MAX_READABLE_MESSAGES if run.story else _SHORT_RUN_MESSAGES
+
+
+def _choose_shorter(preferred: _Candidate, other: _Candidate) -> _Candidate:
+    return other if other.messages < preferred.messages else preferred
+
+
+def _reduce_run(
+    run: GradedRun, beginning: _Candidate, repeater: RunRepeater, shrink: ShrinkFunction | None
+) -> _Candidate:
+    """Try to improve on the failing `beginning` of a run, by shrinking and by its causal past."""
+    if beginning.note == REPETITION_NOTE:
+        # The variants of a run that repeats itself are long too, so little is to be gained.
+        short_enough = 2 * MAX_READABLE_MESSAGES
+    else:
+        short_enough = _get_short_enough_length(run)
+
+    best = beginning
+    if best.messages > short_enough:
+        with contextlib.suppress(Exception):
+            if variant := _find_shrunk_variant(run, beginning.run, repeater, shrink):
+                best = _choose_shorter(_find_failing_beginning(variant, repeater), best)
+    if best.messages > MAX_READABLE_MESSAGES:
+        best = _restrict_to_causal_past(best, repeater)
+    return best
+
+
+def _search_smaller_runs(
+    run: GradedRun, repeater: RunRepeater, messages_to_beat: int
+) -> _Candidate | None:
+    """Return the shortest of a case's smaller runs that fails as `run` does.
+
+    Return None unless one of them has fewer than `messages_to_beat` messages.
+    """
+    signature = _build_signature(run.violations[0])
+    best: tuple[GradedRun, _Candidate, RunRepeater] | None = None
+    work = 0
+    for small_run, small_repeater in repeater.iter_smaller_runs(run.judgements):
+        work += small_run.work
+        fails_alike = (
+            small_run.violations and _build_signature(small_run.violations[0]) == signature
         )
+        if fails_alike and not is_costly_to_repeat(small_run):
+            beginning = _find_failing_beginning(small_run, small_repeater)
+            if beginning.messages < messages_to_beat:
+                best = (small_run, beginning, small_repeater)
+                messages_to_beat = beginning.messages
+        is_readable = messages_to_beat <= MAX_READABLE_MESSAGES
+        if is_readable or work > _SMALLER_RUNS_BUDGET or small_run.hangs:
+            break
+
+    if best is None:
+        return None
+    best_run, best_beginning, best_repeater = best
+    if best_beginning.messages <= MAX_READABLE_MESSAGES:
+        return best_beginning
+    return _reduce_run(best_run, best_beginning, best_repeater, shrink=None)
+
+
+# -- excerpts of a run
+
+
+def _find_failing_beginning(run: GradedRun, repeater: RunRepeater) -> _Candidate:
+    """Return a run up to its violation, or up to where it repeats itself, or else all of it."""
+    if run.config.has_own_clocks:
+        return _Candidate(run)
+    if _is_safety_violation(run):
+        excerpt = _cut_after_violation(run, repeater)
+        return _Candidate(excerpt or run)
+    if run.statistics.received > MAX_READABLE_MESSAGES:
+        excerpt = _cut_at_repetition(run, repeater)
+        if excerpt is not None:
+            return _Candidate(excerpt, REPETITION_NOTE)
+    return _Candidate(run)
+
+
+def _cut_after_violation(run: GradedRun, repeater: RunRepeater) -> GradedRun | None:
+    """Return a run up to the last event of its violation, or a little further if it needs that.
+
+    Return None if no such beginning fails with the same message.
+    """
+    violation_time = max((time for _, time, _, _ in run.violations[0].events), default=0)
+    later_receipts = [
+        event.time for event in run.trace.of("receive") if event.time > violation_time
+    ]
+    if not later_receipts:
+        return None
+    # A cut in the second half of what follows would save too little.
+    halfway = len(later_receipts) / 2
+    later_cuts = [later_receipts[count] for count in _EXTRA_RECEIPTS if count < halfway]
+    for end_time in (violation_time, *later_cuts):
+        if excerpt := _try_excerpt(run, truncate_config(run.config, end_time), repeater):
+            return excerpt
+    return None
+
+
+def _cut_at_repetition(run: GradedRun, repeater: RunRepeater) -> GradedRun | None:
+    """Return a run in which something never happens, up to where nothing new happens any more."""
+    violation = run.violations[0]
+    for repetition in find_repetitions(list(run.trace), run.statistics.time, run.expects_since):
+        is_endless = repetition.lasts_to_end and bool(run.stopped_by)
+        if violation.property == STORY:
+            if is_endless:
+                return _retell_story_until(run, repetition.time, repeater)
+            continue
+        excerpt = _try_variant(run, truncate_config(run.config, repetition.time), repeater)
+        if excerpt and is_same_violation(excerpt.violations[0], violation, is_endless):
+            return excerpt
+    return None
+
+
+def _retell_story_until(run: GradedRun, deadline: int, repeater: RunRepeater) -> GradedRun | None:
+    """Return a run whose story gives up at the `deadline`, if it is shorter and fails alike."""
+    with contextlib.suppress(Exception):
+        excerpt = repeater.retell_story(run, deadline)
+        # The last line of a story is its failure, which now has an earlier time.
+        has_same_steps = excerpt.story[:-1] == run.story[:-1]
+        is_shorter = excerpt.statistics.time < run.statistics.time
+        if has_same_steps and is_shorter and _get_headline(excerpt) == _get_headline(run):
+            return excerpt
+    return None
+
+
+def _restrict_to_causal_past(candidate: _Candidate, repeater: RunRepeater) -> _Candidate:
+    """Return only those steps of a run that lead to its violation, if they are clearly fewer."""
+    run = candidate.run
+    violation = run.violations[0]
+    is_at_known_step = bool(violation.events) or violation.changed is not None
+    is_affordable = run.statistics.sent <= MAX_SHRINKABLE_MESSAGES
+    if not (is_at_known_step and is_affordable and _is_safety_violation(run)):
+        return candidate
+
+    excerpt = None
+    with contextlib.suppress(Exception):
+        unchecked_config = replace(run.config, checks=(NO_CHECKS,))
+        config = restrict_to_causal_past(model_of_run(run.config), unchecked_config, violation)
+        if config:
+            excerpt = _try_excerpt(run, replace(config, checks=run.config.checks), repeater)
+    if excerpt and excerpt.statistics.received <= _MAX_CAUSAL_PAST_SHARE * candidate.messages:
+        return _Candidate(excerpt, ", those that lead to the violation")
+    return candidate
+
+
+def _try_excerpt(run: GradedRun, config: RunConfig, repeater: RunRepeater) -> GradedRun | None:
+    """Perform the run of `config`, and return it if it fails with the same message as `run`."""
+    excerpt = _try_variant(run, config, repeater)
+    if excerpt is not None and _get_headline(excerpt) == _get_headline(run):
+        return excerpt
+    return None
+
+
+def _try_variant(run: GradedRun, config: RunConfig, repeater: RunRepeater) -> GradedRun | None:
+    """Perform the run of `config`, and return it if it has a violation like the first of `run`.
+
+    Any other violations are removed from the result.
+    """
+    # The checks that are names of properties are part of the configuration.
+    checks = [judgement for judgement in run.judgements if not isinstance(judgement, str)]
+    try:
+        variant = repeater.run_without_adversary(config, checks)
+    except Exception:  # A check is written only for the runs of its case.
+        return None
+    signature = _build_signature(run.violations[0])
+    variant.violations = [
+        violation for violation in variant.violations if _build_signature(violation) == signature
+    ]
+    return variant if variant.violations and not variant.hangs else None
+
+
+# -- shrinking
+
+
+def _find_shrunk_variant(
+    run: GradedRun, beginning: GradedRun, repeater: RunRepeater, shrink: ShrinkFunction | None
+) -> GradedRun | None:
+    """Shrink a failed run, and return the result if the case's checks confirm its failure.
+
+    `beginning` is the shortest part of the run that is known to fail.
+    """
+    needed_part = beginning if _is_safety_violation(run) else run
+    if needed_part.statistics.sent > MAX_SHRINKABLE_MESSAGES:
+        return None
+    violated_property = run.violations[0].property
+    checks = _select_by_name(run.config.checks, violated_property)
+    if not checks and "all" in run.config.checks:
+        checks = _select_by_name(run.config.promises, violated_property)
+
+    def confirm(config: RunConfig) -> GradedRun | None:
+        checked_config = replace(config, checks=checks, max_messages=run.config.max_messages)
+        return _try_variant(run, checked_config, repeater)
 
     if shrink is None:
-        most = min(2 * messages + _SPARE, run.config.limits.messages or sys.maxsize)
-        if name == FAILS or promises:
-            bounded = replace(run.config, checks=promises or (NO_CHECKS,), max_messages=most)
-            shrink = partial(shrink_run, bounded)
-        elif _is_complete(run) and (broken := _broken_promise(part.config)):
-            bounded = replace(part.config, checks=broken, max_messages=most)
-            shrink = partial(shrink_run, bounded, confirms=lambda config: bool(judged(config)))
-        else:
-            return None
-    find = shrink(_effort(part))
-    return judged(find.run.config) if find is not None and find.shrink_summary else None
+        message_limit = 2 * needed_part.statistics.sent + _SPARE_MESSAGES
+        shrink = _build_shrink_function(run, beginning, message_limit, confirm)
+    if shrink is None:
+        return None
+    counterexample = shrink(_choose_shrink_effort(beginning))
+    if counterexample is None or not counterexample.shrink_summary:
+        return None
+    return confirm(counterexample.run.config)
 
 
-def _effort(run: GradedRun) -> int:
-    """Return what it may cost to shrink a run. Where something is missing, little can go."""
-    if run.statistics.received <= MAX_READABLE_MESSAGES:
-        return EFFORT // 4
-    return min(_MOST_EFFORT, EFFORT + _VARIANTS * run.work * _is_complete(run))
+def _build_shrink_function(
+    run: GradedRun,
+    beginning: GradedRun,
+    message_limit: int,
+    confirm: Callable[[RunConfig], GradedRun | None],
+) -> ShrinkFunction | None:
+    """Return a function that shrinks a failed run, or None if no variant could prove anything.
 
-
-def _broken_promise(config: RunConfig) -> tuple[str, ...]:
-    """Return the promise of safety that a run breaks first, if there is one."""
-    flaw = Trial(replace(config, checks=config.promises), ProgramCode()).build().run()
-    broken = flaw.signature[0] if flaw is not None and flaw.is_safety else ""
-    return tuple(text for text in config.promises if text.partition("=")[0] == broken)
-
-
-def _is_complete(run: GradedRun) -> bool:
-    """Return whether the violation of a run is something that has happened, not something missing.
-
-    A function or a story shows that by its events, unless it is about something missing.
+    A variant is no longer a run of the case, so it has to do what no correct program ever does:
+    raise an exception or break a promise. If the case has found something else, then a promise that
+    `beginning` breaks too will do, and `confirm` tests each variant with the case's own checks.
     """
+    if run.config.limits.messages:
+        message_limit = min(message_limit, run.config.limits.messages)
+    violated_property = run.violations[0].property
+    promises = _select_by_name(run.config.promises, violated_property)
+    if violated_property == NO_FAILURE_CHECK or promises:
+        config = replace(run.config, checks=promises or (NO_CHECKS,), max_messages=message_limit)
+        return partial(shrink_run, config)
+
+    if not _is_safety_violation(run):
+        return None
+    broken_promises = _find_broken_promises(beginning.config)
+    if not broken_promises:
+        return None
+    config = replace(beginning.config, checks=broken_promises, max_messages=message_limit)
+    return partial(shrink_run, config, confirms=lambda variant: confirm(variant) is not None)
+
+
+def _choose_shrink_effort(run: GradedRun) -> int:
+    """Return how many scheduler steps may be spent on shrinking a failed run."""
+    if run.statistics.received <= MAX_READABLE_MESSAGES:
+        return _READABLE_RUN_EFFORT
+    if not _is_safety_violation(run):
+        return BASE_SHRINK_EFFORT  # If something never happens, little of the run can be left out.
+    return min(BASE_SHRINK_EFFORT + _AFFORDABLE_VARIANTS * run.work, _MAX_SHRINK_EFFORT)
+
+
+def _find_broken_promises(config: RunConfig) -> tuple[str, ...]:
+    """Perform a run, and return the promised safety property that it violates first, if any.
+
+    The result has each form in which that property is promised, such as ``fairness=2``.
+    """
+    defect = Trial(replace(config, checks=config.promises), ProgramCode()).build().run()
+    if defect is None or not defect.is_safety:
+        return ()
+    property_name, *_ = defect.signature
+    return _select_by_name(config.promises, property_name)
+
+
+def _select_by_name(checks: Iterable[str], property_name: str) -> tuple[str, ...]:
+    """Return those checks, such as ``fairness`` or ``fairness=2``, that name a certain property."""
+    return tuple(check for check in checks if check.partition("=")[0] == property_name)
+
+
+# -- comparing failures
+
+
+def _is_safety_violation(run: GradedRun) -> bool:
+    """Return whether a run has failed because something has happened, and not by an omission."""
     violation = run.violations[0]
-    functions = {getattr(judgement, "__name__", "") for judgement in run.judgements}
-    if violation.at_end or violation.property not in {STORY, *functions}:
-        return not violation.at_end
-    lacks = any(subject.kind == subjects.MISSING for subject in violation.about)
-    return bool(violation.events) and not lacks
+    if violation.at_end:
+        return False
+    function_names = {getattr(judgement, "__name__", "") for judgement in run.judgements}
+    if violation.property != STORY and violation.property not in function_names:
+        return True  # A property always says with `at_end` if something is missing.
+    # A function or a story need not say so, but it cannot name the events of an omission.
+    is_about_omission = any(subject.kind == subjects.MISSING for subject in violation.about)
+    return bool(violation.events) and not is_about_omission
 
 
-def _kind(violation: Violation) -> tuple[str, str]:
-    """Return the property of a violation, with the place of a failure or what a story expects."""
+def _build_signature(violation: Violation) -> tuple[str, str]:
+    """Return a key that is equal for two violations if they show the same mistake."""
     if violation.property == STORY:
         return STORY, violation.sentence
-    place = violation.reason.rpartition(", at ")[2]
-    return violation.property, place * (violation.property == FAILS)
+    if violation.property == NO_FAILURE_CHECK:
+        _, _, location = violation.reason.rpartition(", at ")
+        return NO_FAILURE_CHECK, location
+    return violation.property, ""
 
 
-def _words(run: GradedRun) -> list[str]:
-    """Return what has happened in a run, without a table of the devices."""
-    return [violation.reason.partition("\n")[0] for violation in run.violations[:1]]
+def _get_headline(run: GradedRun) -> str | None:
+    """Return the reason of a run's first violation without any table below it, or None."""
+    if not run.violations:
+        return None
+    first_line, _, _ = run.violations[0].reason.partition("\n")
+    return first_line

@@ -1,7 +1,7 @@
 """The three ways in which a test case tries a program: runs, stress runs and searches.
 
 Start with `runs`. `stress_runs` adds the adversary of the `stress` command, and `schedules` uses
-the model checker. `run_matrix` and `run_limits` work out which runs a case gets, and `long_runs`
-keeps a program that floods from taking all the time. `coverage` collects what a case has checked,
-including its broken `rules`.
+the model checker. `run_matrix` and `run_limits` work out which runs a case gets. `run_batches`
+performs them, and with `long_runs` keeps a program that floods from taking all the time. `coverage`
+collects what a case has checked, including its broken `rules`.
 """

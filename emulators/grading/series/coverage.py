@@ -1,105 +1,124 @@
-"""Coverage of a case: what was looked at, and what was not."""
+"""Collects what one test case has checked and what it has left out, for its verdict."""
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 
 from emulators.base.outcomes import NOTHING_TO_CHECK
-from emulators.base.phrases import devices
-from emulators.grading.execution.graded_run import GradedRun
+from emulators.grading.execution.graded_run import GradedRun, format_exemptions
 from emulators.grading.failures.closeness import TriedRun
-from emulators.grading.series.rules import Rules
+from emulators.grading.series.rules import RuleTracker
 from emulators.grading.stories.situations import Situations
-
-_MOST_REASONS = 3
 
 
 class Coverage:
-    """The runs and searches of one case, with the devices and judgements that were left out.
+    """The runs and searches of one case. As a string, it is the `looked_at` of the verdict.
 
-    `on_run` is told each run that is counted. `rules` knows whether a run has broken a rule.
+    `on_run` is called with each run that is counted. The dictionaries whose values are None serve
+    as ordered sets.
     """
 
     def __init__(self, on_run: Callable[[GradedRun], object] | None = None) -> None:
-        self._on_run = on_run
-        self._runs = 0
-        self._sizes: set[int] = set()
-        self._types: dict[str, None] = {}
-        self._exempt: dict[tuple[int, str], None] = {}
         self.judged: set[str] = set()
-        self._unjudged: dict[str, str] = {}
-        self._notes: dict[str, None] = {}
+        """The names of the checks that have had something to check in some run."""
         self.caveats: dict[str, None] = {}
-        """An ordered set of the remarks that even a brief report shows if the case passes."""
+        """The notes that even a brief report shows if the case passes."""
+        self.rules = RuleTracker()
+        self._on_run = on_run
+        self._run_count = 0
+        self._sizes: set[int] = set()
+        self._network_types: dict[str, None] = {}
+        self._exemptions: dict[tuple[int, str], None] = {}
+        self._idle_reasons: dict[str, str] = {}
+        """For each check that had nothing to check in some run, the first reason."""
+        self._notes: dict[str, None] = {}
         self._situations = Situations()
-        self.rules = Rules()
-        self._tried: list[tuple[object, list[TriedRun]]] = []
-
-    def runs_with(self, checks: object) -> list[TriedRun]:
-        """Return the list that collects the runs of this case with these checks."""
-        for known, runs in self._tried:
-            if known == checks:
-                return runs
-        runs = []
-        self._tried.append((checks, runs))
-        return runs
+        # The keys contain settings and a suite's checks, which need not be hashable.
+        self._passed_runs: list[tuple[object, list[TriedRun]]] = []
 
     def add(self, run: GradedRun) -> None:
         """Count a run."""
-        self._runs += 1
+        self._run_count += 1
         self._sizes.add(run.config.devices)
-        self._types[run.config.type] = None
-        self._exempt |= dict.fromkeys(run.exempted.items())
+        self._network_types[run.config.type] = None
+        self._exemptions |= dict.fromkeys(run.exempted.items())
         self._situations.add(run.reached)
         self.add_judgements(run.judged, run.unjudged)
         if self._on_run is not None:
             self._on_run(run)
 
     def add_judgements(self, judged: Iterable[str], unjudged: Mapping[str, str]) -> None:
-        """Note which judgements have had something to judge, and why others have not."""
+        """Record which checks have had something to check, and for the others, why they had not."""
         for name, reason in unjudged.items():
-            self._unjudged.setdefault(name, reason)
+            self._idle_reasons.setdefault(name, reason)
         self.judged.update(judged)
 
     def note(self, words: str) -> None:
-        """Add a remark, such as how far a search got."""
+        """Add a clause to the description of the case's runs, such as how far a search got."""
         self._notes[words] = None
 
-    def add_caveat(self, words: str) -> None:
-        """Add a remark that says that a demand of the case was left undecided."""
-        self.note(words)
-        self.caveats[words] = None
+    def add_caveat(self, text: str) -> None:
+        """Add a note which says that something that the case demands was left undecided."""
+        self.note(text)
+        self.caveats[text] = None
+
+    def get_passed_runs(self, key: object) -> list[TriedRun]:
+        """Return the list that collects this case's passed runs under a key, to read or to extend.
+
+        Series with equal keys are alike enough for a report to compare their runs.
+        """
+        for known_key, runs in self._passed_runs:
+            if known_key == key:
+                return runs
+        runs = []
+        self._passed_runs.append((key, runs))
+        return runs
 
     def __str__(self) -> str:
-        idle = (
-            f"{name} ({why})" for name, why in self._unjudged.items() if name not in self.judged
-        )
-        parts = (
-            self._runs_in_words(),
-            *self._notes,
-            _after("exempt in some runs: ", in_words(self._exempt)),
-            _after("not reached: ", " / ".join(self._situations.missed)),
-            _after(f"{NOTHING_TO_CHECK}: ", ", ".join(idle)),
-        )
-        return "; ".join(filter(None, parts))
-
-    def _runs_in_words(self) -> str:
-        if not self._runs:
-            return ""
-        sizes = " to ".join(map(str, sorted({min(self._sizes), max(self._sizes)})))
-        runs = f"{self._runs} run{'s' * (self._runs > 1)}"
-        return f"{runs}, {' and '.join(self._types)}, {sizes} devices"
-
-
-def in_words(exempt: Iterable[tuple[int, str]]) -> str:
-    """Return devices that are not judged, those with the same reason together."""
-    by_reason = defaultdict(set)
-    for device, reason in exempt:
-        by_reason[reason].add(device)
-    told = [f"{devices(who)} ({reason})" for reason, who in by_reason.items()]
-    return ", ".join(told[:_MOST_REASONS] + ["and others"] * (len(told) > _MOST_REASONS))
+        """Return a text such as ``60 runs, sync and async, 2 to 5 devices``, with any notes."""
+        parts = []
+        if self._run_count:
+            runs = format_run_count(self._run_count)
+            network_types = " and ".join(self._network_types)
+            parts.append(f"{runs}, {network_types}, {format_size_range(self._sizes)} devices")
+        parts.extend(note for note in self._notes if note)
+        if self._exemptions:
+            parts.append(f"exempt in some runs: {format_exemptions(self._exemptions)}")
+        if self._situations.missed:
+            parts.append(f"not reached: {' / '.join(self._situations.missed)}")
+        idle_checks = [
+            f"{name} ({reason})"
+            for name, reason in self._idle_reasons.items()
+            if name not in self.judged
+        ]
+        if idle_checks:
+            parts.append(f"{NOTHING_TO_CHECK}: {', '.join(idle_checks)}")
+        return "; ".join(parts)
 
 
-def _after(heading: str, words: str) -> str:
-    return heading + words if words else ""
+def explain_lack_of_checks(
+    judged: Collection[str], unjudged: Mapping[str, str], each: bool
+) -> str | None:
+    """Return why a series of runs has checked too little to pass, or None if it has checked enough.
+
+    `judged` names the checks that had something to check in some run. `unjudged` has a reason for
+    those that had nothing in some run. One busy check is enough, unless `each` has to be busy.
+    """
+    if judged and not each:
+        return None
+    for name, reason in unjudged.items():
+        if name not in judged:
+            return reason
+    return None
+
+
+def format_run_count(count: int) -> str:
+    """Return ``1 run`` or ``1200 runs``."""
+    return f"{count} runs" if count > 1 else f"{count} run"
+
+
+def format_size_range(sizes: Collection[int]) -> str:
+    """Return the range of some numbers of devices, as in ``2 to 5``, or the only number."""
+    smallest = min(sizes)
+    largest = max(sizes)
+    return str(smallest) if smallest == largest else f"{smallest} to {largest}"

@@ -1,76 +1,88 @@
-"""Runs that flood or do not end: once they have cost enough, the next ones are cut short.
+"""Lowers the limits of later runs, once floods and endless runs have wasted enough work.
 
-A case about safety passes although no run ends, and would do each of them up to a limit that is
-meant to be generous. What a run that was cut short seems to do wrong proves nothing: whoever cuts
-one does it again in full then. So a cut never costs a point.
+A case about safety can pass although no run ends, and would then perform each run up to a limit
+that is meant to be generous. A run with lower limits is trusted only if it passes. If it fails, the
+caller repeats it in full, so a lower limit never costs a point.
+
+Work is counted as in `estimate_work`, so the decisions are the same on every machine.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
-from math import ceil, inf
+from math import ceil
 
 from emulators.base.time_units import ROUND, seconds
+from emulators.grading.execution.graded_run import DEVICE_ROUNDS_PER_MESSAGE, estimate_work
 from emulators.runs.config import RunConfig
 
-FREE = 5_000
-"""Work of such runs before the first one is cut."""
-SHARED = 12_000
-"""Work that the runs share from then on …"""
-LEAST = 200
-"""… and what each of them gets at least."""
-CUT_SHORT = "some runs with lower limits, after others were very long"
-_GENEROUS = 3
-"""A limit of messages is at least so many times what a run is expected to need."""
-_WAITS = 5
-"""Rounds of a device that cost as much as a message."""
-
-
-def work_of(messages: int, devices: int, time: int) -> int:
-    """Return what a run of so many ticks costs, in messages. It is the same on every machine."""
-    return messages + devices * (time // ROUND) // _WAITS
+TOLERATED_WASTE = 5_000
+"""The work that floods and endless runs may waste before any limit is lowered."""
+SHARED_BUDGET = 12_000
+"""From then on, the runs of the series get equal shares of this much work."""
+MIN_RUN_BUDGET = 200
+"""The work that each run gets, however many runs there are."""
+LOWER_LIMITS_NOTE = "some runs with lower limits, after others were very long"
+_LIMIT_HEADROOM = 3
+"""A suite's limit on messages is assumed to be at least this many times what a run needs."""
 
 
 class LongRuns:
-    """The work of floods and endless runs among so many `runs`, and the limits of the next."""
+    """Tracks the wasted work in a series with a number of `runs`, and lowers their limits."""
 
     def __init__(self, runs: int) -> None:
-        self._share = max(LEAST, SHARED // runs)
-        self._in_vain = 0
-        self._longest: Counter[str] = Counter()
-        self._needs_full_limits: set[tuple[str, int]] = set()  # by type and number of devices
+        self._run_budget = max(MIN_RUN_BUDGET, SHARED_BUDGET // runs)
+        self._wasted_work = 0
+        self._max_ordinary_work: Counter[str] = Counter()
+        """For each type of network, the work of the longest run that was not a waste."""
+        self._needs_full_limits: set[tuple[str, int]] = set()
+        """The pairs of network type and number of devices for which lower limits were of no use."""
 
-    def note(self, config: RunConfig, stopped_by: str, messages: int, time: int) -> None:
-        """Count a run of so many ticks. One that need not end is to reach its limit of time."""
-        work = work_of(messages, config.devices, time)
-        floods = bool(stopped_by) and messages * _GENEROUS > (config.limits.messages or inf)
-        if floods or (stopped_by in ("rounds", "time") and "termination" in config.promises):
-            self._in_vain += work
+    def add_run(self, config: RunConfig, stopped_by: str, messages: int, time: int) -> None:
+        """Count a run that has lasted `time` ticks, and that the limit `stopped_by` has ended.
+
+        Reaching a limit on time is a waste only if the algorithm promises to terminate.
+        """
+        work = estimate_work(messages, config.devices, time)
+        message_limit = config.limits.messages
+        is_flood = stopped_by and message_limit and messages * _LIMIT_HEADROOM > message_limit
+        is_endless = stopped_by in ("rounds", "time") and "termination" in config.promises
+        if is_flood or is_endless:
+            self._wasted_work += work
         else:
-            self._longest[config.type] = max(self._longest[config.type], work)
+            self._max_ordinary_work[config.type] = max(self._max_ordinary_work[config.type], work)
 
-    def note_futile_cut(self, config: RunConfig) -> None:
-        """Note that a run had to be done again in full. Others of its kind would be, too."""
+    def require_full_limits(self, config: RunConfig) -> None:
+        """Record that a run had to be repeated in full. Others like it would have to be, too."""
         self._needs_full_limits.add((config.type, config.devices))
 
     @property
-    def cuts(self) -> bool:
-        """Whether the next runs are to be cut short."""
-        return self._in_vain > FREE
+    def should_lower_limits(self) -> bool:
+        """Whether so much work has been wasted that the next runs get lower limits."""
+        return self._wasted_work > TOLERATED_WASTE
 
-    def cut(self, config: RunConfig) -> RunConfig:
-        """Return a run with its share as the limit, or twice the longest usual one; no flood."""
+    def lower_limits(self, config: RunConfig) -> RunConfig:
+        """Return a configuration with limits that fit its share of the budget.
+
+        The run still gets twice the work of the longest ordinary run so far. Its time is limited
+        only if the algorithm promises to terminate.
+        """
         if (config.type, config.devices) in self._needs_full_limits:
             return config
-        work, limits = max(self._share, 2 * self._longest[config.type]), config.limits
-        most = min(work, ceil(limits.messages / _GENEROUS)) if limits.messages else work
-        config = replace(config, max_messages=most)
+        limits = config.limits
+        work = max(self._run_budget, 2 * self._max_ordinary_work[config.type])
+        max_messages = work
+        if limits.messages:
+            max_messages = min(work, ceil(limits.messages / _LIMIT_HEADROOM))
         if "termination" not in config.promises:
-            return config
-        rounds = max(1, work * _WAITS // config.devices)
-        return replace(
-            config,
-            max_rounds=limits.rounds and min(limits.rounds, rounds),
-            max_time=limits.time and min(limits.time, seconds(rounds * ROUND)),
-        )
+            return replace(config, max_messages=max_messages)
+
+        rounds = max(1, work * DEVICE_ROUNDS_PER_MESSAGE // config.devices)
+        max_rounds = limits.rounds
+        if max_rounds:
+            max_rounds = min(max_rounds, rounds)
+        max_time = limits.time
+        if max_time:
+            max_time = min(max_time, seconds(rounds * ROUND))
+        return replace(config, max_messages=max_messages, max_rounds=max_rounds, max_time=max_time)

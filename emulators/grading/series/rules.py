@@ -12,88 +12,98 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import TypeVar
 
-from emulators.grading.execution.graded_run import FAILS, Judgement
+from emulators.grading.execution.builtin_checks import BUILTIN_CHECKS
+from emulators.grading.execution.graded_run import Judgement
 from emulators.grading.outcome import CouldNotRun, Failed
 from emulators.properties.property import Property
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.stress.model import resolve_check_names
 
-Check = TypeVar("Check", bound=Judgement)
-_CHECKS_OF_EVERY_RUN = (FAILS, "effort", "messages")
-"""A failure of one of these is never just a broken rule."""
+_Check = TypeVar("_Check", bound=Judgement)
 
 
 @dataclass
-class Rules:
-    """The rules that one case checks. `broken` is the first failure of one of them."""
+class RuleTracker:
+    """Checks the rules of one case, and remembers whether one of them is broken."""
 
     broken: Failed | None = None
+    """The first failure of a rule in the case."""
 
     def check(
         self,
-        satisfy: Callable[[Sequence[Check | str]], None],
-        guarantees: Sequence[Check],
-        rules: Sequence[Check],
+        satisfy: Callable[[Sequence[_Check | str]], None],
+        guarantees: Sequence[_Check],
+        rules: Sequence[_Check],
         config: RunConfig,
-        fallback: Sequence[Check] = (),
+        fallback: Sequence[_Check] = (),
     ) -> None:
         """Call `satisfy` with all checks, and again without the rules if one of them is broken.
 
-        `config` is one of the runs, which knows what the names of properties mean. The checks in
-        `fallback` take the place of the rules once one of them is broken.
+        `satisfy` performs a series with the checks that it is given, and raises `Failed` if one
+        fails. Once a rule is broken, the checks in `fallback` take the place of the rules. `config`
+        is any run of the series, and is used to look up the names of properties.
         """
         if not rules:
             satisfy(guarantees)
             return
-        rule_names = {name for rule in rules for name in list_violation_names(rule, config)}
-        remaining = _without(rule_names, guarantees, config)
-        if self.broken is None:
+        rule_names: set[str] = set()
+        for rule in rules:
+            rule_names.update(list_violation_names(rule, config))
+        pure_guarantees = _remove_rules(guarantees, rule_names, config)
+
+        was_broken = self.broken is not None
+        if not was_broken:
             try:
-                satisfy([*rules, *remaining])
+                satisfy([*rules, *pure_guarantees])
+                return
             except Failed as failure:
                 if failure.check not in rule_names:
                     raise
                 self.broken = failure
-            except CouldNotRun:  # a rule that cannot be judged must not cost more than a broken one
-                if not remaining:
+            except CouldNotRun:
+                # A rule that cannot be checked must not cost more than a broken one.
+                if not pure_guarantees:
                     raise
-            else:
-                return
-            # A broken guarantee says more about the harm than the fallback does, so it goes first.
-            satisfy(remaining or [NO_CHECKS])
-        elif not fallback:
-            satisfy(remaining or [NO_CHECKS])
+
+        # A broken guarantee says more about the harm than the fallback does, so when a rule has
+        # just failed, the guarantees are first checked alone.
+        if not was_broken or not fallback:
+            satisfy(pure_guarantees or [NO_CHECKS])
         if fallback and self.broken is not None:
-            satisfy([*fallback, *remaining])
+            satisfy([*fallback, *pure_guarantees])
 
     @contextmanager
-    def in_block(self) -> Iterator[None]:
-        """Context manager: a check that fails in the block counts as a broken rule."""
+    def treat_failure_as_rule(self) -> Iterator[None]:
+        """Context manager: a check that fails in the block only counts as a broken rule."""
         try:
             yield
         except Failed as failure:
-            if failure.check in _CHECKS_OF_EVERY_RUN:
+            if failure.check in BUILTIN_CHECKS:  # An exception in a device is never just a rule.
                 raise
-            self.broken = self.broken or failure
+            if self.broken is None:
+                self.broken = failure
 
 
 def list_violation_names(check: Judgement, config: RunConfig) -> list[str]:
-    """Return the names that the violations of a check carry."""
+    """Return the names that a check's violations carry. A name such as ``all`` has several."""
     if isinstance(check, str):
         return [factory.kind.name for factory, _ in config.chosen_properties([check])]
-    is_property = isinstance(check, (Property, type))
-    return [getattr(check, "name" if is_property else "__name__", "")]
+    if isinstance(check, (Property, type)):
+        return [getattr(check, "name", "")]
+    return [getattr(check, "__name__", "")]
 
 
-def _without(rule_names: set[str], checks: Sequence[Check], config: RunConfig) -> list[Check | str]:
-    """Return the checks without the rules that a name such as ``all`` includes."""
-    remaining: list[Check | str] = []
+def _remove_rules(
+    checks: Sequence[_Check], rule_names: set[str], config: RunConfig
+) -> list[_Check | str]:
+    """Return the checks with names such as ``all`` expanded, and without those that are rules."""
+    remaining: list[_Check | str] = []
     for check in checks:
         if not isinstance(check, str):
             remaining.append(check)
             continue
-        names = resolve_check_names(replace(config, checks=(check,)))
-        remaining += [
-            name for name in names if not rule_names.issuperset(list_violation_names(name, config))
-        ]
+        for name in resolve_check_names(replace(config, checks=(check,))):
+            is_rule = rule_names.issuperset(list_violation_names(name, config))
+            if not is_rule:
+                remaining.append(name)
     return remaining

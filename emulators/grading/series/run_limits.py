@@ -7,7 +7,7 @@ larger network, the budget may also be a function of the number of devices.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -33,6 +33,12 @@ def build_limit_options(budget: Budget | None, devices: int) -> dict[str, Any]:
     return {name: limit for name, limit in options.items() if limit is not None}
 
 
+def has_duration_limit(budget: Budget | None, options: Mapping[str, Any], devices: int) -> bool:
+    """Return whether a budget or some fields of `RunConfig` say how long a run may last."""
+    all_options = {**build_limit_options(budget, devices), **options}
+    return "max_rounds" in all_options or "max_time" in all_options
+
+
 def build_limited_models(config: RunConfig, **bounds: Any) -> list[FailureModel]:
     """Return the failure models for `bounds`, in which `limits` may depend on the network's size.
 
@@ -46,6 +52,7 @@ def build_limited_models(config: RunConfig, **bounds: Any) -> list[FailureModel]
 
 
 def _limit_model(model: FailureModel, budget: Callable[[int], Limits]) -> FailureModel:
+    """Return a failure model whose runs have the limits for its largest number of devices."""
     # A corner case may enlarge the network, and its runs get the limits of this model.
     devices = max([model.config.devices, *model.by_device_count])
     limits = budget(devices)

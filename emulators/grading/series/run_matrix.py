@@ -2,46 +2,118 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from itertools import cycle, islice, product
-from typing import Any
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import product
+from typing import Any, NamedTuple
 
+from emulators.grading.series.run_limits import Budget, build_limit_options
+from emulators.grading.student_program import StudentProgram
 from emulators.runs.config import RunConfig
-from emulators.runs.corner_cases import eligible_corner_cases, with_mix
+from emulators.runs.corner_cases import eligible_corner_cases, resolve_mix, with_mix
+from emulators.runs.validation import validate_options
 from emulators.scenarios.corners import draw_mix
 from emulators.scenarios.network import Network
 
-Hostile = Mapping[str, Any] | Callable[[int, int], Mapping[str, Any]]
-"""What a scenario says, or a function of the number of devices and the seed that returns it."""
+ScenarioSource = Mapping[str, Any] | Callable[[int, int], Mapping[str, Any]]
+"""A scenario as a dictionary, or a function of the number of devices and the seed that has one."""
+DecisionSource = Callable[[int, int], Iterable[float]]
+"""A function of the number of devices and the seed that returns a run's first random numbers."""
 
 
-def combinations(
-    sizes: Sequence[int], seeds: range, types: Sequence[str], in_turns: bool
-) -> list[tuple[int, int, str]]:
-    """Return the size, seed and network type of each run, the smallest first.
-
-    With `in_turns`, each seed gets only one run, with the next pair of size and network type.
-    """
-    if not in_turns:
-        return [(size, seed, kind) for size in sizes for seed in seeds for kind in types]
-    turns = islice(cycle(product(sizes, types)), seeds.start - 1, None)
-    return sorted((size, seed, kind) for seed, (size, kind) in zip(seeds, turns, strict=False))
+class _Combination(NamedTuple):
+    devices: int
+    seed: int
+    network_type: str
 
 
-def with_drawn_mixes(configs: Sequence[RunConfig], case_name: str) -> list[RunConfig]:
-    """Give each run a mix of corner cases, except for the first, which stays plain."""
-    corner_cases = eligible_corner_cases(configs[0])
-    mixed = [configs[0]]
-    for config in configs[1:]:
-        mix = draw_mix(corner_cases, (case_name, config.type, config.devices, config.seed))
-        mixed.append(with_mix(config, mix, corner_cases))
-    return mixed
+@dataclass(frozen=True)
+class RunMatrix:
+    """The runs that a case asks for. `Submission.runs` explains the fields."""
+
+    types: Sequence[str]
+    sizes: Sequence[int]
+    """The numbers of devices, in ascending order."""
+    seeds: range
+    in_turns: bool
+    """Whether each seed gets only one run, with the next pair of size and network type."""
+    limits: Budget | None
+    network: ScenarioSource | None
+    decisions: DecisionSource | None
+    options: Mapping[str, Any]
+    """Further fields of `RunConfig`, which are the same in all runs and override `limits`."""
+
+    def build_configs(self, program: StudentProgram, algorithm: str) -> list[RunConfig]:
+        """Return the configuration of each run of a published algorithm, the smallest first.
+
+        Raises `ValueError` if there is no run, `UsageError` if the options are invalid, and
+        `NotPassed` if the program cannot run the algorithm.
+        """
+        class_name = program.name_of(algorithm)
+        template = program.template_name
+        configs = []
+        for devices, seed, network_type in self._list_combinations():
+            network = build_network(self.network, devices, seed)
+            decisions = tuple(self.decisions(devices, seed)) if self.decisions else ()
+            options = {**build_limit_options(self.limits, devices), **self.options}
+            config = RunConfig(
+                program.lecture,
+                class_name,
+                network_type,
+                devices,
+                seed,
+                program.folder,
+                network=network,
+                decisions=decisions,
+                stands_for="" if class_name == algorithm else algorithm,
+                template=template,
+                **options,
+            )
+            configs.append(config)
+        if not configs:
+            raise ValueError("there is no run: devices, seeds or types is empty")
+
+        config_of_each_shape = {(config.type, config.devices): config for config in configs}
+        for config in config_of_each_shape.values():
+            validate_options(config)
+        program.require_runnable(configs[0])
+        return configs
+
+    def _list_combinations(self) -> list[_Combination]:
+        if not self.in_turns:
+            return [_Combination(*values) for values in product(self.sizes, self.seeds, self.types)]
+        shapes = list(product(self.sizes, self.types))
+        if not shapes:
+            return []
+        combinations = []
+        for seed in self.seeds:
+            devices, network_type = shapes[(seed - 1) % len(shapes)]
+            combinations.append(_Combination(devices, seed, network_type))
+        return sorted(combinations)
 
 
-def network_for(scenario: Hostile | None, devices: int, seed: int) -> Network | None:
+def build_network(scenario: ScenarioSource | None, devices: int, seed: int) -> Network | None:
     """Return the network of one run, from the scenario that a case has asked for."""
     if scenario is None:
         return None
-    if callable(scenario):
-        scenario = scenario(devices, seed)
-    return Network.parse(scenario, "a case of the suite")
+    description = scenario(devices, seed) if callable(scenario) else scenario
+    return Network.parse(description, "a case of the suite")
+
+
+def apply_mix(configs: Sequence[RunConfig], mix: Sequence[str]) -> list[RunConfig]:
+    """Return the runs, all with the corner cases that `mix` names."""
+    return [resolve_mix(replace(config, mix=tuple(mix))) for config in configs]
+
+
+def apply_random_mixes(configs: Sequence[RunConfig], case_name: str) -> list[RunConfig]:
+    """Return the runs, each with its own mix of corner cases. The first run gets none.
+
+    The mix depends only on the name of the case and on the run, so it is the same every time.
+    """
+    first, *others = configs
+    corner_cases = eligible_corner_cases(first)
+    mixed_configs = [first]
+    for config in others:
+        mix = draw_mix(corner_cases, (case_name, config.type, config.devices, config.seed))
+        mixed_configs.append(with_mix(config, mix, corner_cases))
+    return mixed_configs

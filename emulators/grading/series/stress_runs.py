@@ -1,8 +1,8 @@
-"""Runs of a submission against the adversary of `stress`, as a case requires them."""
+"""`Stress`: a series of runs against the adversary of the `stress` command, for a test case."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -10,12 +10,18 @@ from emulators.base.errors import UsageError
 from emulators.base.phrases import listed
 from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.failures.closeness import FurtherRuns
-from emulators.grading.failures.short_runs import LONGEST
+from emulators.grading.failures.short_runs import MAX_SHRINKABLE_MESSAGES
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
-from emulators.grading.series.long_runs import CUT_SHORT, LongRuns
+from emulators.grading.series.coverage import (
+    explain_lack_of_checks,
+    format_run_count,
+    format_size_range,
+)
+from emulators.grading.series.long_runs import LOWER_LIMITS_NOTE, LongRuns
 from emulators.grading.series.runs import Runs
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.failure_model import FailureModel
+from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.watchdog import strict_watchdog
 from emulators.stress.counterexamples import shrink_failure
 from emulators.stress.model import resolve_check_names
@@ -25,20 +31,21 @@ from emulators.stress.shrink import Shrinker, checks_that_detect
 from emulators.stress.trial import Defect
 
 SEED = 0
-"""That of every case: the same submission gets the same verdict."""
+"""The seed of every case's adversary, so that a submission always gets the same verdict."""
 
 
 @dataclass
 class Stress:
-    """So many `runs` in some `models`, after the `first` so many of the search.
-
-    `plain` has no run yet; it reports a failure as the runs of any case do.
-    """
+    """Runs against an adversary, as `Submission.stress` returns them. Call `satisfy` on it."""
 
     models: Sequence[FailureModel]
+    """The configurations and the faults from which the adversary chooses for each run."""
     first: int
+    """How many runs of the adversary's fixed sequence are skipped."""
     runs: int
+    """How many runs are performed."""
     plain: Runs
+    """A series without runs, which knows the case and reports a failure in the usual way."""
 
     def satisfy(
         self,
@@ -47,103 +54,133 @@ class Stress:
         rules: Sequence[Judgement] = (),
         fallback: Sequence[Judgement] = (),
     ) -> None:
-        """Do the runs, and raise `Failed` for one that violates a judgement, or else a promise.
+        """Perform the runs, and raise `Failed` if one of them fails a check.
 
-        With a judgement that is no name, each run has one clock, heals, and goes on to its end.
-        `each`, `rules`, `fallback` and the exceptions are those of `Runs.satisfy`.
+        Without `judgements`, the promises of the algorithm are checked. Everything else works as in
+        `Runs.satisfy`.
         """
         config = self.models[0].config
         guarantees = judgements or config.promises
-        self.plain.coverage.rules.check(
-            partial(self._satisfy, each=each), guarantees, rules, config, fallback
-        )
+        check_series = partial(self._check_series, each=each)
+        self.plain.coverage.rules.check(check_series, guarantees, rules, config, fallback)
 
-    def _satisfy(self, judgements: Sequence[Judgement], each: bool) -> None:
-        names = tuple(name for name in judgements if isinstance(name, str))
-        checks = resolve_check_names(replace(self.models[0].config, checks=names))
+    def _check_series(self, judgements: Sequence[Judgement], each: bool) -> None:
+        """Do the work of `satisfy` for one set of checks, without regard to rules."""
+        names = tuple(judgement for judgement in judgements if isinstance(judgement, str))
+        properties = resolve_check_names(replace(self.models[0].config, checks=names))
+        has_only_names = len(names) == len(judgements)
         try:
             with strict_watchdog():
-                if len(names) < len(judgements) or not self._search(checks, each):
-                    self._timed_runs(judgements or checks, each)
-        except PropertyMistake:
+                if has_only_names and self._try_full_adversary(properties, each):
+                    return
+                self._check_timed_runs(judgements or properties, each)
+        except PropertyMistake:  # This kind of `UsageError` is the suite's fault.
             raise
         except UsageError as error:
             raise CouldNotRun(str(error)) from None
 
-    def _judged_by(self, checks: tuple[str, ...]) -> list[FailureModel]:
+    def _build_models(self, checks: tuple[str, ...]) -> list[FailureModel]:
+        """Return the failure models, with runs that check exactly these properties."""
         return [
             replace(model, config=replace(model.config, checks=checks)) for model in self.models
         ]
 
-    def _timed_runs(self, judgements: Sequence[Judgement], each: bool) -> None:
-        models = self._judged_by(())
-        makers = SeriesRunner(models).timed_adversaries(Series(models, SEED, self.first, self.runs))
-        made = [(make().config, make) for make in makers]
-        by_seed = {config.seed: make for config, make in made}
-        configs = sorted((config for config, _ in made), key=lambda run: run.devices)
-        runs = replace(self.plain, configs=configs, adversary=lambda config: by_seed[config.seed]())
-        runs.satisfy(*judgements, each=each)
-        self.plain.coverage.note(f"{len(configs)} of the runs {self._against()}")
+    def _check_timed_runs(self, judgements: Sequence[Judgement], each: bool) -> None:
+        """Check ordinary runs against a milder adversary, under which any check makes sense.
 
-    def _search(self, checks: tuple[str, ...], each: bool) -> bool:
-        """Do the runs; return False if they stop at an open part that the case may not need."""
-        models = self._judged_by(checks)
-        attacker = SeriesRunner(models, full_length=True)
-        tally, long_runs = StressTally(), LongRuns(self.runs)
-        self._attack(attacker, tally, long_runs)
-        if long_runs.cuts:
-            self._attack_briefly(attacker, tally, long_runs)
-            self._attack(attacker, tally)
-        if tally.todos and self.plain.case is not None and self.plain.case.parts:
+        Each run has one clock for all devices, recovers from its faults, and continues to its end.
+        """
+        models = self._build_models(checks=())
+        series = Series(models, SEED, offset=self.first, runs=self.runs)
+        configs = []
+        factories_by_seed: dict[int | None, Callable[[], Adversary]] = {}
+        for create_adversary in SeriesRunner(models).timed_adversaries(series):
+            config = create_adversary().config
+            configs.append(config)
+            factories_by_seed[config.seed] = create_adversary
+        configs.sort(key=lambda config: config.devices)
+
+        runs = replace(
+            self.plain, configs=configs, adversary=lambda config: factories_by_seed[config.seed]()
+        )
+        runs.satisfy(*judgements, each=each)
+        self.plain.coverage.note(f"{len(configs)} of the runs {self._describe_adversary()}")
+
+    def _try_full_adversary(self, properties: tuple[str, ...], each: bool) -> bool:
+        """Check properties as the `stress` command does. Raises `NotPassed` unless they hold.
+
+        That command stops at any `todo`, although a case about certain methods may not need the
+        missing part. In this situation the result is False, which means that nothing is decided.
+        """
+        models = self._build_models(properties)
+        runner = SeriesRunner(models, full_length=True)
+        tally = StressTally()
+        long_runs = LongRuns(self.runs)
+        self._perform_remaining_runs(runner, tally, long_runs)
+        if long_runs.should_lower_limits:
+            self._perform_with_lower_limits(runner, tally, long_runs)
+            self._perform_remaining_runs(runner, tally)
+
+        case = self.plain.case
+        if tally.todos and case is not None and case.parts:
             return False
-        idle = [reason for name, reason in tally.unjudged.items() if name not in tally.judged]
-        if tally.todos or not tally.messages or (idle and (each or not tally.judged)):
-            calm = replace(models[0].config, checks=(), seed=1)
-            replace(self.plain, configs=[calm]).satisfy(*checks, each=each)  # says more
+        has_checked_enough = explain_lack_of_checks(tally.judged, tally.unjudged, each) is None
+        if tally.todos or not tally.messages or not has_checked_enough:
+            # If the program does too little even without faults, an ordinary run says best why.
+            calm_config = replace(models[0].config, checks=(), seed=1)
+            replace(self.plain, configs=[calm_config]).satisfy(*properties, each=each)
         if tally.todos:
             raise NotYetImplemented("; ".join(tally.todos))
-        self._note(tally)
+        self._add_to_coverage(tally)
         return True
 
-    def _rest(self, models: Sequence[FailureModel], tally: StressTally) -> Series:
-        return Series(models, SEED, self.first + tally.runs, self.runs - tally.runs)
-
-    def _attack(
-        self, attacker: SeriesRunner, tally: StressTally, long_runs: LongRuns | None = None
+    def _perform_remaining_runs(
+        self, runner: SeriesRunner, tally: StressTally, long_runs: LongRuns | None = None
     ) -> None:
-        """Do the runs that are left, until `long_runs` wants them cut short. Raises `Failed`."""
-        rest = self._rest(attacker.models, tally)
-        for number, model, trial, flaw in attacker.iter_trials(
-            rest, tally, lambda: not tally.todos
-        ):
-            run = trial.emulator
-            if flaw is not None:
-                found = FoundFailure(number, model, trial.config, flaw.signature)
-                raise self._blame(found, flaw, run.sent, attacker)
-            if long_runs is not None and not run.timing.has_own_clocks:
-                has_to_end = model.faults <= {*(model.config.declared_algorithm.survives or ())}
-                stopped_by = run.stopped_by if has_to_end else ""
-                long_runs.note(model.config, stopped_by, run.sent, run.scheduler.now)
-                if long_runs.cuts:
-                    return
+        """Perform the runs that `tally` does not count yet. Raises `Failed` for one that fails.
 
-    def _attack_briefly(
-        self, attacker: SeriesRunner, tally: StressTally, long_runs: LongRuns
-    ) -> None:
-        """Do the beginnings of the runs that are left; count those before one that has a flaw."""
-        models = [replace(model, config=long_runs.cut(model.config)) for model in attacker.models]
-        while tally.runs < self.runs and not tally.todos:
-            _, brief, found = attacker.run_series(self._rest(models, tally)._replace(runs=1))
-            if found is not None:
+        Stop early at a `todo`, or once `long_runs` asks for lower limits.
+        """
+        remaining_runs = self.runs - tally.runs
+        series = Series(runner.models, SEED, offset=self.first + tally.runs, runs=remaining_runs)
+        trials = runner.iter_trials(series, tally, go_on=lambda: not tally.todos)
+        for run_number, model, trial, defect in trials:
+            simulation = trial.emulator
+            if defect is not None:
+                failure = FoundFailure(run_number, model, trial.config, defect.signature)
+                raise self._blame(failure, defect, simulation.sent, runner)
+            if long_runs is None or simulation.timing.has_own_clocks:
+                continue
+            # Under faults that the algorithm does not claim to survive, an endless run is normal.
+            survivable_faults = model.config.declared_algorithm.survives or ()
+            has_to_end = model.faults <= set(survivable_faults)
+            stopped_by = simulation.stopped_by if has_to_end else ""
+            long_runs.add_run(model.config, stopped_by, simulation.sent, simulation.scheduler.now)
+            if long_runs.should_lower_limits:
                 return
-            tally.add(brief)
-            self.plain.coverage.note(CUT_SHORT)
 
-    def _note(self, tally: StressTally) -> None:
-        sizes = " to ".join(map(str, sorted({min(tally.sizes), max(tally.sizes)})))
+    def _perform_with_lower_limits(
+        self, runner: SeriesRunner, tally: StressTally, long_runs: LongRuns
+    ) -> None:
+        """Perform the remaining runs with lower limits, and add them to `tally` while they pass.
+
+        The first run that fails is not counted, so the caller repeats it with its full limits.
+        """
+        models = [
+            replace(model, config=long_runs.lower_limits(model.config)) for model in runner.models
+        ]
+        while tally.runs < self.runs and not tally.todos:
+            result = runner.run_series(Series(models, SEED, offset=self.first + tally.runs, runs=1))
+            if result.failure is not None:
+                return
+            tally.add(result.tally)
+            self.plain.coverage.note(LOWER_LIMITS_NOTE)
+
+    def _add_to_coverage(self, tally: StressTally) -> None:
         coverage = self.plain.coverage
         coverage.note(
-            f"{tally.runs} run{'s' * (tally.runs > 1)} of {sizes} devices {self._against()}"
+            f"{format_run_count(tally.runs)} of {format_size_range(tally.sizes)} devices "
+            f"{self._describe_adversary()}"
         )
         if tally.eased:
             coverage.note(
@@ -151,43 +188,48 @@ class Stress:
             )
         coverage.add_judgements(tally.judged, tally.unjudged)
 
-    def _against(self) -> str:
+    def _describe_adversary(self) -> str:
         faults = sorted(self.models[0].faults)
-        return f"against an adversary ({listed(faults) if faults else 'no faults'})"
+        fault_list = listed(faults) if faults else "no faults"
+        return f"against an adversary ({fault_list})"
 
     def _blame(
-        self, found: FoundFailure, flaw: Defect, messages: int, attacker: SeriesRunner
+        self, failure: FoundFailure, defect: Defect, messages: int, runner: SeriesRunner
     ) -> Failed:
-        config = found.config
-        if messages <= LONGEST and not flaw.is_costly:
-            failing = Shrinker(found.model, attacker.program).reproduce(config)
-            if failing is None:
+        """Return the `Failed` for a run in which the adversary has found a defect.
+
+        `messages` is how many that run has sent. Raises `CouldNotRun` if it cannot be reproduced.
+        """
+        config = failure.config
+        if messages <= MAX_SHRINKABLE_MESSAGES and not defect.is_costly:
+            reproduction = Shrinker(failure.model, runner.program).reproduce(config)
+            if reproduction is None:
                 raise CouldNotRun(
                     "a run fails, but not when it is repeated: is the program deterministic?"
                 )
-            config, flaw = failing.config, failing.defect
-        run = self.plain.run_without_adversary(
-            replace(config, checks=()), checks_that_detect(config.checks, flaw)
-        )
+            config = reproduction.config
+            defect = reproduction.defect
+
+        checks = checks_that_detect(config.checks, defect)
+        run = self.plain.run_without_adversary(replace(config, checks=()), checks)
         return self.plain.blame(
             run,
-            self._describe_closeness(found, run),
-            None if run.violations else flaw.violation,
-            share=(1, found.run_number),
-            shrink=partial(shrink_failure, found, attacker),
+            context=self._describe_closeness(failure, run),
+            violation=None if run.violations else defect.violation,
+            share=(1, failure.run_number),
+            shrink=partial(shrink_failure, failure, runner),
         )
 
-    def _describe_closeness(self, found: FoundFailure, failed: GradedRun) -> str:
+    def _describe_closeness(self, failure: FoundFailure, failed_run: GradedRun) -> str:
         """Say in which run the adversary has succeeded, and whether the failure needs one."""
-        text = f"fails in run {found.run_number} against an adversary"
+        text = f"fails in run {failure.run_number} against an adversary"
         if not self.plain.shown:
             return text
-        further = FurtherRuns(
-            failed, partial(self.plain.run_without_adversary, judgements=failed.judgements)
-        )
-        ordinary = further.without_scenario(replace(found.model.config, checks=()))
-        if not ordinary:
+        perform_run = partial(self.plain.run_without_adversary, judgements=failed_run.judgements)
+        calm_config = replace(failure.model.config, checks=())
+        calm_runs = FurtherRuns(failed_run, perform_run).try_without_scenario(calm_config)
+        if not calm_runs:
             return text
-        if any(run.has_failed for run in ordinary):
+        if any(run.has_failed for run in calm_runs):
             return f"{text}, and also without one"
-        return f"{text}, passes {len(ordinary)} runs without one"
+        return f"{text}, passes {len(calm_runs)} runs without one"

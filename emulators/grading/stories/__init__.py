@@ -1,6 +1,7 @@
 """Stories: scripts with which a test case directs a run step by step.
 
 Start with `stage`, which has everything that a story can do and expect. `story_runner` is the
-adversary that plays the story beside the devices. `network_conditions` has the latencies and the
-loss rates that a story can set. `story_ending` hands the end of a story to a search.
+adversary that plays the story beside the devices. A `message_rule` loses, holds or delays messages,
+with the latencies and loss rates in `network_conditions`. `situations` tracks what the stories of a
+case have brought about, and `story_ending` hands the end of a story to a search.
 """

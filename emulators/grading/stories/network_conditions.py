@@ -79,7 +79,10 @@ class LossRate:
 
     @property
     def _fate(self) -> str:
-        return "lost" if self._rate == 1 else f"lost with a probability of {100 * self._rate:g}%"
+        """What happens to a message at this rate, as a participle."""
+        if self._rate == 1:
+            return "lost"
+        return f"lost with a probability of {100 * self._rate:g}%"
 
 
 def _is_number_up_to(value: object, limit: int) -> bool:

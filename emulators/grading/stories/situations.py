@@ -1,36 +1,42 @@
-"""Situations that the stories of a case are about, and whether a run has reached them."""
+"""Tracks the situations that the stories of a case wait for with `Stage.reach`."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import count, cycle, islice
 
 from emulators.runs.config import RunConfig
 
-MORE_RUNS = 4
-"""Further runs of a story that are tried for a situation which has not come about."""
-_OTHER_SEEDS = 1_000
+_MAX_EXTRA_RUNS = 4
+"""How many further runs are tried for a situation that has not come about."""
+_SEED_STRIDE = 1_000
+"""The seeds of those runs are this far apart, so that they differ from all regular ones."""
 
 
 class Situations:
-    """The situations that some runs have tried to reach."""
+    """The situations that some runs have tried to reach, and whether any run has succeeded."""
 
     def __init__(self) -> None:
-        self._reached: dict[str, bool] = {}
+        self._is_reached: dict[str, bool] = {}
 
     def add(self, reached: Mapping[str, bool]) -> None:
-        """Note what became of the situations of one run."""
+        """Record for each situation of one run whether it came about."""
         for situation, is_reached in reached.items():
-            self._reached[situation] = is_reached or self._reached.get(situation, False)
+            self._is_reached[situation] = is_reached or self._is_reached.get(situation, False)
 
     @property
     def missed(self) -> list[str]:
-        """Those that no run has reached."""
-        return [situation for situation, is_reached in self._reached.items() if not is_reached]
+        """The situations that no run has reached."""
+        return [situation for situation, is_reached in self._is_reached.items() if not is_reached]
 
-    def further_runs(self, configs: Sequence[RunConfig]) -> Iterator[RunConfig]:
-        """Return runs like these with other seeds, as long as a situation is missed."""
-        for config, number in zip(islice(cycle(configs), MORE_RUNS), count(1), strict=False):
-            if self.missed:
-                yield replace(config, seed=(config.seed or 0) + number * _OTHER_SEEDS)
+    def iter_extra_runs(self, configs: Sequence[RunConfig]) -> Iterator[RunConfig]:
+        """Yield a few of these runs again with new seeds, for as long as a situation is missed.
+
+        The caller has to `add` each run before it asks for the next.
+        """
+        for index in range(_MAX_EXTRA_RUNS):
+            if not self.missed:
+                return
+            config = configs[index % len(configs)]
+            seed = (config.seed or 0) + (index + 1) * _SEED_STRIDE
+            yield replace(config, seed=seed)

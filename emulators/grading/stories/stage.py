@@ -1,20 +1,20 @@
-"""Stage: what the story of a case can do to a run, and expect of it."""
+"""`Stage`: what the story of a case can do to a run, and expect of it."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
-from itertools import islice
 from random import Random
 from typing import Any, NoReturn, TypeVar
 
 from emulators.base.phrases import listed
-from emulators.base.time_units import seconds as in_seconds
+from emulators.base.time_units import seconds as ticks_to_seconds
 from emulators.Device import Device
 from emulators.events.model import Event
+from emulators.grading.stories.message_rule import MessagePredicate, Rule
 from emulators.grading.stories.network_conditions import LatencyRange, LossRate
-from emulators.grading.stories.story_runner import STORY, MessageRule, StoryRunner
+from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.properties.read_tracking import subjects_read_by
 from emulators.properties.subjects import Subject, Subjects, as_subjects, ignored
 from emulators.properties.violation import Violation
@@ -23,23 +23,21 @@ from emulators.simulation.faults.cues import describe_cue
 
 Devices = list[Any]
 """The devices that are not down."""
-Who = int | Device
-"""A device, or its index."""
-Which = Callable[[Any], object]
-"""Says of a message whether it is meant."""
-Otherwise = str | Callable[[Devices], str]
-"""What is the case in place of what was expected, or a function of the devices that says it."""
-About = Subjects | Callable[[Devices], Subjects]
+DeviceOrIndex = int | Device
+TextSource = str | Callable[[Devices], str]
+"""A text, or a function of the devices that returns it when the case fails."""
+SubjectSource = Subjects | Callable[[Devices], Subjects]
 """What a failure is about, or a function of the devices that returns it when the case fails."""
-_Found = TypeVar("_Found")
+_Result = TypeVar("_Result")
 
 
 class Stage:
     """The object that a story uses to direct a run. The function passed as `story=` receives one.
 
-    A story is a scripted scenario in which each step depends on the one before. Its calls block,
-    just as a device's calls do. Times are in virtual seconds, and a round lasts 0.1 seconds. You
-    can pass either a device or its index. A `which` argument is a predicate that selects messages.
+    A story is a scripted scenario in which each step depends on the one before: wait until there is
+    a leader, crash it, and expect a new one. Its calls block, just as a device's calls do. Times
+    are in virtual seconds, and a round lasts 0.1 seconds. You can pass either a device or its
+    index. A `which` argument is a function that takes a message, and returns whether it is meant.
 
     The report builds its sentences from your strings, so write each one as **a clause in the
     present tense**, without a capital letter or a period: `"a leader is elected"`.
@@ -49,9 +47,16 @@ class Stage:
       not checked. Check them in the story instead.
     - A violated property or a failing device ends the story. If a run with more than 40 messages
       violates a promised property, it is shrunk and shown without the story.
-    - The story sees the devices only between two moments of the run, and inspecting them does not
+    - The story sees the devices only when all of them are waiting, and inspecting them does not
       affect the run. Each fault or cue takes one tick of the clock.
     - An exception in a story is a *suite error*.
+
+    A condition is a function of the list of `devices`. It holds if it returns a true value, or the
+    index 0. Choose how to wait for it by what it means if the condition never holds:
+
+    - `until`: the program is wrong.
+    - `reach`: the program may be right, but this run has not tested what it was meant to test.
+    - `wait`: nothing at all.
 
     `until`, `throughout` and `expect` share three optional arguments:
 
@@ -64,16 +69,16 @@ class Stage:
 
     def __init__(self, director: StoryRunner) -> None:
         self._runner = director
-        self._names: dict[int, str] = {}
-        self._rules: list[Rule] = []
+        self._device_nouns: dict[int, str] = {}
+        self._rules_to_heal: list[Rule] = []
         self.random = Random(director.run.seed)
-        """A `Random` instance for the story's own choices. It is seeded from the seed of
-        the run.
+        """A `Random` instance for the story's own choices. It is seeded from the seed of the run,
+        so the story is the same each time.
         """
         # With a generator of its own, the amount of traffic does not change the story's choices.
         self._network_random = Random(f"network {director.run.seed}")
 
-    # -- looking
+    # -- inspecting the run
 
     @property
     def devices(self) -> Devices:
@@ -90,150 +95,187 @@ class Stage:
 
     @property
     def now(self) -> float:
-        """The current time of the run."""
-        return in_seconds(self._runner.run.scheduler.now)
+        """The current time of the run, in virtual seconds."""
+        return ticks_to_seconds(self._runner.run.scheduler.now)
 
-    def sent(self, which: Which | None = None, since: float = 0) -> list[Event]:
+    def sent(self, which: MessagePredicate | None = None, since: float = 0) -> list[Event]:
         """Return the send events of all matching messages since the time `since`, including
         messages that were lost.
         """
-        first = duration_in_ticks(since)
-        recent = (event for event in self._runner.sent if event.time >= first)
-        return [event for event in recent if which is None or which(event.message)]
+        start = duration_in_ticks(since)
+        events = [event for event in self._runner.sent if event.time >= start]
+        if which is None:
+            return events
+        return [event for event in events if which(event.message)]
 
-    def about_last(self, which: Which) -> list[Subject]:
-        """Return a list that contains `about.ignored` for the last matching message that is no
-        longer in transit. The list is empty if there is no such message.
+    def about_last(self, which: MessagePredicate) -> list[Subject]:
+        """Return a value for `about` that asks why a device has not reacted to a message.
+
+        This is a list with `about.ignored` for the last matching message that is no longer in
+        transit. The list is empty if there is no such message.
         """
         now = self._runner.run.scheduler.now
         # A send event does not know of the latency that a scenario or a rule gives its message.
         in_transit = self._runner.run.in_transit()
-        late = {envelope.serial for envelope in in_transit if envelope.arrives > now}
-        over = (
-            event
-            for event in reversed(self._runner.sent)
-            if event.envelope.arrives < now and event.envelope.serial not in late
-        )
-        return [*islice((ignored(event) for event in over if which(event.message)), 1)]
+        delayed_serials = {envelope.serial for envelope in in_transit if envelope.arrives > now}
+        for event in reversed(self._runner.sent):
+            envelope = event.envelope
+            has_arrived = envelope.arrives < now and envelope.serial not in delayed_serials
+            if has_arrived and which(event.message):
+                return [ignored(event)]
+        return []
 
     # -- waiting and expecting
 
     def wait(
-        self, seconds: float, until: Callable[[Devices], _Found] | None = None
-    ) -> _Found | None:
+        self, seconds: float, until: Callable[[Devices], _Result] | None = None
+    ) -> _Result | None:
         """Let time pass, without expecting anything.
 
-        With `until`, stop as soon as `until(devices)` finds something, and return that. Otherwise
-        return None.
+        With the condition `until`, stop as soon as that holds, and return its value. If it does not
+        hold in time, return None.
         """
-        runner = self._runner
-        end = runner.run.scheduler.now + duration_in_ticks(seconds)
+        scheduler = self._runner.run.scheduler
+        end = scheduler.now + duration_in_ticks(seconds)
         if until is None:
-            runner.block(end)
-            self.tell(f"{seconds:g} s {'has' if seconds == 1 else 'have'} passed")
+            self._runner.suspend(end)
+            verb = "has" if seconds == 1 else "have"
+            self.tell(f"{seconds:g} s {verb} passed")
             return None
-        while not _is_found(found := until(self.devices)):
-            if runner.run.scheduler.now >= end:
+        while True:
+            result = until(self.devices)
+            if _is_true_or_index(result):
+                return result
+            if scheduler.now >= end:
                 return None
-            runner.block(end, lambda: _is_found(until(self.devices)))
-        return found
+            self._runner.suspend(end, condition=lambda: _is_true_or_index(until(self.devices)))
 
     def until(
         self,
-        find: Callable[[Devices], _Found | None],
+        find: Callable[[Devices], _Result | None],
         within: float,
         expected: str,
-        otherwise: Otherwise = "",
+        otherwise: TextSource = "",
         hint: str = "",
-        about: About = (),
-    ) -> _Found:
-        """Wait until `find(devices)` returns a truthy value or the index 0, and return that value.
+        about: SubjectSource = (),
+    ) -> _Result:
+        """Wait until the condition `find` holds, and return its value, as in
+        `leader = story.until(find_leader, 5, "a leader is elected")`.
 
         The case fails if this takes longer than `within` seconds. If the run only repeats itself in
         the meantime, it is recorded up to that repetition.
         """
-        expected = _clause(expected)
-        found = self.wait(self._runner.patience(within), find)
-        if found is None:
-            instead = self._said(otherwise) or f"it is still not true that {expected}"
-            reason, subjects = f"after {within:g} s, {instead}", about or _read_by(find)
-            self.fail(reason, f"within {within:g} s, {expected}", hint, subjects)
-        is_device = isinstance(found, Device)
-        self.tell((f"{expected}: {self.name(found)}") if is_device else expected)  # type: ignore[arg-type]
-        return found
+        expected = _to_clause(expected)
+        timeout = self._runner.begin_expectation(within)
+        result = self.wait(timeout, until=find)
+        if result is None:
+            actual = self._resolve_text(otherwise) or f"it is still not true that {expected}"
+            self.fail(
+                reason=f"after {within:g} s, {actual}",
+                expected=f"within {within:g} s, {expected}",
+                hint=hint,
+                about=about or _infer_subjects(find),
+            )
+        if isinstance(result, Device):
+            self.tell(f"{expected}: {self.name(result)}")
+        else:
+            self.tell(expected)
+        return result
 
     def reach(
-        self, find: Callable[[Devices], _Found | None], within: float, situation: str
-    ) -> _Found | None:
+        self, find: Callable[[Devices], _Result | None], within: float, situation: str
+    ) -> _Result | None:
         """Wait for the situation that the story is meant to test, which a correct program might
-        never reach. Return what was found, or None.
+        never reach. Return the value of the condition `find`, or None after `within` seconds.
 
         A story that misses its situation has tested nothing, so try another way if you get None. If
         no run reaches the situation, up to four more seeds are tried. After that, the case keeps
         its points, and its verdict says that the situation was not reached. With `within=0`, `find`
         is called only once.
         """
-        situation, reached = _clause(situation), self._runner.reached
-        found = self.wait(within, find)
-        reached[situation] = found is not None or reached.get(situation, False)
-        if found is not None:
+        situation = _to_clause(situation)
+        result = self.wait(within, until=find)
+        if result is None:
+            self._runner.reached.setdefault(situation, False)  # An earlier attempt still counts.
+        else:
+            self._runner.reached[situation] = True
             self.tell(situation)
-        return found
+        return result
 
     def throughout(
         self,
         holds: Callable[[Devices], object],
         seconds: float,
         expected: str,
-        otherwise: Otherwise = "",
+        otherwise: TextSource = "",
         hint: str = "",
-        about: About = (),
+        about: SubjectSource = (),
     ) -> None:
-        """Let time pass. The case fails as soon as `holds(devices)` is false."""
-        expected, began = _clause(expected), self.now
-        if self.wait(seconds, lambda devices: not _is_found(holds(devices))):
-            instead = self._said(otherwise) or f"it is not true that {expected}"
-            reason = f"after {self.now - began:.2f} s, {instead}"
-            self.fail(reason, f"for {seconds:g} s, {expected}", hint, about or _read_by(holds))
-        self.tell(f"for {seconds:g} s, {expected}")
+        """Let time pass, and fail the case as soon as the condition `holds` stops holding, as in
+        `story.throughout(has_one_leader, 3, "there is one leader")`.
+        """
+        expected = _to_clause(expected)
+        start = self.now
+        is_violated = self.wait(
+            seconds, until=lambda devices: not _is_true_or_index(holds(devices))
+        )
+        expectation = f"for {seconds:g} s, {expected}"
+        if is_violated:
+            actual = self._resolve_text(otherwise) or f"it is not true that {expected}"
+            reason = f"after {self.now - start:.2f} s, {actual}"
+            self.fail(reason, expectation, hint, about or _infer_subjects(holds))
+        self.tell(expectation)
 
     def expect(
         self,
         holds: object,
         expected: str,
-        otherwise: Otherwise = "",
+        otherwise: TextSource = "",
         hint: str = "",
-        about: About = (),
+        about: SubjectSource = (),
     ) -> None:
-        """Fail the case unless `holds` is true now. `holds` is a value, or a function of the
-        devices.
-        """
-        expected = _clause(expected)
-        if not (_is_found(holds(self.devices)) if callable(holds) else holds):
-            reason = self._said(otherwise) or f"it is not true that {expected}"
-            self.fail(reason, expected, hint, about or _read_by(holds))
+        """Fail the case unless `holds` is true now. It is either a condition or a plain value."""
+        expected = _to_clause(expected)
+        is_true = _is_true_or_index(holds(self.devices)) if callable(holds) else bool(holds)
+        if not is_true:
+            reason = self._resolve_text(otherwise) or f"it is not true that {expected}"
+            self.fail(reason, expected, hint, about or _infer_subjects(holds))
         self.tell(expected)
 
-    def fail(self, reason: str, expected: str, hint: str = "", about: About = ()) -> NoReturn:
-        """End the story, and fail the case. The report traces the subjects in `about` back to the
-        program.
+    def fail(
+        self, reason: str, expected: str, hint: str = "", about: SubjectSource = ()
+    ) -> NoReturn:
+        """End the story, and fail the case. `reason` says what has happened, and `expected` what
+        should have. The report traces the subjects in `about` back to the program.
         """
-        expected = _clause(expected)
-        subjects = as_subjects(about(self.devices) if callable(about) else about)
-        self._runner.is_silent = False
-        self.tell(f"but {_clause(reason).splitlines()[0]}")
-        sentence = f"{expected[0].upper()}{expected[1:]}."
-        self._runner.stop(Violation(STORY, sentence, reason, hint=hint, about=subjects))
+        expected = _to_clause(expected)
+        subjects = about(self.devices) if callable(about) else about
+        violation = Violation(
+            STORY,
+            sentence=f"{expected[0].upper()}{expected[1:]}.",
+            reason=reason,
+            hint=hint,
+            about=as_subjects(subjects),
+        )
+        self._runner.is_silent = False  # The failure is reported even inside `told_as`.
+        first_line = _to_clause(reason).splitlines()[0]
+        self.tell(f"but {first_line}")
+        self._runner.stop(violation)
 
     def nothing_to_judge(self, reason: str) -> NoReturn:
-        """End the story because this run never reached its situation, which may happen with a
-        correct program.
+        """End the story without a result, because this run cannot show what the story is about.
+
+        That may happen with a correct program. If no run has anything to check, the case is *not
+        tested*. Use `reach` instead if the case should keep its points.
         """
-        self._runner.stop(idle=_clause(reason))
+        self._runner.stop(idle=_to_clause(reason))
+
+    def _resolve_text(self, text: TextSource) -> str:
+        return text(self.devices) if callable(text) else text
 
     # -- devices and partitions
 
-    def cue(self, device: Who, method: str, *arguments: object) -> Any:
+    def cue(self, device: DeviceOrIndex, method: str, *arguments: object) -> Any:
         """Make a device call one of its methods in a new thread. Return the result, or None if the
         method waits or the device is down.
 
@@ -242,97 +284,117 @@ class Stage:
         the method in the lecture's `reads`.
         """
         self.tell(f"{self.name(device)} {describe_cue(method, arguments)}")
-        return self._runner.ask(_index(device), method, arguments)
+        return self._runner.call_method(_get_index(device), method, arguments)
 
-    def crash(self, *devices: Who) -> None:
-        """Crash devices."""
+    def crash(self, *devices: DeviceOrIndex) -> None:
+        """Crash devices. They stay down until you `restart` them."""
         for device in devices:
-            self._runner.crash(_index(device))
-        self._do(devices, "crashes", "crash")
+            self._runner.crash(_get_index(device))
+        self._finish_fault(devices, singular="crashes", plural="crash")
 
-    def restart(self, *devices: Who) -> None:
+    def restart(self, *devices: DeviceOrIndex) -> None:
         """Restart crashed devices. Only their `stable` attributes survive."""
         for device in devices:
-            self._runner.restart(_index(device))
-        self._do(devices, "restarts", "restart")
+            self._runner.restart(_get_index(device))
+        self._finish_fault(devices, singular="restarts", plural="restart")
 
-    def time_out(self, *devices: Who) -> None:
+    def time_out(self, *devices: DeviceOrIndex) -> None:
         """Make devices time out early. Each device's own clock runs ahead until the device acts."""
         for device in devices:
-            self._runner.time_out(_index(device))
-        self._do(devices, "times out early", "time out early")
+            self._runner.time_out(_get_index(device))
+        self._finish_fault(devices, singular="times out early", plural="time out early")
 
-    def cut(self, *groups: Iterable[Who]) -> None:
-        """Start a partition: all messages between the groups are lost. A single group is cut off
-        from all other devices.
+    def cut(self, *groups: Iterable[DeviceOrIndex]) -> None:
+        """Start a partition, as in `story.cut([0, 1], [2, 3, 4])`: all messages between the groups
+        are lost until you `heal` it. A single group is cut off from all other devices.
         """
-        sides = [[*map(_index, group)] for group in groups]
+        sides = [_list_indices(group) for group in groups]
         self._runner.cut(*sides)
-        rest = f" from {' and from '.join(self.name(*side) for side in sides[1:])}"
-        rest = rest if sides[1:] else ""
-        self._do(sides[0], f"is cut off{rest}", f"are cut off{rest}")
+        first_side = sides[0]
+        other_names = [self.name(*side) for side in sides[1:]]
+        cut_off = "cut off"
+        if other_names:
+            cut_off += f" from {' and from '.join(other_names)}"
+        self._finish_fault(first_side, singular=f"is {cut_off}", plural=f"are {cut_off}")
 
     def heal(self) -> None:
         """End all partitions and all rules, except those of `set_latency` and `set_loss`."""
         self._runner.heal()
-        for rule in self._rules:
+        for rule in self._rules_to_heal:
             rule.lift()
-        self._rules.clear()
+        self._rules_to_heal.clear()
         self.tell("the network heals")
         self._runner.step()
 
-    def _do(self, devices: Iterable[Who], of_one: str, of_many: str) -> None:
-        if indices := [*map(_index, devices)]:
-            self.tell(f"{self.name(*indices)} {of_many if indices[1:] else of_one}")
+    def _finish_fault(self, devices: Iterable[DeviceOrIndex], singular: str, plural: str) -> None:
+        """Report a fault of some devices with the verb that fits, and wait for it to happen."""
+        indices = _list_indices(devices)
+        if indices:
+            verb = singular if len(indices) == 1 else plural
+            self.tell(f"{self.name(*indices)} {verb}")
         self._runner.step()
 
     # -- messages
 
-    def lose(self, which: Which, what: str) -> Rule:
+    def lose(self, which: MessagePredicate, what: str) -> Rule:
         """Drop all matching messages from now on, and return the `Rule`. `what` describes them, as
         in `"the votes for server 2"`.
         """
-        rule = self._rule(which, what, "lost", self._runner.lose)
+        rule = self._start_rule(which, what, fate="lost", action=self._runner.lose)
         self._runner.drop_filters[rule] = which
         return rule
 
-    def hold(self, which: Which, what: str) -> Rule:
+    def hold(self, which: MessagePredicate, what: str) -> Rule:
         """Hold back all matching messages from now on, and return the `Rule`. The messages are
-        released when the rule ends.
+        released when the rule ends. `what` describes them, as for `lose`.
         """
-        return self._rule(which, what, "held back", self._runner.hold)
+        return self._start_rule(which, what, fate="held back", action=self._runner.hold)
 
-    def _rule(self, which: Which, what: str, fate: str, hit: Callable[[Event], None]) -> Rule:
-        self._rules.append(Rule(self._runner, which, hit, f"{what} are no longer {fate}"))
-        self.tell(f"from now on, {_clause(what)} are {fate}")
-        return self._rules[-1]
+    def _start_rule(
+        self, which: MessagePredicate, what: str, fate: str, action: Callable[[Event], None]
+    ) -> Rule:
+        """Start and report a rule that applies `action` to messages. `fate` is its participle."""
+        rule = Rule(self._runner, which, action, ending=f"{what} are no longer {fate}")
+        self._rules_to_heal.append(rule)
+        self.tell(f"from now on, {_to_clause(what)} are {fate}")
+        return rule
 
-    def crash_after(self, which: Which, what: str) -> Rule:
+    def crash_after(self, which: MessagePredicate, what: str) -> Rule:
         """Crash the next device that sends a matching message, and return the `Rule`. The device
         crashes before it executes its next statement. `what` describes the message, as in
         `"a vote"`.
         """
 
-        def hit(event: Event) -> None:
-            self._runner.crash(sender := event.subject[2])
+        def is_first_match(message: Any) -> object:
+            return not rule.events and which(message)
+
+        def crash_sender(event: Event) -> None:
+            sender = event.envelope.sender
+            self._runner.crash(sender)
             self.tell(f"{self.name(sender)} sends {what}, and crashes right after that")
 
-        ending = f"devices no longer crash after {_clause(what)}"
-        rule: Rule = Rule(self._runner, lambda sent: not rule.events and which(sent), hit, ending)
-        self._rules.append(rule)
+        ending = f"devices no longer crash after {_to_clause(what)}"
+        rule: Rule = Rule(self._runner, is_first_match, crash_sender, ending)
+        self._rules_to_heal.append(rule)
         return rule
 
     def repeat(self, events: Iterable[Event], what: str) -> None:
-        """Send duplicates of earlier messages. Pass the messages as events returned by `sent`."""
+        """Send duplicates of earlier messages. Pass the messages as events returned by `sent`, and
+        describe them in `what`.
+        """
         for event in events:
             self._runner.repeat(event)
-        self.tell(f"copies of {_clause(what)} are in transit")
+        self.tell(f"copies of {_to_clause(what)} are in transit")
         self._runner.step()
 
     # -- latency and loss
 
     def set_latency(
-        self, low: float, high: float | None = None, which: Which | None = None, what: str = ""
+        self,
+        low: float,
+        high: float | None = None,
+        which: MessagePredicate | None = None,
+        what: str = "",
     ) -> Rule:
         """Let the messages that are sent from now on take `low` to `high` seconds, or exactly
         `low`, and return the `Rule`. This replaces the latency of the run or its scenario.
@@ -342,16 +404,19 @@ class Stage:
         channel keeps its order. In a synchronous run, a message takes whole rounds, at least one.
         """
         runner = self._runner
-        latency = LatencyRange(low, low if high is None else high, runner.run.in_rounds)
-        which, what = _selection(which, what)
+        if high is None:
+            high = low
+        latency = LatencyRange(low, high, runner.run.in_rounds)
+        predicate, messages = _resolve_selection(which, what)
 
-        def hit(event: Event) -> None:
+        def delay(event: Event) -> None:
             runner.deliver_after(event, latency.draw(self._network_random))
 
-        self.tell(f"from now on, {what} take {latency}")
-        return Rule(runner, which, hit, f"{what} no longer take {latency}", runner.latency_rules)
+        self.tell(f"from now on, {messages} take {latency}")
+        ending = f"{messages} no longer take {latency}"
+        return Rule(runner, predicate, delay, ending, runner.latency_rules)
 
-    def set_loss(self, rate: float, which: Which | None = None, what: str = "") -> Rule:
+    def set_loss(self, rate: float, which: MessagePredicate | None = None, what: str = "") -> Rule:
         """Lose each message that is sent from now on with the probability `rate`, and return the
         `Rule`. This replaces the loss of the scenario, so `set_loss(0)` turns that off.
 
@@ -360,106 +425,68 @@ class Stage:
         """
         runner = self._runner
         loss = LossRate(rate)
-        which, what = _selection(which, what)
+        predicate, messages = _resolve_selection(which, what)
 
-        def hit(event: Event) -> None:
+        def lose_at_random(event: Event) -> None:
             if event.envelope.sender == event.envelope.destination:
                 return
-            runner.spare(event)
+            runner.spare(event)  # from the loss rate of the scenario
             if loss.draw(self._network_random):
                 runner.lose(event)
 
-        self.tell(f"from now on, {loss.describe(what)}")
-        return Rule(runner, which, hit, loss.describe_end(what), runner.loss_rules)
+        self.tell(f"from now on, {loss.describe(messages)}")
+        ending = loss.describe_end(messages)
+        return Rule(runner, predicate, lose_at_random, ending, runner.loss_rules)
 
     # -- the report
 
     def tell(self, words: str) -> None:
-        """Add a line to the story in the report."""
-        self._runner.note(_clause(words))
+        """Add a line to the story in the report. Most other methods add their own."""
+        self._runner.report_step(_to_clause(words))
 
     @contextmanager
     def told_as(self, words: str) -> Iterator[None]:
         """Return a context manager that reports one line instead of all the steps inside it."""
         self.tell(words)
-        before, self._runner.is_silent = self._runner.is_silent, True
+        was_silent = self._runner.is_silent
+        self._runner.is_silent = True
         try:
             yield
         finally:
-            self._runner.is_silent = before
+            self._runner.is_silent = was_silent
 
     def show(self, illustration: Callable[[Devices], str]) -> None:
-        """Add the text `illustration(devices)`, such as a table, to the report of a failure."""
+        """Add the text `illustration(devices)`, such as a table, to the report of a failure.
+
+        The function is called with the devices as they are when the story fails.
+        """
         self._runner.illustration = illustration
 
-    def call(self, word: str, devices: Iterable[Who]) -> None:
+    def call(self, word: str, devices: Iterable[DeviceOrIndex]) -> None:
         """Make the report refer to these devices with a word other than "device", such as
         `"server"`.
         """
-        self._names |= dict.fromkeys(map(_index, devices), word)
+        for index in _list_indices(devices):
+            self._device_nouns[index] = word
 
-    def name(self, *devices: Who) -> str:
+    def name(self, *devices: DeviceOrIndex) -> str:
         """Return the names of devices as the report writes them, such as `"servers 0 and 2"`."""
-        indices = sorted(map(_index, devices))
-        words = [self._names.get(index, "device") for index in indices]
-        if len(indices) > 1 and len(set(words)) == 1:
-            return f"{words[0]}s {listed(map(str, indices))}"
-        return listed(f"{word} {index}" for word, index in zip(words, indices, strict=True))
-
-    def _said(self, otherwise: Otherwise) -> str:
-        return otherwise(self.devices) if callable(otherwise) else otherwise
+        indices = sorted(_list_indices(devices))
+        nouns = [self._device_nouns.get(index, "device") for index in indices]
+        if len(indices) > 1 and len(set(nouns)) == 1:
+            return f"{nouns[0]}s {listed(indices)}"
+        return listed(f"{noun} {index}" for noun, index in zip(nouns, indices, strict=True))
 
 
-class Rule:
-    """A rule that a story applies to messages, as returned by `Stage.lose`, `Stage.hold`,
-    `Stage.crash_after`, `Stage.set_latency` and `Stage.set_loss`.
-    """
-
-    def __init__(
-        self,
-        director: StoryRunner,
-        which: Which,
-        hit: Callable[[Event], None],
-        ending: str,
-        rules: list[MessageRule] | None = None,
-    ) -> None:
-        self._runner, self._which, self._hit, self._ending = director, which, hit, ending
-        self.events: list[Event] = []
-        """The events in which the affected messages were sent. For `set_loss`, these include the
-        messages that got through.
-        """
-        self._active_rules = director.rules if rules is None else rules
-        self._active_rules.append(self._apply)
-
-    def _apply(self, event: Event) -> bool:
-        if not self._which(event.message):
-            return False
-        self.events.append(event)
-        self._hit(event)
-        return True
-
-    def lift(self) -> None:
-        """Spare all further messages, and let those that are held go on at the next moment."""
-        self._runner.drop_filters.pop(self, None)
-        if self._apply not in self._active_rules:
-            return
-        self._active_rules.remove(self._apply)
-        if self._hit == self._runner.hold:  # no other rule may release what a hold has caught
-            for event in self.events:
-                self._runner.release(event)
-
-    def end(self) -> None:
-        """End the rule, and release any messages that it holds."""
-        self.lift()
-        self._runner.note(self._ending)
-        self._runner.step()
-
-
-def _index(device: Who) -> int:
+def _get_index(device: DeviceOrIndex) -> int:
     return device._id if isinstance(device, Device) else device
 
 
-def _selection(which: Which | None, what: str) -> tuple[Which, str]:
+def _list_indices(devices: Iterable[DeviceOrIndex]) -> list[int]:
+    return [_get_index(device) for device in devices]
+
+
+def _resolve_selection(which: MessagePredicate | None, what: str) -> tuple[MessagePredicate, str]:
     """Return the predicate and the description of a rule, which by default is for all messages."""
     if which is None and not what:
         return (lambda message: True), "messages"
@@ -468,20 +495,21 @@ def _selection(which: Which | None, what: str) -> tuple[Which, str]:
             "to select messages, pass both a function of a message as which, "
             'and a description such as "the votes" as what'
         )
-    return which, _clause(what)
+    return which, _to_clause(what)
 
 
-def _read_by(condition: object) -> About:
-    """Return what a failure is about if its story does not say: what the condition reads."""
+def _infer_subjects(condition: object) -> SubjectSource:
+    """Return the default for `about`: the values of the devices that a condition reads."""
     return partial(subjects_read_by, condition) if callable(condition) else ()
 
 
-def _is_found(value: object) -> bool:
+def _is_true_or_index(value: object) -> bool:
+    """Return whether a condition holds. It may return a device's index, so 0 counts as true."""
     return bool(value) or type(value) is int
 
 
-def _clause(text: object) -> str:
-    """Return a text that the report can put into its sentences. Raises `ValueError`."""
+def _to_clause(text: object) -> str:
+    """Return a story's text without a final period. Raises `ValueError` if it is not a text."""
     if not isinstance(text, str) or not text.strip(". "):
         raise ValueError(f'a story takes a clause such as "a leader is elected", not {text!r}')
     return text.rstrip(". ")

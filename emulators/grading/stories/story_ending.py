@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -16,7 +16,7 @@ from emulators.simulation.faults.adversary import Adversary
 
 
 class StoryEnding(NamedTuple):
-    """The situation at the end of a story, and the story in words."""
+    """The situation at the end of a story, and the story's steps as text."""
 
     situation: Situation
     lines: list[str]
@@ -25,26 +25,27 @@ class StoryEnding(NamedTuple):
 def tell_story(runs: Runs, checks: Sequence[str]) -> list[StoryEnding]:
     """Perform the runs of a story, and return the endings of those that reached its situation.
 
-    The runs are judged like those of any story, so this raises `Failed` if an expectation or one of
-    the `checks` fails on the way.
+    The runs are checked like those of any story, so this raises `Failed` if an expectation or one
+    of the `checks` fails on the way.
     """
-    create_runner: Callable[[RunConfig], Adversary] | None = runs.adversary
+    create_runner = runs.adversary
     assert create_runner is not None
-    runners: list[Adversary] = []
+    current_runner: Adversary | None = None
     endings: list[StoryEnding] = []
 
-    def create_and_keep_runner(config: RunConfig) -> Adversary:
-        runners.append(create_runner(config))
-        return runners[-1]
+    def create_and_remember_runner(config: RunConfig) -> Adversary:
+        nonlocal current_runner
+        current_runner = create_runner(config)
+        return current_runner
 
     def keep_ending(run: GradedRun) -> None:
-        # A function among the checks is called only if the story has come to its end.
-        runner = runners[-1]
-        assert isinstance(runner, StoryRunner)
+        # This poses as a check, because those are called only if the story has come to its end.
+        assert isinstance(current_runner, StoryRunner)
         if all(run.reached.values()):
-            endings.append(StoryEnding(Situation.after_story(run.config, runner.drops), run.story))
+            situation = Situation.after_story(run.config, current_runner.drop_filter)
+            endings.append(StoryEnding(situation, run.story))
 
-    observed_runs = replace(runs, adversary=create_and_keep_runner, may_be_silent=True)
+    observed_runs = replace(runs, adversary=create_and_remember_runner, may_be_silent=True)
     try:
         observed_runs.satisfy(*checks, keep_ending)
     except NothingToCheck:

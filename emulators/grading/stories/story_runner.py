@@ -1,7 +1,8 @@
-"""Story runner: the adversary that runs the story of a case beside the devices, and ends the run.
+"""`StoryRunner`: the adversary that plays a case's story beside the devices, and then ends the run.
 
-The story is a coroutine that is no task of the scheduler. It goes on only between two moments of
-the run, and all that it does is in the attack. So the attack alone repeats the run.
+The story is a coroutine, but not a task of the scheduler. It is resumed only when nothing else is
+due at the current virtual time, and everything that it does is recorded as an attack. That attack
+alone therefore repeats the run, and a replay needs no suite.
 """
 
 from __future__ import annotations
@@ -9,159 +10,210 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from emulators.base.time_units import seconds
 from emulators.Device import Device
 from emulators.events.model import Event, RawEvent, as_event
 from emulators.kernel.coroutines import GreenletBackend, Killed
 from emulators.kernel.thread_state import thread_state
+from emulators.properties import subjects
 from emulators.properties.mistakes import (
     PROPERTY_ERRORS,
     mistake_at_definition,
     mistake_from_error,
     user_code_objects,
 )
-from emulators.properties.subjects import message
 from emulators.properties.violation import Violation
 from emulators.scenarios.takeover import MessageFilter
 from emulators.simulation.faults.adversary import Adversary
 
 STORY = "story"
-"""What a story is called among the judgements of its run."""
-LONGEST_STORY = 600
-"""Virtual seconds after which a story is taken for endless, unless its case sets a limit."""
-_TOLD = 24
-"""Steps of a story that a report tells, the last ones."""
-MessageRule = Callable[[Event], bool]
-"""Is called with each message that is sent, and returns whether it has applied to it."""
+"""The name of a story among the checks of its run."""
+MAX_STORY_SECONDS = 600
+"""The virtual time after which a story counts as endless, unless its case sets a limit."""
+_MAX_REPORTED_STEPS = 24
+"""How many of a story's last steps a report shows."""
+
+SendHandler = Callable[[Event], bool]
+"""A function that may act on a message that is being sent, and returns whether it has."""
+
+
+class _Step(NamedTuple):
+    """One line of a story's report, with its time in ticks."""
+
+    time: int
+    text: str
 
 
 class StoryRunner(Adversary):
-    """Runs a `story`, and calls it with what `stage` makes of this runner.
+    """An adversary that calls the function `story`, and ends the run when that returns.
 
-    Afterwards `violation` is what the story has found wrong, and `idle` why it had nothing to
-    judge. `is_complete` says that nothing has cut it short, `reached` which situations came about.
-    `expects_since` is when it last began to wait for something that has to happen. `deadlines` has,
-    by such a time, an earlier one at which to give up.
+    `stage` is the class of the story's argument. It is constructed with this runner.
     """
 
     def __init__(
         self, story: Callable[[Any], object], stage: Callable[[StoryRunner], object]
     ) -> None:
-        self._story, self._stage = story, stage
-        self.violation: Violation | None = None
-        self.idle = ""
-        self.expects_since = 0
-        self.deadlines: dict[int, int] = {}
-        self.reached: dict[str, bool] = {}
-        self.is_complete = self.is_silent = self._is_over = False
-        self.sent: list[Event] = []
-        self.rules: list[MessageRule] = []
-        self.latency_rules: list[MessageRule] = []
-        self.loss_rules: list[MessageRule] = []
-        self.drop_filters: dict[object, MessageFilter] = {}
-        """What each rule that drops messages selects, for as long as the rule is in force."""
-        self.illustration: Callable[[list[Device]], str] = lambda devices: ""
-        self._shown = ""
-        self._steps: list[tuple[int, str]] = []
-        self._mistake: BaseException | None = None
-        self._condition: Callable[[], object] | None = None
-        self._alarm = 0
+        self._story = story
+        self._create_stage = stage
 
-    # -- beside the run
+        # The results of the story.
+        self.violation: Violation | None = None
+        """What the story has found wrong."""
+        self.idle_reason = ""
+        """Why the story had nothing to check, if it has said so."""
+        self.is_complete = False
+        """Whether the story has returned, rather than being cut short."""
+        self.reached: dict[str, bool] = {}
+        """For each situation that the story has waited for, whether it came about."""
+        self.expects_since = 0
+        """When the story last began to wait for something that has to happen."""
+        self.deadlines: dict[int, int] = {}
+        """Maps such a time to one at which to give up early. Set it to shorten a failing story."""
+
+        # The messages, and what happens to them.
+        self.sent: list[Event] = []
+        self.rules: list[SendHandler] = []
+        """The rules that lose or hold messages, or crash their senders. All of them apply."""
+        self.latency_rules: list[SendHandler] = []
+        self.loss_rules: list[SendHandler] = []
+        self.drop_filters: dict[object, MessageFilter] = {}
+        """For each `lose` rule that is in force, the predicate that selects its messages."""
+
+        # The report.
+        self.is_silent = False
+        """Whether the steps are left out of the report for the moment."""
+        self.illustration: Callable[[list[Device]], str] = lambda devices: ""
+        self._illustration_text = ""
+        self._steps: list[_Step] = []
+
+        # The state of the coroutine.
+        self._is_over = False
+        self._error: BaseException | None = None
+        self._wake_condition: Callable[[], object] | None = None
+        self._wake_time = 0
+
+    # -- called by the run
 
     def begin(self) -> None:
-        """Let the story run up to its first step."""
+        """Start the story, and let it run until it first waits."""
         self._injector.keep_run_open()
-        self._judges = [guard.checker for guard in self.run.properties if guard.checker.final]
-        self._carrier = GreenletBackend()
-        self._coroutine = self._carrier.spawn(self._tell)
-        self.run.scheduler.after_step.append(self._look)
+        checkers = [guard.checker for guard in self.run.properties]
+        self._final_properties = [checker for checker in checkers if checker.final]
+        self._backend = GreenletBackend()
+        self._coroutine = self._backend.spawn(self._play_story)
+        self.run.scheduler.after_step.append(self._resume_if_due)
         self.run.before_close.append(self._close)
-        with self._apart():
+        with self._story_context():
             self._coroutine.resume()
 
     def on_send(self, event: RawEvent) -> None:
-        """Keep a message, and let the rules of the story decide on its fate."""
-        self.sent.append(as_event(event))
+        """Remember a message, and apply the rules of the story to it."""
+        send = as_event(event)
+        self.sent.append(send)
         has_rules = self.rules or self.latency_rules or self.loss_rules
         if has_rules and not self._is_over:
-            with self._apart():
+            with self._story_context():
                 for rule in self.rules:
-                    rule(self.sent[-1])
-                _apply_newest_match(self.latency_rules, self.sent[-1])
-                _apply_newest_match(self.loss_rules, self.sent[-1])
+                    rule(send)
+                _apply_newest_match(self.latency_rules, send)
+                _apply_newest_match(self.loss_rules, send)
 
-    def _look(self, item: object) -> None:
-        """Let the story go on if its moment has come, and nothing else is due at that time."""
+    def _resume_if_due(self, task: object) -> None:
+        """After a step of the scheduler, resume the story if what it waits for has come."""
         scheduler = self.run.scheduler
         if self._is_over or scheduler.next_due_time() == scheduler.now:
-            return
-        if self._has_failed() or any(judge.violation for judge in self._judges):
-            self._end()
-        elif self._condition or scheduler.now >= self._alarm:
-            with self._apart():
-                if scheduler.now >= self._alarm or (self._condition and self._condition()):
+            return  # The story sees only states in which all devices have had their turn.
+        if self._has_device_failed() or any(check.violation for check in self._final_properties):
+            self._end_run()
+        elif scheduler.now >= self._wake_time:
+            with self._story_context():
+                self._coroutine.resume()
+        elif self._wake_condition is not None:
+            with self._story_context():
+                if self._wake_condition():
                     self._coroutine.resume()
 
-    def _has_failed(self) -> bool:
+    def _has_device_failed(self) -> bool:
         return any(failure.fatal for failure in self.run.failures)
 
     @contextmanager
-    def _apart(self) -> Iterator[None]:
-        """Context manager for code of the story: it has no run, and its mistakes end the story."""
-        before, thread_state.active = thread_state.active, (None, None, {})
+    def _story_context(self) -> Iterator[None]:
+        """Context manager for the suite's code, in which an exception ends the story.
+
+        No run is active inside, so that the suite cannot draw the run's random numbers, say.
+        """
+        active_run = thread_state.active
+        thread_state.active = (None, None, {})  # no scheduler, no emulator, no devices
         try:
             yield
         except PROPERTY_ERRORS as error:
-            self._mistake = self._mistake or error
-            self._end()
+            if self._error is None:
+                self._error = error
+            self._end_run()
         finally:
-            thread_state.active = before
+            thread_state.active = active_run
 
-    def _tell(self) -> None:
+    def _play_story(self) -> None:
+        """Call the story, and end the run afterward. This is the body of the coroutine."""
         try:
-            self._story(self._stage(self))
+            self._story(self._create_stage(self))
         except Killed:
             return
         self.is_complete = not self._is_over
-        self._end()
+        self._end_run()
 
-    def _end(self) -> None:
+    def _end_run(self) -> None:
         if not self._is_over:
             self._is_over = True
             self._injector.end_at(self.run.scheduler.now)
 
     def _close(self) -> None:
+        """Kill the story. If it was cut short, draw its illustration while the devices exist."""
         self._is_over = True
-        with self._apart():
+        with self._story_context():
             self._coroutine.kill()
-            self._shown = "" if self.is_complete else self.illustration(self.devices)
+            if not self.is_complete:
+                self._illustration_text = self.illustration(self.devices)
 
-    # -- for the story
+    # -- called by the stage
 
     @property
     def devices(self) -> list[Device]:
         """The devices that are not down."""
         return [port.device for port in self.run.ports.values() if port.main_task is not None]
 
-    def block(self, until: int, condition: Callable[[], object] | None = None) -> None:
-        """Suspend the story up to a time, or until a condition is true."""
+    def suspend(self, until: int, condition: Callable[[], object] | None = None) -> None:
+        """Suspend the story until the tick `until`, or until `condition` returns a true value."""
         if self._is_over:
             raise Killed
-        self._alarm, self._condition = until, condition
+        self._wake_time = until
+        self._wake_condition = condition
         self._injector.set_alarm(until)
-        self._carrier.suspend()
-
-    def patience(self, within: float) -> float:
-        """Return for how many seconds to wait for something that is expected within so many."""
-        now = self.expects_since = self.run.scheduler.now
-        return seconds(self.deadlines[now] - now) if now in self.deadlines else within
+        self._backend.suspend()
 
     def step(self) -> None:
-        """Suspend the story until what it has just done has happened."""
-        self.block(self._soon)
+        """Suspend the story until the fault or cue that it has just ordered has taken effect."""
+        self.suspend(self._soon)
+
+    def begin_expectation(self, within: float) -> float:
+        """Record that the story expects something `within` seconds, and return how long to wait.
+
+        That is `within` itself, unless `deadlines` has an earlier end for this expectation.
+        """
+        now = self.run.scheduler.now
+        self.expects_since = now
+        if now in self.deadlines:
+            return seconds(self.deadlines[now] - now)
+        return within
+
+    def call_method(self, device: int, method: str, arguments: tuple[Any, ...]) -> Any:
+        """Make a device call a method. Return its result, or None unless it returns at once."""
+        results: list[Any] = []
+        self.cue(device, method, *arguments, on_return=results.append)
+        self.step()
+        return results[0] if results else None
 
     def deliver_after(self, message: Event, latency: int) -> None:
         """Let the message that is being sent take `latency` ticks."""
@@ -171,73 +223,75 @@ class StoryRunner(Adversary):
         """Exempt the message that is being sent from the random losses of the scenario."""
         self._injector.spare(self._message_name(message))
 
-    def note(self, words: str) -> None:
-        """Add a step to what the report tells, unless the story `is_silent` just now."""
+    def report_step(self, words: str) -> None:
+        """Add a line to the story in the report, unless the story `is_silent` for the moment."""
         if not self.is_silent:
-            self._steps.append((self.run.scheduler.now, words))
+            self._steps.append(_Step(self.run.scheduler.now, words))
 
     def stop(self, violation: Violation | None = None, idle: str = "") -> NoReturn:
-        """End the story and its run here."""
-        self.violation, self.idle = violation, idle
-        self._end()
+        """End the story and its run, with a violation or with `idle`, why it can check nothing."""
+        self.violation = violation
+        self.idle_reason = idle
+        self._end_run()
         raise Killed
 
-    # -- afterwards
+    # -- called after the run
 
     def conclude(self) -> None:
-        """Raise the mistake of a story whose run is over, or note why it could not go on."""
-        story = self._story
-        if isinstance(self._mistake, Exception):
-            raise self._mistake
-        if self._mistake is not None:
-            raise mistake_from_error(
-                self._mistake, {code.co_filename for code in user_code_objects(story)}, story
-            )
-        limit = self.run.stopped_by
-        if self.is_complete or self.violation or self.idle:
+        """Raise any exception of the story, or set `violation` if the program has cut it short."""
+        if isinstance(self._error, Exception):
+            raise self._error
+        if self._error is not None:  # such as `SystemExit`, which must not end the grader
+            files = {code.co_filename for code in user_code_objects(self._story)}
+            raise mistake_from_error(self._error, files, self._story)
+        if self.is_complete or self.violation or self.idle_reason:
             return
-        if self._has_failed():
+
+        if self._has_device_failed():
             self.violation = Violation(STORY, "No device fails.", "a device fails", at_end=True)
-        elif limit == "messages":
-            self.violation = Violation(
-                STORY,
-                f"The devices need at most {self.run.limits.messages:,} messages.",
-                f"they have sent that many after {seconds(self.run.scheduler.now):.2f} s",
-                about=tuple(map(message, self.sent[-1:])),
-            )
-        elif limit in ("time", "rounds"):
+        elif self.run.stopped_by == "messages":
+            self.violation = self._describe_flood()
+        elif self.run.stopped_by in ("time", "rounds"):
             raise mistake_at_definition(
-                "the story is not over when its run reaches the time limit", story
+                "the story is not over when its run reaches the time limit", self._story
             )
 
+    def _describe_flood(self) -> Violation:
+        """Return the violation of a run that has reached its limit on messages during the story."""
+        last_message = (subjects.message(self.sent[-1]),) if self.sent else ()
+        return Violation(
+            STORY,
+            sentence=f"The devices need at most {self.run.limits.messages:,} messages.",
+            reason=f"they have sent that many after {seconds(self.run.scheduler.now):.2f} s",
+            about=last_message,
+        )
+
     @property
-    def drops(self) -> MessageFilter | None:
-        """Selects the messages that the story was still dropping at its end. None if none."""
+    def drop_filter(self) -> MessageFilter | None:
+        """A predicate for the messages that the story was still losing at its end, if any."""
         filters = list(self.drop_filters.values())
         if not filters:
             return None
-        return lambda sent: any(is_dropped(sent) for is_dropped in filters)
+        return lambda message: any(is_dropped(message) for is_dropped in filters)
 
-    def illustrated(self, violation: Violation) -> Violation:
-        """Return a violation with what the story shows of the devices, unless it has a table."""
-        if not self._shown or "\n" in violation.reason:
+    def add_illustration(self, violation: Violation) -> Violation:
+        """Return a violation with the story's illustration below its reason.
+
+        A reason with several lines already has a table of its own, and is left as it is.
+        """
+        if not self._illustration_text or "\n" in violation.reason:
             return violation
-        return replace(violation, reason=f"{violation.reason}\n{self._shown}")
+        return replace(violation, reason=f"{violation.reason}\n{self._illustration_text}")
 
-    def lines(self) -> list[str]:
-        """Return the story so far in words, a line for each step."""
-        told = [f"  {seconds(time):7.2f} s  {words}" for time, words in self._steps]
-        return told if len(told) <= _TOLD else ["  …", *told[-_TOLD:]]
-
-    def ask(self, device: int, method: str, arguments: tuple[Any, ...]) -> Any:
-        """Give a cue, and return what the method has returned by the next moment, or else None."""
-        results: list[Any] = []
-        self.cue(device, method, *arguments, on_return=results.append)
-        self.step()
-        return results[0] if results else None
+    def format_steps(self) -> list[str]:
+        """Return the last steps of the story as text, one line for each."""
+        lines = [f"  {seconds(step.time):7.2f} s  {step.text}" for step in self._steps]
+        if len(lines) > _MAX_REPORTED_STEPS:
+            return ["  …", *lines[-_MAX_REPORTED_STEPS:]]
+        return lines
 
 
-def _apply_newest_match(rules: list[MessageRule], event: Event) -> None:
+def _apply_newest_match(rules: list[SendHandler], event: Event) -> None:
     for rule in reversed(rules):
         if rule(event):
             return

@@ -10,8 +10,8 @@ from dataclasses import replace
 
 from emulators.base.phrases import listed
 from emulators.course.harness import can_restore_harness, changed_harness_parts
+from emulators.grading.execution.builtin_checks import NO_FAILURE
 from emulators.grading.outcome import CouldNotRun, Outcome
-from emulators.grading.series.runs import NO_FAILURE
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
 

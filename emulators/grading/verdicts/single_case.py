@@ -17,6 +17,7 @@ from emulators.course.earlier_templates import earlier_templates
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.pytest_marks import get_pytest_exceptions
 from emulators.grading.cases.suites import load_cases
+from emulators.grading.execution.builtin_checks import GENERAL_EXPECTATIONS
 from emulators.grading.outcome import (
     CouldNotRun,
     Failed,
@@ -26,7 +27,6 @@ from emulators.grading.outcome import (
     NotPassed,
     Outcome,
 )
-from emulators.grading.series.runs import GENERAL_EXPECTATIONS
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.error_verdicts import (
     build_endless_loop_verdict,

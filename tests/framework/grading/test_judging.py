@@ -166,8 +166,11 @@ def test_messages_that_double_are_stopped(tmp_path):
     ("limits", "words"),
     [
         ((), ""),
-        (("MOST_CPU",), "a run takes more than 0 s of CPU time"),
-        (("MOST_CPU_OF_ALL", "CPU_OF_EACH"), "the runs of this case take more than 0 s of CPU"),
+        (("MAX_CPU_PER_RUN",), "a run takes more than 0 s of CPU time"),
+        (
+            ("MIN_CPU_BUDGET", "CPU_BUDGET_PER_RUN"),
+            "the runs of this case take more than 0 s of CPU",
+        ),
     ],
 )
 def test_many_small_messages_pass_unless_they_take_too_long(limits, words, tmp_path, monkeypatch):

@@ -17,12 +17,12 @@ FLOOD = f"while True: {SENDS}"
 STAYS = "for _ in range(10**9): self.medium.wait_for_next_round()"
 TEN = {"types": ("sync",), "devices": (2,), "seeds": 10}
 BUDGETS = {
-    "series.long_runs.FREE": 500,
-    "series.long_runs.SHARED": 1_200,
-    "series.long_runs.LEAST": 20,
-    "series.runs._OF_FAILED": 500,
-    "failures.short_runs.LONGEST": 300,
-    "execution.resource_limits.LONG_RUN": 200,
+    "series.long_runs.TOLERATED_WASTE": 500,
+    "series.long_runs.SHARED_BUDGET": 1_200,
+    "series.long_runs.MIN_RUN_BUDGET": 20,
+    "series.run_batches._MAX_FAILED_WORK": 500,
+    "failures.short_runs.MAX_SHRINKABLE_MESSAGES": 300,
+    "execution.resource_limits.VIOLATION_CHECK_INTERVAL": 200,
 }
 CUT_SHORT = "some runs with lower limits, after others were very long"
 
@@ -131,7 +131,7 @@ def test_a_very_long_run_is_not_repeated_but_has_its_command(tmp_path, done, mon
 
 
 def test_a_state_that_grows_is_stopped(tmp_path, monkeypatch):
-    monkeypatch.setattr(resource_limits, "_LOOK", 0)
+    monkeypatch.setattr(resource_limits, "_SAMPLE_INTERVAL", 0)
     monkeypatch.setattr(resource_limits, "MAX_MEMORY_GROWTH", 20_000_000)
     grows = "self.kept = b'x' * 40_000_000; self.medium.wait_for_next_round()"
     error = failed(submitted(tmp_path, grows).runs(**TEN))
@@ -160,7 +160,7 @@ def test_a_state_that_grows_without_any_event_is_stopped(tmp_path, monkeypatch):
     growth = nullcontext(lambda: 1)
     monkeypatch.setattr("emulators.simulation.watchdog.track_memory_growth", lambda: growth)
     monkeypatch.setattr(resource_limits, "MAX_MEMORY_GROWTH", 0)
-    monkeypatch.setattr(resource_limits, "_LOOK", 1e9)
+    monkeypatch.setattr(resource_limits, "_SAMPLE_INTERVAL", 1e9)
     asked = submitted(tmp_path, STAYS).runs(types=("async",), devices=(2,), seeds=1, max_time=1e9)
     assert "MB of memory" in failed(asked).happened
 

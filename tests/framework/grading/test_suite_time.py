@@ -45,9 +45,9 @@ def short_limits(monkeypatch):
     monkeypatch.setattr(watchdog, "_CHECK_INTERVAL", 0.025)
     monkeypatch.setattr(watchdog, "STALL_TIMEOUT", 0.3)
     monkeypatch.setattr(watchdog, "_MIN_CPU_SECONDS", 0.3)
-    monkeypatch.setattr(resource_limits, "MOST_CPU", 0.4)
-    monkeypatch.setattr(resource_limits, "MOST_CPU_OF_ALL", 0.6)
-    monkeypatch.setattr(resource_limits, "CPU_OF_EACH", 0.6)
+    monkeypatch.setattr(resource_limits, "MAX_CPU_PER_RUN", 0.4)
+    monkeypatch.setattr(resource_limits, "MIN_CPU_BUDGET", 0.6)
+    monkeypatch.setattr(resource_limits, "CPU_BUDGET_PER_RUN", 0.6)
 
 
 @pytest.fixture

@@ -1,0 +1,139 @@
+"""Performs one run for a test case, and decides which failures of its devices count against it.
+
+`graded_run` only collects what has happened. Here, a device's exception becomes a violation, and a
+missing class or an unfinished method ends the case.
+"""
+
+from __future__ import annotations
+
+import gc
+from collections.abc import Sequence
+
+from emulators.base.errors import Failure, UsageError
+from emulators.grading.cases.current_case import CurrentCase
+from emulators.grading.execution.builtin_checks import (
+    MESSAGES_CHECK,
+    NO_FAILURE,
+    NO_FAILURE_CHECK,
+    SOME_MESSAGES,
+)
+from emulators.grading.execution.graded_run import GradedRun, Judgement
+from emulators.grading.execution.run_execution import Repair, graded_run
+from emulators.grading.execution.unfinished_parts import (
+    build_missing_class_error,
+    raise_if_unfinished,
+)
+from emulators.grading.failures.failure_order import rank_violation
+from emulators.grading.outcome import CouldNotRun
+from emulators.properties.mistakes import PropertyMistake
+from emulators.properties.violation import Violation
+from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.load_errors import UnknownAlgorithm
+from emulators.runs.many_runs import collect_garbage_between_runs
+from emulators.simulation.faults.adversary import Adversary
+
+FLOOD_MESSAGES = 10_000
+"""The number of messages from which a run counts as a flood."""
+_DEADLOCK_PROBLEM = "all devices wait forever"
+"""How the simulator's report of a deadlock begins."""
+
+
+def run_for_case(
+    config: RunConfig,
+    judgements: Sequence[Judgement],
+    *,
+    case: CurrentCase | None,
+    judged_apart: str,
+    repair: Repair | None,
+    adversary: Adversary | None,
+) -> GradedRun:
+    """Perform a run, and return it with all its violations, the likeliest cause first.
+
+    `judged_apart` names a function of the program whose exceptions do not count. Raises
+    `CouldNotRun` if the file cannot be loaded, `NotYetImplemented` if the run needs a part that is
+    not written yet, and the exception of a check that cannot decide an otherwise correct run.
+    """
+    collect_garbage_between_runs()
+    try:
+        run = graded_run(config, judgements, repair=repair, adversary=adversary)
+    except UnknownAlgorithm:  # With a star import in the file, only loading it can show this.
+        raise build_missing_class_error(exercise_file(config), config.algorithm) from None
+    except PropertyMistake:  # This kind of `UsageError` is the suite's fault.
+        raise
+    except UsageError as error:
+        raise CouldNotRun(str(error)) from None
+    if run.statistics.sent >= FLOOD_MESSAGES:
+        gc.collect()  # The garbage of such a long run has reached the oldest generation.
+
+    failures = [failure for failure in run.failures if _is_mistake(failure, run, judged_apart)]
+    for failure in _select_failures_of_case(failures, run, case):
+        run.violations.append(_convert_to_violation(failure, run))
+    run.violations.sort(key=rank_violation)
+    raise_if_unfinished(run, failures, case, repair)
+    if run.doubt is not None and not run.violations:
+        raise run.doubt
+    return run
+
+
+def explain_silence(run: GradedRun) -> Violation:
+    """Return the violation of a run in which no device sends a message.
+
+    If a device has failed, that is reported instead, since it may be the one that was to begin.
+    """
+    for failure in run.failures:
+        if failure.fatal and failure.device is not None and _is_mistake(failure, run):
+            return _convert_to_violation(failure, run)
+    if any(_is_deadlock(failure) for failure in run.failures):
+        hint = (
+            "all devices wait for a message before any has been sent: which device should send "
+            "first?"
+        )
+    else:
+        hint = "the only way from one device to another is self.medium.send(message)"
+    return Violation(MESSAGES_CHECK, SOME_MESSAGES, "no device sends a message", hint=hint)
+
+
+def _is_mistake(failure: Failure, run: GradedRun, judged_apart: str = "") -> bool:
+    """Return whether a failure that the simulator has reported makes a graded run fail.
+
+    `judged_apart` names a function of the program whose exceptions do not count.
+    """
+    if failure.when.startswith("in print_result") and not run.prints_matter:
+        return False  # No check has looked at what the devices print.
+    if judged_apart and failure.raised_in == judged_apart:
+        return False
+    if _is_deadlock(failure):
+        return False  # Servers rightly wait forever. A case that minds checks for termination.
+    return failure.fatal or not failure.tolerated
+
+
+def _is_deadlock(failure: Failure) -> bool:
+    return failure.problem.startswith(_DEADLOCK_PROBLEM)
+
+
+def _select_failures_of_case(
+    failures: list[Failure], run: GradedRun, case: CurrentCase | None
+) -> list[Failure]:
+    """Return those failures of a run for which its case loses points.
+
+    If a case is about certain methods and all its checks hold, an exception elsewhere is left to
+    the other cases.
+    """
+    if case is None or not case.parts or run.violations or run.hangs:
+        return failures
+    return [failure for failure in failures if _may_be_in_methods(failure, case.parts)]
+
+
+def _may_be_in_methods(failure: Failure, methods: Sequence[str]) -> bool:
+    """Return whether a failure is in one of `methods` (``Class.method``), or has no location."""
+    if failure.place is None:
+        return True
+    return any(method.endswith(f".{failure.place.function}") for method in methods)
+
+
+def _convert_to_violation(failure: Failure, run: GradedRun) -> Violation:
+    events = tuple(event for event in run.trace.of("fail") if event.subject is failure)
+    reason = failure.headline
+    if failure.place:
+        reason += f", at {failure.place}"
+    return Violation(NO_FAILURE_CHECK, NO_FAILURE, reason, events, failure.hint)

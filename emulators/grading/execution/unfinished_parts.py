@@ -1,0 +1,148 @@
+"""Tells work that is not done yet from work that is wrong.
+
+A case that meets a missing class, a `todo` or an empty method ends as *not implemented yet*.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from emulators.base.errors import Failure
+from emulators.base.source_locations import SourceLocation, display_path
+from emulators.course.catalog import current_course
+from emulators.course.provided_templates import provided_template_path
+from emulators.course.unfinished import UNTOUCHED, format_with_location, unfinished_parts_with_lines
+from emulators.grading.cases.current_case import CurrentCase
+from emulators.grading.classes.reached_code import trace_called_functions
+from emulators.grading.execution.graded_run import GradedRun
+from emulators.grading.execution.run_execution import Repair
+from emulators.grading.outcome import NotYetImplemented
+from emulators.runs.config import RunConfig, exercise_file
+
+
+class _UnfinishedPart(NamedTuple):
+    """A part of an exercise that is not implemented yet."""
+
+    text: str
+    """What is missing, and where."""
+    gist: str
+    """What is missing, without the location."""
+    location: SourceLocation | None
+
+    @classmethod
+    def from_line(cls, gist: str, file: str | Path, line: int) -> _UnfinishedPart:
+        text = format_with_location(gist, Path(file), line)
+        location = SourceLocation(display_path(str(file)), line, function="the file")
+        return cls(text, gist, location)
+
+
+def raise_if_unfinished(
+    run: GradedRun, failures: Sequence[Failure], case: CurrentCase | None, repair: Repair | None
+) -> None:
+    """Raise `NotYetImplemented` if a run has needed a part of the exercise that is not written yet.
+
+    `failures` are those failures of its devices that count, and `repair` is the one that it had.
+    """
+    parts = _list_todos(run, case) or _list_not_implemented_errors(failures)
+    is_provided_class = case is not None and case.given  # Its methods may be empty on purpose.
+    if not parts and run.violations and not is_provided_class:
+        parts = _find_empty_methods_to_blame(run, case, repair)
+    if parts:
+        text = "; ".join(part.text for part in parts)
+        raise NotYetImplemented(text, gist=parts[0].gist, place=parts[0].location)
+
+
+def is_todo_of_case(text: str, case: CurrentCase | None) -> bool:
+    """Return whether a `todo` concerns a case. Its `text` has the method's name before a colon."""
+    if case is None or not case.parts:
+        return True
+    method, _, _ = text.partition(":")
+    return any(part in method for part in case.parts)
+
+
+def find_template(lecture: int, file: Path) -> Path:
+    """Return the path of the template from which a student's file was made."""
+    course = current_course()
+    if lecture in course:
+        return provided_template_path(lecture, file)
+    return course.exercises_folder / file.name
+
+
+def build_missing_class_error(
+    file: Path, name: str, others: Sequence[str] = ()
+) -> NotYetImplemented:
+    """Return the exception for an exercise file that has no class `name`, but perhaps `others`."""
+    gist = f"write the class {name}: {file.name} does not have it yet"
+    return NotYetImplemented(describe_missing_class(file, name, others), gist=gist)
+
+
+def describe_missing_class(file: Path, name: str, others: Sequence[str] = ()) -> str:
+    """Return a message that a file has no class `name`, which suggests the `others` that it has."""
+    if file.is_file() and not file.read_bytes().strip():
+        return f"{file.name} is empty: was it saved?"
+    problem = f"{file.name} has no class {name}"
+    suggestion = "NAME"
+    if len(others) == 1:
+        [suggestion] = others
+        problem += f"; there is {suggestion}"
+    elif others:
+        problem += f"; there are {', '.join(others)}"
+    return f"{problem}. Called yours differently? --algorithm {name}={suggestion}"
+
+
+def _list_todos(run: GradedRun, case: CurrentCase | None) -> list[_UnfinishedPart]:
+    """Return the calls of `todo` in a run that concern its case."""
+    todos = []
+    for event in run.trace.of("todo"):
+        gist, file, line = event.subject
+        todo = _UnfinishedPart.from_line(gist, file, line)
+        if is_todo_of_case(todo.text, case):
+            todos.append(todo)
+    return todos
+
+
+def _list_not_implemented_errors(failures: Sequence[Failure]) -> list[_UnfinishedPart]:
+    """Return the places where devices have raised `NotImplementedError`, each only once."""
+    parts = [
+        _UnfinishedPart(f"{failure.problem} ({failure.place})", failure.problem, failure.place)
+        for failure in failures
+        if failure.problem.startswith("NotImplementedError")
+    ]
+    return list(dict.fromkeys(parts))
+
+
+def _find_empty_methods_to_blame(
+    run: GradedRun, case: CurrentCase | None, repair: Repair | None
+) -> list[_UnfinishedPart]:
+    """Return all unwritten methods that a case is about, if its failed run has called any of them.
+
+    An empty method that was never called cannot explain the failure, so the result is then empty.
+    """
+    empty_methods = _list_empty_methods(run.config, case)
+    if not empty_methods:
+        return []
+    called_functions = trace_called_functions(run.config, repair)  # This repeats the run.
+    if not _list_empty_methods(run.config, case, called_functions):
+        return []
+    return empty_methods
+
+
+def _list_empty_methods(
+    config: RunConfig, case: CurrentCase | None, first_lines: set[int] | None = None
+) -> list[_UnfinishedPart]:
+    """Return the methods that the student still has to write, as far as they concern a case.
+
+    With `first_lines`, only the methods that begin in one of these lines are considered.
+    """
+    file = exercise_file(config)
+    template = find_template(config.lecture, file)
+    methods_of_case = case.parts if case else ()
+    parts = []
+    for text, line in unfinished_parts_with_lines(file, config.algorithm, template, first_lines):
+        method = text.split()[0]
+        is_of_case = not methods_of_case or any(name in method for name in methods_of_case)
+        if is_of_case or UNTOUCHED in text:
+            parts.append(_UnfinishedPart.from_line(text, file, line))
+    return parts

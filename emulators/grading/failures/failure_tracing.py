@@ -1,0 +1,92 @@
+"""Traces the run of a failed case back to the lines of the program, once its verdict is fixed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from msgspec import structs
+
+from emulators.explanation.answer import Why
+from emulators.grading.execution.graded_run import GradedRun, Judgement
+from emulators.grading.execution.run_execution import Repair, graded_run
+from emulators.properties import subjects
+from emulators.properties.property import Property
+from emulators.properties.violation import Violation
+from emulators.runs.config import RunConfig
+
+_MAX_STORY_STEPS = 3
+"""How many of a story's last steps an explanation repeats."""
+
+
+def prepare_tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[], Why]:
+    """Return a function that repeats a failed run with a tracer, and returns its explanation."""
+    failed_run = _UntracedRun(
+        config=run.config,
+        violation=run.violations[0],
+        judgements=run.judgements,
+        repair=repair,
+        story=run.story,
+        message_count=run.statistics.sent,
+        has_flooded=run.stopped_by == "messages",
+    )
+    return failed_run.explain
+
+
+def add_story_note(why: Why, story: Sequence[str]) -> Why:
+    """Return an explanation whose first note has the last steps of a story, if there are any.
+
+    `story` has the lines that `StoryRunner.format_steps` returns.
+    """
+    steps = []
+    for line in story:
+        _time, _, step = line.partition(" s  ")
+        is_failure = step.startswith("but ")  # The verdict already says that.
+        if step and not is_failure:
+            steps.append(step)
+    if not steps:
+        return why
+    note = f"The case so far: {'; '.join(steps[-_MAX_STORY_STEPS:])}."
+    return structs.replace(why, notes=(note, *why.notes))
+
+
+@dataclass(frozen=True)
+class _UntracedRun:
+    """What it takes to trace a failed run later, without keeping its devices and events alive."""
+
+    config: RunConfig
+    violation: Violation
+    judgements: Sequence[Judgement]
+    repair: Repair | None
+    story: Sequence[str]
+    message_count: int
+    has_flooded: bool
+
+    def explain(self) -> Why:
+        """Repeat the run with a tracer, and return the explanation of its violation."""
+        from emulators.explanation.queries import explain  # A correct solution does not need it.
+
+        checks = self._select_checks()
+        why = explain(
+            self.config,
+            self.violation,
+            repeat=lambda tracer: graded_run(
+                self.config, checks, repair=self.repair, tracer=tracer
+            ),
+            messages=self.message_count,
+            has_flooded=self.has_flooded,
+        )
+        return add_story_note(why, self.story)
+
+    def _select_checks(self) -> list[Judgement]:
+        """Return the checks that the traced run needs, apart from the names in its configuration.
+
+        Functions are needed only if the violation is about a call that they make to the program.
+        """
+        is_about_call = any(subject.kind == subjects.CALL for subject in self.violation.about)
+        checks = []
+        for judgement in self.judgements:
+            is_property = isinstance(judgement, (Property, type))
+            if is_property or (is_about_call and callable(judgement)):
+                checks.append(judgement)
+        return checks
