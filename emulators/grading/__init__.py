@@ -7,8 +7,8 @@ To follow one submission from its suite to its points, read these in order:
 
 - `cases` defines test cases and loads suites.
 - `grader` decides which case is tested when, and `classes` which class is graded as what.
-- `submission` is the object that a case receives. It builds the `series` of runs and the searches
-  that the case asks for, which `stories` may direct.
+- `submission` is the object that a case receives, and `student_program` its view of the file. It
+  builds the `series` of runs and the searches that the case asks for, which `stories` may direct.
 - `execution` performs each run, and `failures` chooses and describes the one that is shown.
 - `verdicts` turns the `outcome` of a case into points.
 

@@ -38,7 +38,7 @@ class ClassProvider(Protocol):
         """Return the `published` algorithms for which the file has no finished class."""
 
     def with_stand_ins(self, stand_ins: Mapping[str, str], ungraded: Sequence[str]) -> Self:
-        """Return a copy with the stand-ins `found` for algorithms, and the unmatched `others`."""
+        """Return a copy with `stand_ins` for algorithms, and the classes that stay `ungraded`."""
 
 
 _Submission = TypeVar("_Submission", bound=ClassProvider)

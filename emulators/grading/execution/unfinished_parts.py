@@ -45,7 +45,9 @@ def raise_if_unfinished(
 
     `failures` are those failures of its devices that count, and `repair` is the one that it had.
     """
-    parts = _list_todos(run, case) or _list_not_implemented_errors(failures)
+    parts = _list_todos(run, case)
+    if not parts:
+        parts = _list_not_implemented_errors(failures)
     is_provided_class = case is not None and case.given  # Its methods may be empty on purpose.
     if not parts and run.violations and not is_provided_class:
         parts = _find_empty_methods_to_blame(run, case, repair)

@@ -89,9 +89,8 @@ def _is_determined_by_seed(config: RunConfig) -> bool:
     attack = config.attack
     if attack is None:
         return True
-    if not attack or config.decisions:
-        return False
-    return attack == Attack(end=attack.end or 0)  # It does nothing but end the run early.
+    only_ends_run = attack == Attack(end=attack.end or 0)
+    return only_ends_run and not config.decisions
 
 
 def _repeat_run(run: GradedRun, file: Path | None, with_page: bool) -> _Artifacts:

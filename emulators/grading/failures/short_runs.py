@@ -16,7 +16,7 @@ import contextlib
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
 from emulators.grading.execution.graded_run import GradedRun, Judgement
@@ -57,6 +57,7 @@ _EXTRA_RECEIPTS = (4, 8, 16, 32, 64, 128, 256, 512)
 _MAX_CAUSAL_PAST_SHARE = 0.75
 """The causal past of a violation is shown only if it has at most this share of the messages."""
 _SYNC_LENGTH_PENALTY = 3
+"""A long synchronous run is chosen only if any other failing run is this many times as long."""
 
 ShrinkFunction = Callable[[int], StressCounterexample | None]
 """A function that takes an effort in scheduler steps, and returns a shrunk variant of a run."""
@@ -90,6 +91,14 @@ class _Candidate:
     @property
     def messages(self) -> int:
         return self.run.statistics.received
+
+
+class _SmallerFailure(NamedTuple):
+    """One of a case's smaller runs that has failed, its failing beginning, and its series."""
+
+    run: GradedRun
+    beginning: _Candidate
+    repeater: RunRepeater
 
 
 def shorten_run(
@@ -168,18 +177,14 @@ def _search_smaller_runs(
 
     Return None unless one of them has fewer than `messages_to_beat` messages.
     """
-    signature = _build_signature(run.violations[0])
-    best: tuple[GradedRun, _Candidate, RunRepeater] | None = None
+    best: _SmallerFailure | None = None
     work = 0
     for small_run, small_repeater in repeater.iter_smaller_runs(run.judgements):
         work += small_run.work
-        fails_alike = (
-            small_run.violations and _build_signature(small_run.violations[0]) == signature
-        )
-        if fails_alike and not is_costly_to_repeat(small_run):
+        if _has_same_mistake(small_run, run) and not is_costly_to_repeat(small_run):
             beginning = _find_failing_beginning(small_run, small_repeater)
             if beginning.messages < messages_to_beat:
-                best = (small_run, beginning, small_repeater)
+                best = _SmallerFailure(small_run, beginning, small_repeater)
                 messages_to_beat = beginning.messages
         is_readable = messages_to_beat <= MAX_READABLE_MESSAGES
         if is_readable or work > _SMALLER_RUNS_BUDGET or small_run.hangs:
@@ -187,10 +192,9 @@ def _search_smaller_runs(
 
     if best is None:
         return None
-    best_run, best_beginning, best_repeater = best
-    if best_beginning.messages <= MAX_READABLE_MESSAGES:
-        return best_beginning
-    return _reduce_run(best_run, best_beginning, best_repeater, shrink=None)
+    if best.beginning.messages <= MAX_READABLE_MESSAGES:
+        return best.beginning
+    return _reduce_run(best.run, best.beginning, best.repeater, shrink=None)
 
 
 # -- excerpts of a run
@@ -405,6 +409,13 @@ def _is_safety_violation(run: GradedRun) -> bool:
     # A function or a story need not say so, but it cannot name the events of an omission.
     is_about_omission = any(subject.kind == subjects.MISSING for subject in violation.about)
     return bool(violation.events) and not is_about_omission
+
+
+def _has_same_mistake(other: GradedRun, failed_run: GradedRun) -> bool:
+    """Return whether another run has failed too, and first of all by the same mistake."""
+    if not other.violations:
+        return False
+    return _build_signature(other.violations[0]) == _build_signature(failed_run.violations[0])
 
 
 def _build_signature(violation: Violation) -> tuple[str, str]:

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import replace
-from math import ceil
+from math import ceil, inf
 
 from emulators.base.time_units import ROUND, seconds
 from emulators.grading.execution.graded_run import DEVICE_ROUNDS_PER_MESSAGE, estimate_work
@@ -45,8 +45,8 @@ class LongRuns:
         Reaching a limit on time is a waste only if the algorithm promises to terminate.
         """
         work = estimate_work(messages, config.devices, time)
-        message_limit = config.limits.messages
-        is_flood = stopped_by and message_limit and messages * _LIMIT_HEADROOM > message_limit
+        message_limit = config.limits.messages or inf
+        is_flood = bool(stopped_by) and messages * _LIMIT_HEADROOM > message_limit
         is_endless = stopped_by in ("rounds", "time") and "termination" in config.promises
         if is_flood or is_endless:
             self._wasted_work += work

@@ -387,7 +387,10 @@ class Runs:
         silence = explain_silence(run) if is_silent else None
 
         tried = self._collect_comparable_runs(run, tally, judgements)
-        shown_run, shortening_note = (run, "") if is_silent else self._shorten(run)
+        shown_run = run
+        shortening_note = ""
+        if not is_silent:
+            shown_run, shortening_note = self._shorten(run)
         if shown_run.config.devices != run.config.devices:
             tried.append(TriedRun.from_run(shown_run, self._has_scenario))
         failure = self.blame(
