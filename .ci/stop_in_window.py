@@ -15,7 +15,7 @@ ensure()
 import psutil
 from PyQt6.QtTest import QTest
 
-from emulators.window.app import application
+from emulators.window.app import get_application
 from emulators.window.start.start_window import StartWindow
 
 ENDLESS = """from emulators.Device import Device
@@ -43,7 +43,7 @@ def wait_until(condition, what):
         QTest.qWait(50)
 
 
-app = application()
+app = get_application()
 with tempfile.TemporaryDirectory() as folder:
     Path(folder, "exercise1.py").write_text(ENDLESS, encoding="utf-8")
     window = StartWindow()

@@ -17,7 +17,7 @@ from benchmarks.measuring import ROOT, report
 from emulators.base.files import temporary_folder
 from emulators.course.catalog import current_course
 from emulators.grading.mutants import load_mutants
-from emulators.window.app import application, destroy_windows
+from emulators.window.app import destroy_windows, get_application
 from emulators.window.start.start_window import StartWindow
 from emulators.window.start.student_work import names_of
 from emulators.window.widgets.theme import VARIABLE
@@ -113,7 +113,7 @@ def rows(window: StartWindow, lecture: int, folder: Path) -> Iterator[list[str]]
 def main() -> None:
     """Print the table."""
     os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
-    application()
+    get_application()
     with temporary_folder() as folder:
         os.environ[VARIABLE] = str(folder / "settings.ini")
         window = StartWindow()

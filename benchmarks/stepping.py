@@ -107,13 +107,13 @@ def in_window(events: int, steps: int = STEPS) -> tuple[float, float]:
     os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
     from PyQt6.QtCore import QEventLoop
 
-    from emulators.window.app import application, destroy_windows
+    from emulators.window.app import destroy_windows, get_application
     from emulators.window.main_window import MainWindow
     from emulators.window.model.session import Session
 
     with TemporaryDirectory() as folder:
         os.environ["EMULATORS_SETTINGS"] = str(Path(folder) / "settings.ini")
-        made = application()
+        made = get_application()
         session = Session(config(events + steps), None, "light")
         window = MainWindow(session)
         window.show()

@@ -18,7 +18,7 @@ from pathlib import Path
 from PyQt6.QtCore import QCoreApplication, QEventLoop
 
 from emulators.runs.run import RunConfig
-from emulators.window.app import application, destroy_windows
+from emulators.window.app import destroy_windows, get_application
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 
@@ -113,7 +113,7 @@ def main(messages: int) -> None:
         folder = Path(name)
         os.environ["QT_QPA_PLATFORM"] = "offscreen"
         os.environ["EMULATORS_SETTINGS"] = str(folder / "settings.ini")
-        _app = application()  # Qt needs it for as long as there are windows.
+        _app = get_application()  # Qt needs it for as long as there are windows.
         seconds = time_moves(write_program(folder, messages), messages)
         destroy_windows()
     print(json.dumps(seconds))

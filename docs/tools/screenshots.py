@@ -24,7 +24,7 @@ from PyQt6.QtWidgets import QWidget
 from emulators.course.catalog import using_course
 from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
-from emulators.window.app import application, destroy_windows
+from emulators.window.app import destroy_windows, get_application
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
 from emulators.window.start.start_window import StartWindow
@@ -192,7 +192,7 @@ def start(folder: Path) -> None:
 
 def main() -> None:
     """Make all pictures."""
-    made = application()
+    made = get_application()
     if FAMILY not in QFontDatabase.families():
         sys.exit(f"the font {FAMILY} is not installed, with which the pictures are made")
     made.setFont(QFont(FAMILY, 9))

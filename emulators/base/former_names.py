@@ -3497,6 +3497,13 @@ RENAMED = {
     "website.site_host": {
         "SiteCaller": "SiteHost",
     },
+    "window.actions": {
+        "controls_as_html": "format_controls_html",
+        "shortcut_text": "format_shortcut",
+    },
+    "window.app": {
+        "application": "get_application",
+    },
     "window.model.comparison": {
         "avoid": "avoid_violation",
         "compare": "compare_branches",
@@ -3554,6 +3561,10 @@ RENAMED = {
         "StoryPlayer.current_line": "find_current_line",
         "StoryPlayer.next_of_device": "run_to_device_event",
         "StoryPlayer.single": "go_one_step",
+    },
+    "window.presenter_remote": {
+        "PresenterRemote.listening": "is_listening",
+        "why_unavailable": "find_unavailable_reason",
     },
     "window.views.condition_field": {
         "condition_field": "ConditionField",

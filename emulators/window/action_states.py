@@ -75,7 +75,7 @@ def _refusal_to_explore(snapshot: Snapshot) -> str:
     return _unless(not snapshot.ended, "This is the end of the run: go back first")
 
 
-def avoidable_failure(step: Step) -> str:
+def find_avoidable_failure(step: Step) -> str:
     """Return "violation" or "deadlock" if a step shows one, or else an empty text."""
     if not step.is_focused:
         return ""

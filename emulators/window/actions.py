@@ -16,8 +16,6 @@ from emulators.window.action_table import ACTIONS, ActionEntry
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme, as_tooltip
 
-__all__ = ["ACTIONS", "ActionEntry", "Actions", "controls_as_html", "shortcut_text"]
-
 
 class Actions(QObject):
     """Creates the actions of one window, and disables those that would be refused.
@@ -103,20 +101,20 @@ def _key_sequences(entry: ActionEntry) -> list[QKeySequence]:
 
 
 def _tooltip(entry: ActionEntry) -> str:
-    return as_tooltip(f"{entry.tip}\n{shortcut_text(entry)}")
+    return as_tooltip(f"{entry.tip}\n{format_shortcut(entry)}")
 
 
-def shortcut_text(entry: ActionEntry) -> str:
+def format_shortcut(entry: ActionEntry) -> str:
     """Return the keys of an action as this platform writes them."""
     native = QKeySequence.SequenceFormat.NativeText
     text = " or ".join(QKeySequence(key).toString(native) for key in entry.keys)
     return f"{text} (hold)" if entry.holds else text
 
 
-def controls_as_html(theme: Theme, is_story: bool = False) -> str:
+def format_controls_html(theme: Theme, is_story: bool = False) -> str:
     """Return a table of all actions and their keys."""
     rows = "".join(
-        f"<tr><td width='16%'><b>{escape(shortcut_text(entry))}</b></td>"
+        f"<tr><td width='16%'><b>{escape(format_shortcut(entry))}</b></td>"
         f"<td width='24%'>{escape(entry.text)}</td>"
         f"<td style='color:{theme.muted}'>{escape(entry.tip)}</td></tr>"
         for entry in ACTIONS

@@ -40,7 +40,7 @@ _ONCE = Qt.ConnectionType.SingleShotConnection
 
 
 @cache
-def application() -> QApplication:
+def get_application() -> QApplication:
     """Return the Qt application of this process; create it at the first call."""
     made = QApplication.instance()
     if not isinstance(made, QApplication):
@@ -83,7 +83,7 @@ def _walk_through(
     step: int | None = None,
     is_outdated: bool = False,
 ) -> int:
-    made = application()
+    made = get_application()
     theme = str(settings().value("theme", themes.NAMES[0]))
     path = recorded.path if isinstance(recorded, Recorded) else recorded
     session = Session(run, path, theme, step)
@@ -128,7 +128,7 @@ def run_start_window() -> int:
     from emulators.window.start.start_window import StartWindow  # no other window needs grading
 
     install_psutil()  # to stop a run
-    made = application()
+    made = get_application()
     themes.apply_theme(made, themes.theme(str(settings().value("theme", themes.NAMES[0]))))
     window = StartWindow()
     window.show()
@@ -154,7 +154,7 @@ def write_png(svg: str, path: Path) -> str:
     Returns a warning if it was made smaller, or if a font is missing. Raises `OSError`, and
     `UsageError` if nothing could be read in it.
     """
-    application()
+    get_application()
     picture = QSvgRenderer(svg.encode())
     width, height = picture.defaultSize().width(), picture.defaultSize().height()
     scale = min(2, math.sqrt(MAX_PICTURE_PIXELS / (width * height)), _WIDEST / max(width, height))
@@ -177,7 +177,7 @@ def write_png(svg: str, path: Path) -> str:
 
 def write_story(story: Story, path: Path) -> str:
     """Write the slides of a story as PDF or GIF; return a warning, or an empty text."""
-    themes.apply_theme(application(), themes.theme("light"))
+    themes.apply_theme(get_application(), themes.theme("light"))
     try:
         return write_slides(story, path)
     finally:
@@ -189,7 +189,7 @@ def destroy_windows() -> None:
 
     What is left when Python ends is destroyed in no order at all, which Qt does not always survive.
     """
-    made = application()
+    made = get_application()
     for widget in made.topLevelWidgets():
         widget.deleteLater()
     made.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)

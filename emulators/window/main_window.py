@@ -17,7 +17,8 @@ from PyQt6.QtWidgets import QApplication, QLabel, QMainWindow, QVBoxLayout, QWid
 from emulators.visualization.network.layout import LAYOUTS
 from emulators.visualization.sentences import name_device
 from emulators.window.action_states import SELECT_A_DEVICE, ActionStates
-from emulators.window.actions import ActionEntry, Actions
+from emulators.window.action_table import ActionEntry
+from emulators.window.actions import Actions
 from emulators.window.keyboard_focus import KeyboardFocus
 from emulators.window.menus import add_menus
 from emulators.window.model.session import NO_SELECTION, Session

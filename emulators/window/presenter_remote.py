@@ -41,15 +41,15 @@ class PresenterRemote:
         self._listener: WorkerProcess | None = None
 
     @property
-    def listening(self) -> bool:
+    def is_listening(self) -> bool:
         """Whether the keys are being read."""
         return self._listener is not None
 
     def start(self) -> None:
         """Begin to read the keys. Raises `UsageError` if that is impossible."""
-        if self.listening:
+        if self.is_listening:
             return
-        if reason := why_unavailable():
+        if reason := find_unavailable_reason():
             raise UsageError(f"the remote does not work here: {reason}")
         find_spec("pynput")  # installs it
         listener = WorkerProcess(key_listener.__name__)
@@ -70,7 +70,7 @@ class PresenterRemote:
             call()
 
 
-def why_unavailable(
+def find_unavailable_reason(
     platform: str = sys.platform, environment: Mapping[str, str] = os.environ
 ) -> str:
     """Return why keys of other windows cannot be read on this system, or an empty text."""

@@ -214,7 +214,7 @@ class Session(QObject):
         report counts only once.
         """
         direction = STEP if forwards else BACK
-        if self._remote.listening and not self._duplicate_keys.is_new(listener, direction):
+        if self._remote.is_listening and not self._duplicate_keys.is_new(listener, direction):
             return
         if self.snapshot is not None and self.snapshot.captions:
             self.request("turn_page", forwards)
@@ -442,7 +442,7 @@ class Session(QObject):
                 self.failed.emit(str(error))
         else:
             self._remote.stop()
-        self.remote_changed.emit(self._remote.listening)
+        self.remote_changed.emit(self._remote.is_listening)
 
     def _on_remote_key(self, key: str) -> None:
         """Turn the page for a key of the presenter remote, unless the window has a use for it."""

@@ -17,7 +17,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.runs.stepping.action_syntax import ACTION_SYNTAX
-from emulators.window.actions import controls_as_html
+from emulators.window.actions import format_controls_html
 from emulators.window.model.session import Session
 from emulators.window.model.typed_commands import TypedCommands
 from emulators.window.widgets.basic import describe_widget, fit_to_screen
@@ -45,7 +45,7 @@ class KeysDialog(QDialog):
 
     def _fill(self) -> None:
         is_story = self._session.story is not None
-        html = controls_as_html(self._session.theme, is_story)
+        html = format_controls_html(self._session.theme, is_story)
         if not is_story:
             html += f"<h3>Actions that you can type</h3>{commands_as_html()}"
         self.table.setHtml(html)

@@ -8,7 +8,7 @@ from PyQt6.QtCore import QEvent, QObject, QPoint, Qt
 from PyQt6.QtGui import QPalette, QResizeEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QVBoxLayout, QWidget
 
-from emulators.window.action_states import avoidable_failure
+from emulators.window.action_states import find_avoidable_failure
 from emulators.window.actions import Actions
 from emulators.window.menus import add_menus
 from emulators.window.model.session import Session
@@ -201,7 +201,7 @@ def _hint_wordings(session: Session, snapshot: Snapshot, is_lecture_view: bool) 
     if has_open_question(snapshot):
         key = "Space" if is_story else "Page Down"
         return f"{key} shows the answer", f"{key}: answer"
-    if not is_story and (failure := avoidable_failure(snapshot.step)):
+    if not is_story and (failure := find_avoidable_failure(snapshot.step)):
         return f"Press W to find a run without the {failure}", f"W: a run without the {failure}"
     if step_filter := describe_filter(session):
         return step_filter, "Some steps are skipped"

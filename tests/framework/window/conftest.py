@@ -13,7 +13,7 @@ if os.name == "nt":  # without a screen, Qt does not ask Windows for its fonts
 
 from PyQt6.QtCore import QEvent, QtMsgType, qInstallMessageHandler
 
-from emulators.window.app import application
+from emulators.window.app import get_application
 from emulators.window.model.garbage_collector import get_garbage_collector
 from emulators.window.widgets.theme import VARIABLE
 from tests.framework.window.walking import TALK, config, started, window
@@ -27,7 +27,7 @@ _OF_THE_PLATFORM = (
 
 @pytest.fixture(scope="session")
 def app():
-    return application()
+    return get_application()
 
 
 @pytest.fixture(scope="package", autouse=True)

@@ -12,7 +12,7 @@ from PyQt6.QtCore import QCoreApplication
 from emulators.base.errors import UsageError
 from emulators.window import key_listener
 from emulators.window import presenter_remote as remote
-from emulators.window.presenter_remote import PresenterRemote, why_unavailable
+from emulators.window.presenter_remote import PresenterRemote, find_unavailable_reason
 from emulators.workers.process import WorkerProcess
 from tests.framework.window.walking import Heard, settled
 
@@ -58,7 +58,7 @@ def keyboard(monkeypatch):
     package, keyboard = ModuleType("pynput"), ModuleType("pynput.keyboard")
     package.keyboard, keyboard.Listener = keyboard, Listener
     package.__spec__ = ModuleSpec("pynput", None)
-    monkeypatch.setattr(remote, "why_unavailable", lambda: "")
+    monkeypatch.setattr(remote, "find_unavailable_reason", lambda: "")
     monkeypatch.setattr(remote, "WorkerProcess", InThisProcess)
     monkeypatch.setitem(sys.modules, "pynput", package)
     monkeypatch.setitem(sys.modules, "pynput.keyboard", keyboard)
@@ -77,7 +77,7 @@ def test_it_hears_the_keys_of_a_remote_while_it_is_switched_on():
     calls = []
     made = PresenterRemote(lambda: calls.append("step"), lambda: calls.append("back"))
     made.stop()
-    assert (made.listening, Listener.made) == (False, [])
+    assert (made.is_listening, Listener.made) == (False, [])
     made.start()
     made.start()
     assert len(Listener.made) == 1
@@ -99,7 +99,7 @@ def refused():
     made = PresenterRemote(list, list)
     with pytest.raises(UsageError) as error:
         made.start()
-    assert not made.listening
+    assert not made.is_listening
     assert "\n" not in str(error.value)
     return str(error.value)
 
@@ -117,7 +117,7 @@ def test_where_it_does_not_work_one_line_says_why(monkeypatch):
     for name in ("pynput.keyboard", "pynput"):
         monkeypatch.setitem(sys.modules, name, None)
     assert "pip install pynput" in refused()
-    monkeypatch.setattr(remote, "why_unavailable", lambda: "there is no X display")
+    monkeypatch.setattr(remote, "find_unavailable_reason", lambda: "there is no X display")
     assert refused() == "the remote does not work here: there is no X display"
 
 
@@ -156,8 +156,8 @@ def test_the_keys_are_heard_in_another_process_whose_crash_is_only_reported(monk
     ],
 )
 def test_where_it_cannot_work(platform, environment, reason):
-    assert why_unavailable(platform, environment).startswith(reason)
-    assert bool(why_unavailable(platform, environment)) == bool(reason)
+    assert find_unavailable_reason(platform, environment).startswith(reason)
+    assert bool(find_unavailable_reason(platform, environment)) == bool(reason)
 
 
 def test_a_key_that_window_and_remote_both_hear_steps_once_while_it_is_listened_to(begin):
