@@ -366,10 +366,12 @@ class Submission(StudentProgram):
         random runs without that limit may still reach it. A goal needs only some schedule, so with
         `Faults(losses=1)` it does not prove recovery from a loss; let the story lose the message.
 
-        If a text names an attribute or a device that exists in no state of a complete search, that
-        counts like an exception in the case: it is a suite error, unless the program lacks
-        something that the reference solution has. Any other invariant that could never be
-        evaluated gets a note.
+        If a text names a device, or an attribute at any depth, that exists in no state of a
+        complete search, that counts like an exception in the case, even under a limit on `timers`.
+        It is a suite error, unless the program lacks something that the reference solution has.
+        Two things are excused, because they may just not have come about: a missing item, as in
+        `log[5]`, and an attribute of a placeholder, as in `token.holder` while `token` is always
+        None. A goal is then simply not reached, and an invariant gets a note.
 
         An unknown keyword is a suite error. Those that earlier releases passed on to the search,
         such as `seconds`, still work.

@@ -14,6 +14,7 @@ from emulators.base.usage_error import closest_match
 from emulators.Device import Device
 from emulators.inspection.attributes import variables_of
 from emulators.runs.stepping.condition_expressions import Evaluation
+from emulators.runs.stepping.condition_values import is_placeholder
 
 
 class UnevaluatedCondition(NamedTuple):
@@ -22,7 +23,10 @@ class UnevaluatedCondition(NamedTuple):
     error: Exception
     """What a function would have raised in its place. Its text is meant for the user."""
     may_appear_later: bool
-    """Whether the value is one that a longer search may well find, such as an item of a log."""
+    """Whether the value is one that a longer search may well find.
+
+    That is a missing item, as of a log, or an attribute of a placeholder such as None.
+    """
 
 
 class MissingValues:
@@ -33,13 +37,15 @@ class MissingValues:
         self._has_had_value = False
         self._found_attributes: set[str] = set()
         self._owners: dict[str, Any] = {}
-        """For each attribute that was missing, an object that did not have it."""
+        """For each missing attribute, an object that lacked it: a placeholder only if all were."""
         self._last_failure: Evaluation | None = None
 
     def add(self, evaluation: Evaluation) -> None:
         """Count a finished evaluation."""
         self._found_attributes |= evaluation.found_attributes
-        self._owners |= evaluation.unknown_attributes
+        for name, owner in evaluation.unknown_attributes.items():
+            if name not in self._owners or not is_placeholder(owner):
+                self._owners[name] = owner
         if evaluation.missing_node is None:
             self._has_had_value = True
         else:
@@ -61,7 +67,10 @@ class MissingValues:
         For an unknown attribute, the message suggests a similar one of `devices`.
         """
         if self.unknown_attributes:
-            return self._explain_attribute(min(self.unknown_attributes), devices)
+            names = sorted(self.unknown_attributes)
+            # An attribute that a placeholder lacks must not hide one that is misspelled.
+            typos = [name for name in names if not is_placeholder(self._owners[name])]
+            return self._explain_attribute(typos[0] if typos else names[0], devices)
         if self._has_had_value or self._last_failure is None:
             return None
         node = self._last_failure.missing_node
@@ -80,8 +89,7 @@ class MissingValues:
             message += f" (did you mean {suggestion.lstrip('_')}?)"
         owner = self._owners[name]
         error = AttributeError(message, name=name, obj=owner)
-        # Any other owner may be a placeholder, such as None.
-        return UnevaluatedCondition(error, may_appear_later=not isinstance(owner, Device))
+        return UnevaluatedCondition(error, may_appear_later=is_placeholder(owner))
 
 
 def _describe_missing_device(node: ast.expr, evaluation: Evaluation) -> str:

@@ -126,9 +126,8 @@ class Schedules:
             raise _build_failure(answer.counterexample, options, ending)
         self.coverage.note(_describe_extent(answer, options))
         if not answer.todos:  # An unfinished program may lack anything.
-            has_seen_everything = answer.is_complete and options.timers is None
             for unevaluated in answer.unevaluated.values():
-                self._report_unevaluated(unevaluated, has_seen_everything)
+                self._report_unevaluated(unevaluated, answer.is_complete)
         if ending is not None:
             # The story alone may have given these properties nothing to check.
             checked_properties = [

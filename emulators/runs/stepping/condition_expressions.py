@@ -20,6 +20,7 @@ from emulators.inspection.source import parse_expression
 from emulators.runs.stepping.condition_values import (
     FORBIDDEN_ATTRIBUTES,
     MISSING,
+    is_placeholder,
     make_comparable,
     read_attribute,
     read_item,
@@ -86,7 +87,10 @@ class Evaluation:
         self.found_attributes: set[str] = set()
         """The names of the attributes that were read successfully."""
         self.unknown_attributes: dict[str, Any] = {}
-        """The names of the attributes that some object did not have, each with that object."""
+        """The names of the attributes that some object did not have, each with that object.
+
+        A real object is preferred to a placeholder, because only it shows that a name is wrong.
+        """
         self._step_count = 0
 
     def count_step(self) -> None:
@@ -206,10 +210,10 @@ class ConditionExpression:
             if owner is MISSING:
                 return MISSING
             value = read_attribute(owner, name)
-            if value is MISSING:
-                evaluation.unknown_attributes[name] = owner
-            else:
+            if value is not MISSING:
                 evaluation.found_attributes.add(name)
+            elif name not in evaluation.unknown_attributes or not is_placeholder(owner):
+                evaluation.unknown_attributes[name] = owner
             return value
 
         return evaluate_attribute

@@ -96,6 +96,16 @@ def _read_object_attribute(owner: Any, name: str) -> Any:
     return getattr(owner, name, MISSING)
 
 
+def is_placeholder(value: Any) -> bool:
+    """Return whether a value may stand in for an object that does not exist yet, as None does.
+
+    Programs also use a number such as -1 for that, an empty string or container, or `object()`.
+    """
+    if value is None or type(value) in (bool, int, float, object):
+        return True
+    return type(value) in (str, tuple, list, dict, set) and not value
+
+
 def read_item(owner: Any, key: Any) -> Any:
     """Return an item of a dictionary or a sequence, or `MISSING`."""
     if owner is MISSING or key is MISSING:

@@ -71,6 +71,18 @@ class Draws(Chat):
         self.heard = str(random.randrange(10))
         super().run()
 
+@dataclass
+class Letter:
+    text: str
+
+class Keeps(Chat):
+    letter = None
+
+    def run(self):
+        self.letter = Letter(self.medium.wait_for_message().text)
+        self.medium.wait_for_message()
+        self.letter = None
+
 class Unfinished(Chat):
     def run(self):
         self.medium.wait_for_message()
@@ -175,6 +187,33 @@ def test_a_text_that_can_never_be_evaluated_is_a_suite_error(search, keyword, te
     verdict = search(crashed_0, **{keyword: [text]})
     assert verdict.outcome is Outcome.SUITE_ERROR
     assert reason in verdict.happened
+
+
+@pytest.mark.parametrize("timers", [None, 1])
+@pytest.mark.parametrize("keyword", ["goals", "invariants"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "device[1].txet == 'a'",
+        "device[1].letter.txet == 'a'",
+        "any(keeper.letter.txet == 'a' for keeper in devices)",
+        "device[2].letter.author == device[1].letter.txet",
+    ],
+)
+def test_a_misspelled_attribute_is_a_suite_error_at_any_depth(search, text, keyword, timers):
+    verdict = search(held("ab"), algorithm="Keeps", timers=timers, **{keyword: [text]})
+    assert verdict.outcome is Outcome.SUITE_ERROR
+    assert "nothing ever had an attribute 'txet'" in verdict.happened
+
+
+@pytest.mark.parametrize("timers", [None, 1])
+def test_an_attribute_of_a_placeholder_has_just_not_come_about(search, timers):
+    options = {"algorithm": "Keeps", "timers": timers}
+    text = "device[2].letter.text == 'a'"
+    assert search(held("ab"), goals=[text], **options).outcome is Outcome.FAILED
+    verdict = search(held("ab"), invariants=[text], **options)
+    assert verdict.outcome is Outcome.PASSED
+    assert "nothing ever had an attribute 'text'" in verdict.notes[0]
 
 
 def test_a_goal_fails_if_its_value_never_comes_about(search):
