@@ -392,11 +392,12 @@ class SuiteWatchdog:
         self._outer: SuiteWatchdog | None = None  # the one that was active before this one
         self._interrupt_count = 0
 
-    def __enter__(self) -> None:
+    def __enter__(self) -> SuiteTimer:
         with _monitor.lock:
             self._outer = _monitor.suite  # `__exit__` restores it, so these blocks can be nested
             _monitor.suite = self
         _monitor.start_if_needed()
+        return self.timer
 
     def __exit__(self, error_type: object, error: BaseException | None, traceback: object) -> None:
         with _monitor.lock:

@@ -295,7 +295,7 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
         lambda stress, *asked, **options: satisfy(stress.plain, *asked or ["all"], **options),
     )
     for one in load_cases(lecture):
-        grade_case(one, Submission(lecture, folder, evidence=False))
+        grade_case(one, Submission(lecture, folder, evidence=False, sound_cases=()))
     return found
 
 
