@@ -2122,6 +2122,13 @@ RENAMED = {
         "table_reader": "make_table_reader",
         "under_way": "list_pending_messages",
     },
+    "lectures.lecture04_mutual_exclusion.picture": {
+        "OF_ELECTIONS": "ELECTION_SENTENCES",
+        "election": "annotate_election",
+    },
+    "lectures.lecture04_mutual_exclusion.workload": {
+        "OF_CANDIDATES": "ELECTION_WORKLOAD",
+    },
     "lectures.lecture08_gfs.original": {
         "Failures": "SimulatedFailures",
         "chunks_of": "find_chunks",

@@ -34,9 +34,9 @@ def _of_threads() -> Sequence[Declared]:
 
 
 def _of_elections() -> Workload:
-    from lectures.lecture04_mutual_exclusion.workload import OF_CANDIDATES
+    from lectures.lecture04_mutual_exclusion.workload import ELECTION_WORKLOAD
 
-    return OF_CANDIDATES
+    return ELECTION_WORKLOAD
 
 
 _ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")

@@ -71,7 +71,7 @@ def _suzuki_kasami(device: object) -> Marks:
     return {"holds": ["token"] if token else [], "values": values, **_queue(token, "queue")}
 
 
-def election(device: object) -> Marks:
+def annotate_election(device: object) -> Marks:
     """Return the part of a device in an election, or the leader that it knows."""
     leader = peek.whole(peek.attribute(device, "leader"))
     if leader is not None and leader == peek.index(device):
@@ -93,7 +93,7 @@ _BY_ATTRIBUTE = {
     "has_token": _token_ring,
     "granted": _centralised,
     "grants": _ricart_agrawala,
-    "leader": election,
+    "leader": annotate_election,
 }
 """The marks of each given algorithm, by an attribute that none of those after it has."""
 
@@ -127,7 +127,7 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     return [(x, y) for y, x in layout.matrix(devices, _voting_set)]
 
 
-def order_of_requests(device: int, left: object, right: object) -> str | None:
+def explain_request_order(device: int, left: object, right: object) -> str | None:
     """Say which of two requests goes first, if a condition compares pairs of stamp and device."""
     match (left, right):
         case ((int(), int()) as one, (int(), int()) as other) if one != other:
@@ -148,7 +148,7 @@ def _holder_of_grant(device: int, granted: object, _: object) -> str | None:
     return f"device {granted} has the grant" if type(granted) is int else None
 
 
-def known_leader(device: int, leader: object, _: object) -> str | None:
+def describe_known_leader(device: int, leader: object, _: object) -> str | None:
     """Say which leader a device knows."""
     if leader is None:
         return "it knows no leader"
@@ -159,9 +159,9 @@ def known_leader(device: int, leader: object, _: object) -> str | None:
     )
 
 
-ASKS_TO_ENTER = "{device} asks {to} to let it enter: {message}"
+REQUEST_SENTENCE = "{device} asks {to} to let it enter: {message}"
 _TOO_FEW_GRANTS = "it has only {left} of {right} grants"
-OF_ELECTIONS = {
+ELECTION_SENTENCES = {
     "leader": "{device} becomes the leader",
     "follows": "{device} learns that {value} is the leader",
     "gave up": "{device} gives up: a larger device has answered",
@@ -193,7 +193,7 @@ PICTURE = Picture(
     marks=_marks,
     message_marks=_message_marks,
     sentences={
-        "send:REQUEST*": ASKS_TO_ENTER,
+        "send:REQUEST*": REQUEST_SENTENCE,
         "token": "{device} has the token",
         "grant": "{device} may enter",
         "granted": "{device} lets {value} enter",
@@ -201,7 +201,7 @@ PICTURE = Picture(
         "votes": "{device} has {value} votes",
         "vote": "{device} has its vote back",
         "queue": "{device} defers the request from {devices}",
-        **OF_ELECTIONS,
+        **ELECTION_SENTENCES,
     },
     labels={
         "MutexMessage": "{type}",
@@ -215,8 +215,8 @@ PICTURE = Picture(
         "state is HELD": "it holds the lock",
         "state is WANTED": "it has asked to enter itself",
         "state is RELEASED": "it has not asked to enter",
-        "mine < theirs": order_of_requests,
-        "mine >= theirs": order_of_requests,
+        "mine < theirs": explain_request_order,
+        "mine >= theirs": explain_request_order,
         "grants != number_of_devices - 1": _TOO_FEW_GRANTS,
         "grants < number_of_devices - 1": _TOO_FEW_GRANTS,
         "grants != len(voting_set)": _TOO_FEW_GRANTS,
@@ -235,8 +235,8 @@ PICTURE = Picture(
         "participated is True": "it has already put forward a candidate",
         "participated is False": "it has not put forward a candidate yet",
         "message.vote() > index": "{left} is larger than its own number",
-        "leader == index": known_leader,
-        "leader != index": known_leader,
-        "leader is *": known_leader,
+        "leader == index": describe_known_leader,
+        "leader != index": describe_known_leader,
+        "leader is *": describe_known_leader,
     },
 )

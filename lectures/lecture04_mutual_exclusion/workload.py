@@ -35,7 +35,7 @@ def _start_all(device: object) -> None:
     live.set_constant(device, "STARTER", _ALL)
 
 
-OF_CANDIDATES = Workload(
+ELECTION_WORKLOAD = Workload(
     {
         "elect": ClientRequest(
             _elect,

@@ -6,7 +6,11 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture, Limits, Picture, peek
-from lectures.lecture04_mutual_exclusion.picture import OF_ELECTIONS, election, known_leader
+from lectures.lecture04_mutual_exclusion.picture import (
+    ELECTION_SENTENCES,
+    annotate_election,
+    describe_known_leader,
+)
 from lectures.lecture07_bully.key_moments import BullyMoments
 
 if TYPE_CHECKING:
@@ -20,9 +24,9 @@ def _properties() -> Sequence[Declared]:
 
 
 def _workload() -> Workload:
-    from lectures.lecture04_mutual_exclusion.workload import OF_CANDIDATES
+    from lectures.lecture04_mutual_exclusion.workload import ELECTION_WORKLOAD
 
-    return OF_CANDIDATES
+    return ELECTION_WORKLOAD
 
 
 def _label_vote(vote: Any) -> str:
@@ -36,7 +40,7 @@ def _marks(device: object) -> dict[str, Any]:
     return (
         {"role": "failed"}
         if failed is not None and failed == peek.index(device)
-        else election(device)
+        else annotate_election(device)
     )
 
 
@@ -44,7 +48,7 @@ _REASONS: dict[str, str | Callable[[int, Any, Any], str | None]] = {
     "*.vote() < index": "its own number is larger than {left}",
     "*.vote() > index": "its own number is smaller than {left}",
     "*.vote() >= index": "",
-    "leader is *": known_leader,
+    "leader is *": describe_known_leader,
 }
 
 LECTURE = Lecture(
@@ -68,7 +72,7 @@ LECTURE = Lecture(
     workload=_workload,
     picture=Picture(
         marks=_marks,
-        sentences=OF_ELECTIONS,
+        sentences=ELECTION_SENTENCES,
         reasons=_REASONS,
         key_moments=BullyMoments,
         labels={"Vote": _label_vote},

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
-from lectures.lecture04_mutual_exclusion.picture import ASKS_TO_ENTER, order_of_requests
+from lectures.lecture04_mutual_exclusion.picture import REQUEST_SENTENCE, explain_request_order
 from lectures.lecture16_coteries.key_moments import VoteMoments
 
 if TYPE_CHECKING:
@@ -67,7 +67,7 @@ PICTURE = Picture(
     partners=_coterie,
     marks=_marks,
     sentences={
-        "send:Request*": ASKS_TO_ENTER,
+        "send:Request*": REQUEST_SENTENCE,
         "vote": "{device} votes for {value}",
         "votes": "{device} has {value} votes",
         "queue": "{device} queues the request from {devices}",
@@ -78,8 +78,8 @@ PICTURE = Picture(
     ),
     reasons={
         "candidate is None": "it has not voted",
-        "request < candidate": order_of_requests,
-        "request >= candidate": order_of_requests,
+        "request < candidate": explain_request_order,
+        "request >= candidate": explain_request_order,
         "inquired is True": "it has already asked for its vote back",
         "inquired is False": "",
         "waiting is True": "it is still waiting to enter",
