@@ -706,6 +706,8 @@ MOVED = {
     "lectures.lecture13_bank.rules": "lectures.lecture13_bank.record_rules",
     "lectures.lecture13_bank.script_runner": "lectures.lecture13_bank.script_parser",
     "lectures.lecture18_raft.rules": "lectures.lecture18_raft.append_rules",
+    "lectures.lecture19_commit.properties": "lectures.lecture19_commit.journal "
+    "lectures.lecture19_commit.progress",
     "monitor.lost_token_recovery": "monitor.protocol_actions monitor.membership "
     "monitor.pending_commits",
     "processes.child_process": "processes.pipe_messages processes.supervised_process",
@@ -2196,6 +2198,18 @@ RENAMED = {
     "lectures.lecture15_game.stored_value": {
         "stored_value": "describe_stored_value",
     },
+    "lectures.lecture17_rpc.memory": {
+        "CHARACTERS": "CHARACTERS_PER_VALUE",
+        "SLACK": "SLACK_PER_CLIENT",
+        "remembered": "collect_memory",
+    },
+    "lectures.lecture17_rpc.properties": {
+        "Calls": "CallProperty",
+    },
+    "lectures.lecture17_rpc.views": {
+        "ViewProperty.announced": "handle_new_view",
+        "Views": "ViewProperty",
+    },
     "lectures.lecture18_raft.append_rules": {
         "AckProperty.note_ack": "record_ack",
     },
@@ -2237,6 +2251,20 @@ RENAMED = {
         "ServerState.start_term": "snapshot_term",
         "same": "is_same_value",
         "state_of": "read_state",
+    },
+    "lectures.lecture19_commit.journal": {
+        "AccountProperty.having": "list_banks_with",
+        "AccountProperty.judge": "check_entry",
+    },
+    "lectures.lecture19_commit.progress": {
+        "AllDecide.blocked": "explain_blocking",
+        "AllDecide.hint": "suggest_cause",
+    },
+    "lectures.lecture19_commit.properties": {
+        "AfterFaults": "FaultTrackingProperty",
+        "OF_ALL": "COMMITMENT_PROPERTIES",
+        "OfAccounts": "AccountProperty",
+        "entry_of": "get_journal_entry",
     },
     "monitor.distributed_monitor": {
         "State": "SerializableState",

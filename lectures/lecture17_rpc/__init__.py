@@ -1,4 +1,7 @@
-"""Declaration of lecture 17, remote procedure calls."""
+"""The declaration of lecture 17, remote procedure calls over an unreliable network.
+
+The properties and the workload are imported late, since many commands need neither.
+"""
 
 from __future__ import annotations
 
@@ -12,24 +15,35 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _properties() -> Sequence[Declared]:
+def _load_properties() -> Sequence[Declared]:
+    """Return the properties that can be checked for any algorithm of the lecture."""
     from lectures.lecture17_rpc import call_rules, deadlines, memory, properties, views
 
     return [
-        *(properties.OwnAnswers, properties.AtMostOnce, properties.AllAnswered, properties.NoFlood),
-        *(call_rules.ClientRules, call_rules.ServerRules, deadlines.InTime),
-        *(memory.BoundedMemory, memory.AnswersForgotten),
-        *(views.SafeViews, views.OnePrimary, views.AnsweredUnlessStuck),
+        properties.OwnAnswers,
+        properties.AtMostOnce,
+        properties.AllAnswered,
+        properties.NoFlood,
+        call_rules.ClientRules,
+        call_rules.ServerRules,
+        deadlines.InTime,
+        memory.BoundedMemory,
+        memory.AnswersForgotten,
+        views.SafeViews,
+        views.OnePrimary,
+        views.AnsweredUnlessStuck,
     ]
 
 
-def _of_polite_clients() -> Sequence[Declared]:
+def _load_forgetful_properties() -> Sequence[Declared]:
+    """Return the stricter `client_rules` of task 3, in which a client also has to send `Done`."""
     from lectures.lecture17_rpc.call_rules import PoliteClientRules
 
     return [PoliteClientRules]
 
 
-def _of_replicas() -> Sequence[Declared]:
+def _load_replication_properties() -> Sequence[Declared]:
+    """Return the properties that task 4 adds, and its own version of `in_time`."""
     from lectures.lecture17_rpc import agreement, deadlines, replica_rules, view_rules
 
     return [
@@ -40,27 +54,43 @@ def _of_replicas() -> Sequence[Declared]:
     ]
 
 
-def _workload() -> Workload:
+def _load_workload() -> Workload:
     from lectures.lecture17_rpc.workload import WORKLOAD
 
     return WORKLOAD
 
 
-_STORE = "linearizable=store"
-_OF_A_CALL = ("client_rules", "own_answers", "no_flood", "in_time", "all_answered", "termination")
-_ONCE = ("at_most_once", "server_rules", *_OF_A_CALL, _STORE)
-_REPLICATED = (
-    *("safe_views", "view_rules", "replica_rules", "one_primary", "server_rules", "client_rules"),
-    *("own_answers", "in_time", _STORE, "answered_unless_stuck"),
+_LINEARIZABLE = "linearizable=store"
+_CALL_PROMISES = (
+    "client_rules",
+    "own_answers",
+    "no_flood",
+    "in_time",
+    "all_answered",
+    "termination",
 )
+_EXACTLY_ONCE_PROMISES = ("at_most_once", "server_rules", *_CALL_PROMISES, _LINEARIZABLE)
+_REPLICATION_PROMISES = (
+    "safe_views",
+    "view_rules",
+    "replica_rules",
+    "one_primary",
+    "server_rules",
+    "client_rules",
+    "own_answers",
+    "in_time",
+    _LINEARIZABLE,
+    "answered_unless_stuck",
+)
+
 _CORNERS = {
     "any_first_call": Corner(share=0.5),
     "equal_values": Corner(),
     "empty_values": Corner(),
     "equal_times": Corner(share=0.15),
 }
-_OF_MESSAGES = ("loss", "duplicate", "delay", "partition")
-_ONE_SERVER = Assumptions(
+_NETWORK_FAULTS = ("loss", "duplicate", "delay", "partition")
+_SINGLE_SERVER_ASSUMPTIONS = Assumptions(
     devices=(2, 4),
     constants={"OPERATIONS": (3, 8)},
     limits=Limits(rounds=300, time=30.0, messages=5_000),
@@ -76,27 +106,28 @@ LECTURE = Lecture(
     algorithms={
         "Application": Algorithm(only_extended=True),
         "AtLeastOnce": Algorithm(
-            ("at_most_once", "own_answers", "all_answered", _STORE),
-            breaks=("at_most_once", _STORE),
+            ("at_most_once", "own_answers", "all_answered", _LINEARIZABLE),
+            breaks=("at_most_once", _LINEARIZABLE),
         ),
-        "Retrying": Algorithm(_OF_A_CALL),
+        "Retrying": Algorithm(_CALL_PROMISES),
         "Forgetful": Algorithm(
-            (*_ONCE, "bounded_memory", "answers_forgotten"),
-            properties=_of_polite_clients,
-            assumes=_ONE_SERVER._replace(
+            (*_EXACTLY_ONCE_PROMISES, "bounded_memory", "answers_forgotten"),
+            properties=_load_forgetful_properties,
+            assumes=_SINGLE_SERVER_ASSUMPTIONS._replace(
                 constants={"OPERATIONS": (3, 8, 64)},
                 limits=Limits(rounds=1500, time=150.0, messages=5_000),
             ),
         ),
         "PrimaryBackup": Algorithm(
-            _REPLICATED,
-            properties=_of_replicas,
-            survives=(*_OF_MESSAGES, "crash"),
+            _REPLICATION_PROMISES,
+            properties=_load_replication_properties,
+            survives=(*_NETWORK_FAULTS, "crash"),
             assumes=Assumptions(
                 victims=("StoreServer",),
                 cut_clients=True,
                 most_crashes=2,
-                longest_delay=5.0,  # one clock: with one for each device, hardly a call is answered
+                # A bound gives all devices one clock. With separate ones, few calls would return.
+                longest_delay=5.0,
                 devices=(6, 7),
                 constants={"OPERATIONS": (5,), "PAUSE": (0.5, 2.0)},
                 limits=Limits(rounds=400, time=40.0, messages=20_000),
@@ -105,14 +136,14 @@ LECTURE = Lecture(
             devices=(5, 50),
         ),
     },
-    promises=_ONCE,
-    survives=_OF_MESSAGES,
-    assumes=_ONE_SERVER,
+    promises=_EXACTLY_ONCE_PROMISES,
+    survives=_NETWORK_FAULTS,
+    assumes=_SINGLE_SERVER_ASSUMPTIONS,
     devices=(2, 50),
-    properties=_properties,
+    properties=_load_properties,
     harness=("Application",),
     editable=("TIMEOUT",),
     reads=("OPERATIONS", "PAUSE", "perform", "calls_answered"),
     picture=PICTURE,
-    workload=_workload,
+    workload=_load_workload,
 )

@@ -8,12 +8,17 @@ compares them too, but it needs a clock, and a search has none.
 from __future__ import annotations
 
 from emulators.api.lectures import Event, about, words
-from lectures.lecture17_rpc.call_rules import NumberedCalls, kind_with_replicas
 from lectures.lecture17_rpc.given import FIRST_VIEW, Operation, Reply, Request, execution
-from lectures.lecture17_rpc.views import view_in
+from lectures.lecture17_rpc.messages import (
+    classify_with_replicas,
+    format_execution_prefix,
+    read_view,
+)
+from lectures.lecture17_rpc.numbered_calls import NumberedCallProperty
+from lectures.lecture17_rpc.properties import LOG_LINE_WIDTH, SHORT_RESULT_WIDTH
 
 
-class BackupAgrees(NumberedCalls):
+class BackupAgrees(NumberedCallProperty):
     """If the backup has executed an append, the primary replies with the same result.
 
     Only a replica's first view as a backup is checked. In a later one, it may still be executing
@@ -22,7 +27,7 @@ class BackupAgrees(NumberedCalls):
 
     name = "backup_agrees"
     sentence = "An append has the same result on the primary and on its backup."
-    vacuous = ("_compared", "no append was executed by a backup and then answered")
+    vacuous = ("_comparison_count", "no append was executed by a backup and then answered")
     events_only = True
 
     def __init__(self) -> None:
@@ -33,13 +38,13 @@ class BackupAgrees(NumberedCalls):
         self.backup_lines: set[str] = set()
         """What the backup has logged in this view."""
         self.call_counts: dict[Operation, int] = {}
-        self._log_events: dict[str, Event] = {}
-        self._compared = 0
+        self._log_events: dict[str, Event] = {}  # by line
+        self._comparison_count = 0
 
     def on_invoke(self, event: Event) -> None:
         """Count the calls of an operation, because the log cannot tell equal calls apart."""
         super().on_invoke(event)
-        operation = self.open[event.device]
+        operation = self.open_calls[event.device]
         self.call_counts[operation] = self.call_counts.get(operation, 0) + 1
 
     def on_log(self, event: Event) -> None:
@@ -50,9 +55,8 @@ class BackupAgrees(NumberedCalls):
 
     def on_send(self, event: Event) -> None:
         """Note a new view or a request, or check a reply of the primary."""
-        envelope = event.envelope
-        kind = kind_with_replicas(envelope)
-        view = view_in(envelope)
+        kind = classify_with_replicas(event.envelope)
+        view = read_view(event.envelope)
         if view is not None and view.number > self.view.number:
             self.former_members |= {self.view.primary, self.view.backup}
             self.backup_lines = set()
@@ -63,37 +67,41 @@ class BackupAgrees(NumberedCalls):
             self._check_reply(event)
 
     def _check_reply(self, reply: Event) -> None:
+        """Compare the result in the primary's reply to an append with what the backup computed."""
         client = reply.envelope.destination
-        if not self.is_open(client, reply):
+        if not self.is_for_open_call(client, reply):
             return
-        operation = self.open[client]
+        operation = self.open_calls[client]
         if operation.name != "append" or self.call_counts[operation] > 1:
             return
-        line_start = execution(operation, None).removesuffix("None")
-        backup_lines = [line for line in self.backup_lines if line.startswith(line_start)]
-        if not backup_lines:  # It may have received the result as a part of the state.
+        prefix = format_execution_prefix(operation)
+        backup_lines = [line for line in self.backup_lines if line.startswith(prefix)]
+        if not backup_lines:  # The backup may have received the result as a part of the state.
             return
 
-        self._compared += 1
-        result = reply.envelope.field("result")
-        if execution(operation, result) in backup_lines:
-            return
-        backup_execution = self._log_events[min(backup_lines)]
+        self._comparison_count += 1
+        if execution(operation, reply.envelope.field("result")) not in backup_lines:
+            line = min(backup_lines)  # Any would do, but the order of a set varies between runs.
+            self._report_disagreement(operation, reply, self._log_events[line])
+
+    def _report_disagreement(
+        self, operation: Operation, reply: Event, backup_execution: Event
+    ) -> None:
+        primary = reply.device
         backup = backup_execution.device
+        result = words.format_value(reply.envelope.field("result"), SHORT_RESULT_WIDTH)
         self.violated(
-            f"device {reply.device} answers {operation} with {words.format_value(result, 30)}, "
-            f"but its backup, device {backup}, {backup_execution.subject:.70}\n"
+            f"device {primary} answers {operation} with {result}, "
+            f"but its backup, device {backup}, {backup_execution.subject[:LOG_LINE_WIDTH]}\n"
             "  rules 14 to 16: primary and backup have the same state and execute in the same "
             "order",
             backup_execution,
             reply,
             hint="does the backup have the state before its first request, and does the primary "
             "execute anything that is neither in that state nor forwarded?",
-            about=[
-                about.value(replica, "store", operation.key) for replica in (backup, reply.device)
-            ],
+            about=[about.value(replica, "store", operation.key) for replica in (backup, primary)],
         )
 
     def looked_at(self) -> str:
         """Return how many replies were compared."""
-        return f"{self._compared:,} compared"
+        return f"{self._comparison_count:,} compared"

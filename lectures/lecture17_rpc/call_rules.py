@@ -1,286 +1,264 @@
-"""The rules of client and server as properties: each shows a mistake before it does harm.
+"""Rules 1 to 7, for clients and servers, as properties that expose a mistake before it does harm.
 
-They read the given messages, and the lines that `execute` logs.
+They observe the provided messages, and the lines that `StoreServer.execute` logs. The time limits
+in these rules are checked in `deadlines`.
 """
 
 from __future__ import annotations
 
-from functools import lru_cache
-from typing import Any
+from emulators.api.lectures import Event, about, words
+from lectures.lecture17_rpc.given import Done, Reply, Request, execution
+from lectures.lecture17_rpc.messages import find_provided_class
+from lectures.lecture17_rpc.numbered_calls import NumberedCallProperty
+from lectures.lecture17_rpc.properties import RESULT_WIDTH
 
-from emulators.api.lectures import Envelope, Event, about, words
-from lectures.lecture17_rpc.given import (
-    Done,
-    Operation,
-    Ping,
-    Reply,
-    Request,
-    ViewIs,
-    WhichView,
-    execution,
-)
-from lectures.lecture17_rpc.properties import Calls
-
-REPLICAS = (1, 2, 3)
-_GIVEN = (Request, Reply, Done, Ping, WhichView, ViewIs)
-
-
-@lru_cache(maxsize=64)
-def kind_of(cls: type) -> type | None:
-    """Return the given class that a class of messages extends; None for a program's own."""
-    return next((given for given in _GIVEN if issubclass(cls, given)), None)
-
-
-def kind_with_replicas(envelope: Envelope) -> type | None:
-    """Return `kind_of` a message of task 4. Between replicas, all are a program's own."""
-    is_internal = envelope.sender in REPLICAS and envelope.destination in REPLICAS
-    return None if is_internal else kind_of(envelope.cls)
-
-
-class NumberedCalls(Calls):
-    """Base class of properties that know the number of each open call, and its `results`."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.numbers: dict[int, Any] = {}
-        self.before: dict[int, tuple[Any, Operation]] = {}  # the last call of each client
-        self.results: dict[int, set[str]] = {}  # of the replies with its number that it has
-
-    def on_invoke(self, event: Event) -> None:
-        """Note a call, which has no number yet."""
-        super().on_invoke(event)
-        self.results[event.device] = set()
-
-    def on_respond(self, event: Event) -> None:
-        """Note that a number is used up."""
-        if (client := event.device) in self.numbers:
-            self.before[client] = self.numbers.pop(client), self.open[client]
-        super().on_respond(event)
-
-    def on_crash(self, event: Event) -> None:
-        """Forget the calls of a client that has crashed."""
-        for table in (self.open, self.numbers, self.before):
-            table.pop(event.device, None)
-
-    def note_request(self, event: Event) -> None:
-        """Take the number of an open call from the first `Request` that is not of the last one."""
-        client, number = event.device, event.envelope.field("number")
-        if client in self.open and (client not in self.before or number != self.before[client][0]):
-            self.numbers.setdefault(client, number)
-
-    def note_reply(self, event: Event) -> bool:
-        """Note a `Reply` that a client receives; return whether it is for its open call."""
-        if is_awaited := self.is_open(event.device, event):
-            self.results[event.device].add(repr(event.envelope.field("result")))
-        return is_awaited
-
-    def is_open(self, client: int, event: Event) -> bool:
-        """Return whether a message has the number of the open call of a client."""
-        return client in self.numbers and event.envelope.field("number") == self.numbers[client]
-
-    def waits_for(self, client: int, event: Event) -> bool:
-        """Return whether a message has the number of a call whose client has no reply yet."""
-        return self.is_open(client, event) and not self.results[client]
-
-
-_NEXT_NUMBER = "rule 1: each call gets the next number, and sends its operation with it"
-_OWN_REPLY = (
+_NEXT_NUMBER_RULE = "rule 1: each call gets the next number, and sends its operation with it"
+_OWN_REPLY_RULE = (
     "rule 2: a call returns the result of a Reply with its number, and drops all other replies"
 )
-_SAME_NUMBER = "rule 3: a request is resent unchanged, with the same number"
+_SAME_NUMBER_RULE = "rule 3: a request is resent unchanged, with the same number"
+_DONE_RULE = "rules 4 and 7: Done means that the answer has arrived"
+_NEW_REQUEST_RULE = "rule 5: a request is identified by client and number; a new one is executed"
+_SAVED_RESULT_RULE = "rule 6: a duplicate gets the saved result"
 
 
-class ClientRules(NumberedCalls):
+class ClientRules(NumberedCallProperty):
     """Each call has its own number and returns the result of a Reply with that number."""
 
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.has_repeated: set[int] = set()  # in this call, the request of the one before
-        self.has_other_news: set[int] = set()  # in this call, a message of the program's own
-        self._requests: dict[int, Event] = {}
-        self._received: dict[int, Event] = {}
+        self.repeating_clients: set[int] = set()
+        """The clients that have sent the request of their previous call during the open one."""
+        self.clients_with_custom_message: set[int] = set()
+        """The clients that have received a student-defined message during their latest call. Such
+        a message may have carried the result.
+        """
+        self._last_requests: dict[int, Event] = {}  # by client
+        self._last_replies: dict[int, Event] = {}  # by client, received during its latest call
 
     def on_invoke(self, event: Event) -> None:
-        """Begin a call."""
+        """Forget what a client has sent and received during its previous call."""
         super().on_invoke(event)
-        self.has_repeated.discard(event.device)
-        self.has_other_news.discard(event.device)
-        self._received.pop(event.device, None)
+        self.repeating_clients.discard(event.device)
+        self.clients_with_custom_message.discard(event.device)
+        self._last_replies.pop(event.device, None)
 
     def on_send(self, event: Event) -> None:
-        """Judge a `Request`."""
-        if event.device in self.open and kind_of(event.envelope.cls) is Request:
-            self._judge_request(event.device, event)
+        """Check a `Request` that a client sends during a call."""
+        client = event.device
+        if client in self.open_calls and find_provided_class(event.envelope.cls) is Request:
+            self._check_request(client, event)
             self.note_request(event)
-            self._requests[event.device] = event
+            self._last_requests[client] = event
 
-    def _judge_request(self, client: int, event: Event) -> None:
-        number, operation = event.envelope.field("number"), event.envelope.field("operation")
-        last = self.before.get(client, (None,))[0]
-        if (number, operation) == self.before.get(client):
-            self.has_repeated.add(client)  # a thread may be late with it
-        elif isinstance(operation, tuple) and operation != self.open[client]:
-            deed = f"asks for something other than {self.open[client]}"
-            self._report(deed, _NEXT_NUMBER, event, "operation")
-        elif number != self.numbers.get(client, number):
-            deed = f"sends request {self.numbers[client]} again with the number {number}"
-            self._report(deed, _SAME_NUMBER, event, "number")
-        elif client in self.before and (number == last or _is_less(number, last)):
-            self._report(
-                f"gives the call after call {last} the number {number}",
-                _NEXT_NUMBER,
-                event,
-                "number",
-            )
-
-    def _report(self, deed: str, rule: str, event: Event, field: str) -> None:
-        self.violated(
-            f"device {event.device} {deed}\n  {rule}",
-            *filter(None, [self._requests.get(event.device)]),
-            event,
-            about=about.message(event, field),
-        )
+    def _check_request(self, client: int, send: Event) -> None:
+        """Report a request whose operation or number does not fit the client's open call."""
+        number = send.envelope.field("number")
+        operation = send.envelope.field("operation")
+        previous_call = self.previous_calls.get(client)
+        if (number, operation) == previous_call:
+            # This may be a late retry by another thread, so `on_respond` has to decide.
+            self.repeating_clients.add(client)
+        elif isinstance(operation, tuple) and operation != self.open_calls[client]:
+            problem = f"asks for something other than {self.open_calls[client]}"
+            self._report_send(problem, _NEXT_NUMBER_RULE, send, field="operation")
+        elif client in self.call_numbers and number != self.call_numbers[client]:
+            problem = f"sends request {self.call_numbers[client]} again with the number {number}"
+            self._report_send(problem, _SAME_NUMBER_RULE, send, field="number")
+        elif previous_call and not _may_follow(number, previous_call.number):
+            problem = f"gives the call after call {previous_call.number} the number {number}"
+            self._report_send(problem, _NEXT_NUMBER_RULE, send, field="number")
 
     def on_receive(self, event: Event) -> None:
-        """Note what a client hears during a call."""
-        if (client := event.device) in self.open:
-            kind = kind_of(event.envelope.cls)
-            if kind is None:
-                self.has_other_news.add(client)
-            elif kind is Reply and (self.note_reply(event) or not self.results[client]):
-                self._received[client] = event
+        """Note a message from which a client may take the result of its call."""
+        client = event.device
+        if client not in self.open_calls:
+            return
+        kind = find_provided_class(event.envelope.cls)
+        if kind is None:
+            self.clients_with_custom_message.add(client)
+        elif kind is Reply:
+            is_own_reply = self.note_reply(event)
+            # The report shows a reply to another call only if the right one has not arrived.
+            if is_own_reply or not self.received_results[client]:
+                self._last_replies[client] = event
 
     def on_respond(self, event: Event) -> None:
-        """Judge what a call returns."""
-        client, result = event.device, event.subject
-        if client in self.numbers:
-            if repr(result) not in self.results[client] and client not in self.has_other_news:
+        """Report a call that returns a result from nowhere, or never had a number of its own."""
+        client = event.device
+        if client in self.call_numbers:
+            is_from_reply = repr(event.subject) in self.received_results[client]
+            if not is_from_reply and client not in self.clients_with_custom_message:
                 self._report_result(client, event)
-        elif client in self.has_repeated:
-            deed = f"gives two calls the number {self.before[client][0]}"
-            self._report(deed, _NEXT_NUMBER, self._requests.pop(client), "number")
+        elif client in self.repeating_clients:
+            problem = f"gives two calls the number {self.previous_calls[client].number}"
+            request = self._last_requests.pop(client)  # Otherwise, the report would show it twice.
+            self._report_send(problem, _NEXT_NUMBER_RULE, request, field="number")
         super().on_respond(event)
 
-    def _report_result(self, client: int, event: Event) -> None:
-        received = [*filter(None, [self._received.get(client)])]
+    def _report_send(self, problem: str, rule: str, send: Event, field: str = "") -> None:
+        """Report a message that breaks a rule, after the client's last request.
+
+        `field` names the field of the message that is wrong.
+        """
+        client = send.device
+        events = []
+        if last_request := self._last_requests.get(client):
+            events.append(last_request)
+        events.append(send)
+        reason = f"device {client} {problem}\n  {rule}"
+        self.violated(reason, *events, about=about.message(send, field))
+
+    def _report_result(self, client: int, response: Event) -> None:
+        """Report that a call returns a result that was in none of its replies."""
+        events = [self._last_requests[client]]
+        subjects = [about.call(client, "call", tuple(self.open_calls[client]))]
+        if reply := self._last_replies.get(client):
+            events.append(reply)
+            subjects.append(about.message(reply, "number"))
+        result = words.format_value(response.subject, RESULT_WIDTH)
         self.violated(
-            f"device {client} returns {words.format_value(event.subject, 40)} "
-            f"for call {self.numbers[client]}, but no Reply with this number has that result\n"
-            f"  {_OWN_REPLY}",
-            self._requests[client],
-            *received,
-            event,
-            about=[
-                about.call(client, "call", tuple(self.open[client])),
-                *(about.message(reply, "number") for reply in received),
-            ],
+            f"device {client} returns {result} for call {self.call_numbers[client]}, "
+            f"but no Reply with this number has that result\n  {_OWN_REPLY_RULE}",
+            *events,
+            response,
+            about=subjects,
         )
 
 
-def _is_less(number: object, other: object) -> bool:
-    return isinstance(number, int) and isinstance(other, int) and number < other
+def _may_follow(number: object, previous_number: object) -> bool:
+    """Return whether a call may have `number`: a higher integer, or else any different value."""
+    if isinstance(number, int) and isinstance(previous_number, int):
+        return number > previous_number
+    return number != previous_number
 
 
 class PoliteClientRules(ClientRules):
     """A client numbers its calls correctly and sends Done once it has its last answer."""
 
     name = "client_rules"
-    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.silent: set[int] = set()  # they have said nothing of their latest answer
+        self.clients_owing_done: set[int] = set()
+        """The clients that have not acknowledged their latest answer."""
 
     def on_receive(self, event: Event) -> None:
-        """Note the first reply to a call."""
-        if kind_of(event.envelope.cls) is Reply and self.waits_for(event.device, event):
-            self.silent.add(event.device)
+        """Expect an acknowledgment from a client that receives the first reply to its call."""
+        is_reply = find_provided_class(event.envelope.cls) is Reply
+        if is_reply and self.is_for_unanswered_call(event.device, event):
+            self.clients_owing_done.add(event.device)
         super().on_receive(event)
 
     def on_send(self, event: Event) -> None:
-        """Report a `Done` for an answer that has not arrived."""
-        client, kind = event.device, kind_of(event.envelope.cls)
-        if kind is Done and self.waits_for(client, event) and client not in self.has_other_news:
-            rule = "rules 4 and 7: Done means that the answer has arrived"
-            self._report(f"sends Done for call {self.numbers[client]} too early", rule, event, "")
-        elif kind in (Done, None):
-            self.silent.discard(client)
+        """Note an acknowledgment, or report a `Done` for an answer that has not arrived."""
+        client = event.device
+        kind = find_provided_class(event.envelope.cls)
+        if kind is Done and self._is_premature(event):
+            problem = f"sends Done for call {self.call_numbers[client]} too early"
+            self._report_send(problem, _DONE_RULE, event)
+        elif kind is Done or kind is None:  # A student-defined message may serve as a `Done`.
+            self.clients_owing_done.discard(client)
         super().on_send(event)
 
+    def _is_premature(self, done: Event) -> bool:
+        """Return whether a client sends `Done` for a call whose result it cannot have yet."""
+        if done.device in self.clients_with_custom_message:
+            return False
+        return self.is_for_unanswered_call(done.device, done)
+
     def on_todo(self, event: Event) -> None:
-        """Expect nothing of a client that cannot go on."""
-        self.silent.discard(event.device)
+        """Expect no `Done` from a client that has reached unfinished code, or has failed."""
+        self.clients_owing_done.discard(event.device)
 
     on_fail = on_todo
 
     def on_end(self, event: Event) -> None:
-        """Report a client that ends without a word."""
-        if (client := event.device) in self.silent:
-            self.violated(
-                f"device {client} terminates without sending anything after its last answer\n"
-                "  rule 4: after the last call, a client sends Done",
-                *filter(None, [self._received.get(client)]),
-                event,
-                about=[about.call(client, "close"), about.missing(client, "Done")],
-            )
+        """Report a client that terminates without acknowledging its last answer."""
+        client = event.device
+        if client not in self.clients_owing_done:
+            return
+        events = []
+        if reply := self._last_replies.get(client):
+            events.append(reply)
+        events.append(event)
+        self.violated(
+            f"device {client} terminates without sending anything after its last answer\n"
+            "  rule 4: after the last call, a client sends Done",
+            *events,
+            about=[about.call(client, "close"), about.missing(client, "Done")],
+        )
 
 
-class ServerRules(NumberedCalls):
+class ServerRules(NumberedCallProperty):
     """A waiting client gets the result of its own request, and the same result for a duplicate."""
 
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.lines: dict[int, set[str]] = {}  # client -> what was executed during its call
-        self.replied: dict[int, str] = {}  # client -> the result of the first Reply to its call
-        self._replies: dict[int, Event] = {}
-        self._requests: dict[int, Event] = {}
+        # Each of these is by client, and covers its latest call.
+        self.log_lines: dict[int, set[str]] = {}
+        self.first_results: dict[int, str] = {}  # the `repr` of the first that it was sent
+        self._first_replies: dict[int, Event] = {}
+        self._last_requests: dict[int, Event] = {}  # the last that a server has received
 
     def on_invoke(self, event: Event) -> None:
-        """Begin to collect executions."""
+        """Start to collect the executions, requests and replies of a new call."""
         super().on_invoke(event)
-        self.lines[event.device] = set()
-        for table in (self.replied, self._replies, self._requests):
-            table.pop(event.device, None)
+        client = event.device
+        self.log_lines[client] = set()
+        self.first_results.pop(client, None)
+        self._first_replies.pop(client, None)
+        self._last_requests.pop(client, None)
 
     def on_log(self, event: Event) -> None:
-        """Note an execution."""
-        for client in self.open:
-            self.lines[client].add(event.subject)
+        """Note a logged line, which may be the execution of any open call."""
+        for client in self.open_calls:
+            self.log_lines[client].add(event.subject)
 
     def on_receive(self, event: Event) -> None:
         """Note a request or a reply that arrives."""
-        kind = kind_of(event.envelope.cls)
+        kind = find_provided_class(event.envelope.cls)
         if kind is Reply:
             self.note_reply(event)
         elif kind is Request:
-            self._requests[event.envelope.sender] = event
+            self._last_requests[event.envelope.sender] = event
 
     def on_send(self, event: Event) -> None:
-        """Judge a `Reply` for which a client waits. Any other one does no harm."""
-        kind, client = kind_of(event.envelope.cls), event.envelope.destination
+        """Check a `Reply` for which a client is waiting. Any other reply can do no harm."""
+        kind = find_provided_class(event.envelope.cls)
+        receiver = event.envelope.destination
         if kind is Request:
             self.note_request(event)
-        elif kind is Reply and self.waits_for(client, event):
-            operation, result = self.open[client], event.envelope.field("result")
-            first = self.replied.setdefault(client, repr(result))
-            if first != repr(result) and operation.name != "get":
-                rule = "rule 6: a duplicate gets the saved result"
-                self._report(f"after it has replied {first:.40}\n  {rule}", client, event)
-            elif execution(operation, result) not in self.lines[client]:
-                rule = "rule 5: a request is identified by client and number; a new one is executed"
-                self._report(f"which is not its result\n  {rule}", client, event)
-            self._replies.setdefault(client, event)
+        elif kind is Reply and self.is_for_unanswered_call(receiver, event):
+            self._check_reply(receiver, event)
+            self._first_replies.setdefault(receiver, event)
 
-    def _report(self, problem: str, client: int, event: Event) -> None:
-        result = words.format_value(event.envelope.field("result"), 40)
+    def _check_reply(self, client: int, reply: Event) -> None:
+        """Report a result that differs from an earlier one for the call, or was never computed."""
+        operation = self.open_calls[client]
+        result = reply.envelope.field("result")
+        first_result = self.first_results.setdefault(client, repr(result))
+        # A get may be executed again, so its result may change.
+        if repr(result) != first_result and operation.name != "get":
+            problem = f"after it has replied {first_result[:RESULT_WIDTH]}"
+            self._report_reply(problem, _SAVED_RESULT_RULE, reply)
+        elif execution(operation, result) not in self.log_lines[client]:
+            self._report_reply("which is not its result", _NEW_REQUEST_RULE, reply)
+
+    def _report_reply(self, problem: str, rule: str, reply: Event) -> None:
+        """Report a wrong reply, after the call's first reply and its last request."""
+        client = reply.envelope.destination
+        tables = (self._first_replies, self._last_requests)
+        earlier_events = [table[client] for table in tables if client in table]
+        result = words.format_value(reply.envelope.field("result"), RESULT_WIDTH)
         self.violated(
-            f"device {event.device} replies {result} to "
-            f"{self.open[client]} of device {client}, {problem}",
-            *filter(None, [self._replies.get(client), self._requests.get(client)]),
-            event,
-            about=about.message(event, "result"),
+            f"device {reply.device} replies {result} to {self.open_calls[client]} "
+            f"of device {client}, {problem}\n  {rule}",
+            *earlier_events,
+            reply,
+            about=about.message(reply, "result"),
         )

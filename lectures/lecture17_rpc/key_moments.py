@@ -1,93 +1,137 @@
-"""Key moments of lecture 17: what a server does with a duplicate, and a backup that takes over."""
+"""The key moments of lecture 17: what a server does with a duplicate, and who becomes primary."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from itertools import takewhile
+from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
-_REQUESTS = ("Request", "Call")
-_REPLIES = ("Reply", "Answer")
-_EXECUTION = "executes "
-"""How the line begins that `StoreServer.execute` logs."""
+_REQUEST_CLASSES = ("Request", "Call")
+_REPLY_CLASSES = ("Reply", "Answer")
+_EXECUTION_PREFIX = "executes "
+"""The start of the line that `StoreServer.execute` logs."""
 
-_Call = tuple[int, int]
-"""A client, and how many calls it has begun. The numbers in requests are up to the student."""
+_Captions = Iterator[tuple[Event, str]]
+
+
+class PeekedView(NamedTuple):
+    """The view that a student's device holds. Its fields may have any type."""
+
+    number: Any
+    primary: Any
+    backup: Any
+
+
+def peek_view(device: object) -> PeekedView | None:
+    """Return the view in a device's attribute `view`, or None if that does not look like one."""
+    fields = peek.attribute(device, "view", tuple)
+    if fields is None or len(fields) != len(PeekedView._fields):
+        return None
+    return PeekedView(*fields)
+
+
+class _CallId(NamedTuple):
+    """Identifies a call without the number in its requests, which the student may get wrong."""
+
+    client: int
+    position: int
+    """1 for the client's first call, 2 for its second, and so on."""
 
 
 class RpcMoments(KeyMoments):
-    """Remembers which call each request belongs to, and which calls each server has executed."""
+    """Tracks which call each request belongs to, and which calls each server has executed."""
 
     def __init__(self) -> None:
-        self._calls_begun: Counter[int] = Counter()
-        self._calls: dict[int, _Call] = {}  # by the serial number of a request
-        self._executed: set[tuple[int, _Call]] = set()
-        self._last_pings: dict[int, float] = {}
+        self._call_counts: Counter[int] = Counter()  # by client
+        self._calls_by_serial: dict[int, _CallId] = {}  # by the serial number of a request
+        self._executions: set[tuple[int, _CallId]] = set()  # pairs of a server and a call
+        self._last_ping_times: dict[int, float] = {}  # by replica
 
     def read(self, device: object) -> int | None:
-        """Return the primary of the view that a device knows."""
-        view: Sequence[object] = peek.attribute(device, "view", tuple) or ()
-        return peek.whole(view[1]) if len(view) == 3 else None
+        """Return the primary in a device's view. A `Turn` has that in `before` and `after`."""
+        view = peek_view(device)
+        return None if view is None else peek.whole(view.primary)
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report a request whose call has been executed before, and a new primary."""
+    def describe(self, turn: Turn) -> _Captions:
+        """Yield a caption for each duplicate request in a turn, and for a new primary."""
         for position, event in enumerate(turn.events):
-            if event.kind == "invoke":
-                self._calls_begun[turn.actor] += 1
-            elif event.kind == "send" and event.envelope.is_a(*_REQUESTS):
-                if self._calls_begun[turn.actor]:
-                    call = (turn.actor, self._calls_begun[turn.actor])
-                    self._calls[event.envelope.serial] = call
-            elif event.kind == "duplicate" and event.envelope.original in self._calls:
-                self._calls[event.envelope.serial] = self._calls[event.envelope.original]
-            elif event.kind == "receive" and event.envelope.is_a(*_REQUESTS):
-                yield from self._handle(event, _until_next_receipt(turn.events[position + 1 :]))
-            elif event.kind == "receive" and event.envelope.is_a("Ping"):
-                self._last_pings[event.envelope.sender] = event.seconds
-        if not peek.has(turn.device, "store"):
-            yield from self._new_primary(turn)
+            if event.kind == "receive" and event.envelope.is_a(*_REQUEST_CLASSES):
+                later_events = turn.events[position + 1 :]
+                yield from self._describe_request(event, _take_until_receipt(later_events))
+            else:
+                self._track_event(event, turn.actor)
+        is_view_server = not peek.has(turn.device, "store")
+        if is_view_server:
+            yield from self._describe_new_primary(turn)
 
-    def _handle(self, receipt: Event, work: Sequence[Event]) -> Iterator[tuple[Event, str]]:
-        call = self._calls.get(receipt.envelope.serial)
+    def _track_event(self, event: Event, actor: int) -> None:
+        """Note a new call, a request for it, or a ping. `actor` is the device whose turn it is."""
+        if event.kind == "invoke":
+            self._call_counts[actor] += 1
+        elif event.kind == "send" and event.envelope.is_a(*_REQUEST_CLASSES):
+            if call_count := self._call_counts[actor]:  # A server may forward requests, too.
+                self._calls_by_serial[event.envelope.serial] = _CallId(actor, call_count)
+        elif event.kind == "duplicate":
+            if call := self._calls_by_serial.get(event.envelope.original):
+                self._calls_by_serial[event.envelope.serial] = call
+        elif event.kind == "receive" and event.envelope.is_a("Ping"):
+            self._last_ping_times[event.envelope.sender] = event.seconds
+
+    def _describe_request(self, receipt: Event, reaction: Sequence[Event]) -> _Captions:
+        """Yield a caption if a server receives a request for a call that it has already executed.
+
+        `reaction` is what the server does before it receives its next message.
+        """
+        call = self._calls_by_serial.get(receipt.envelope.serial)
         if call is None:
             return
-        server = f"device {receipt.device}"
-        executes = any(
-            event.kind == "log" and str(event.subject).startswith(_EXECUTION) for event in work
-        )
-        if (receipt.device, call) not in self._executed:
-            if executes:
-                self._executed.add((receipt.device, call))
-            return
+        if (receipt.device, call) in self._executions:
+            yield from _describe_duplicate(receipt, reaction)
+        elif _has_execution(reaction):
+            self._executions.add((receipt.device, call))
 
-        number = peek.whole(receipt.envelope.field("number"))
-        duplicate = f"{'the call' if number is None else f'request #{number}'} is a duplicate"
-        replies = [
-            event for event in work if event.kind == "send" and event.envelope.is_a(*_REPLIES)
-        ]
-        if executes:
-            yield receipt, f"{duplicate}, but {server} executes it again"
-        elif replies:
-            yield replies[-1], f"{duplicate}: {server} replies without executing it again"
-        elif not work:
-            yield receipt, f"{duplicate}: {server} does not execute it again"
-
-    def _new_primary(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        old = turn.before
-        new = turn.after
+    def _describe_new_primary(self, turn: Turn) -> _Captions:
+        """Yield a caption if the view server replaces a silent primary in its turn."""
+        old_primary = turn.before
+        new_primary = turn.after
         announcements = turn.sent("ViewIs")
-        if old is None or new is None or old == new or not announcements:
+        if None in (old_primary, new_primary) or old_primary == new_primary or not announcements:
             return
-        if any(ping.envelope.sender == old for ping in turn.received("Ping")):
-            return  # so silence is not the reason
-        silence = turn.last.seconds - self._last_pings.get(old, 0.0)
-        reason = f"no ping from device {old} for {silence:.1f} s"
-        yield announcements[-1], f"device {new} becomes the primary: {reason}"
+        if any(ping.envelope.sender == old_primary for ping in turn.received("Ping")):
+            return  # Silence cannot be the reason.
+        silence = turn.last.seconds - self._last_ping_times.get(old_primary, 0.0)
+        reason = f"no ping from device {old_primary} for {silence:.1f} s"
+        yield announcements[-1], f"device {new_primary} becomes the primary: {reason}"
 
 
-def _until_next_receipt(events: Sequence[Event]) -> Sequence[Event]:
-    for position, event in enumerate(events):
-        if event.kind == "receive":
-            return events[:position]
-    return events
+def _describe_duplicate(receipt: Event, reaction: Sequence[Event]) -> _Captions:
+    """Yield a caption that says whether a server executes, answers or ignores a duplicate."""
+    number = peek.whole(receipt.envelope.field("number"))
+    request = "the call" if number is None else f"request #{number}"
+    opening = f"{request} is a duplicate"
+    server = f"device {receipt.device}"
+    replies = [event for event in reaction if _is_reply_send(event)]
+    if _has_execution(reaction):
+        yield receipt, f"{opening}, but {server} executes it again"
+    elif replies:
+        yield replies[-1], f"{opening}: {server} replies without executing it again"
+    elif not reaction:
+        yield receipt, f"{opening}: {server} does not execute it again"
+
+
+def _take_until_receipt(events: Sequence[Event]) -> list[Event]:
+    """Return the events before the first one in which a message is received."""
+    return list(takewhile(lambda event: event.kind != "receive", events))
+
+
+def _has_execution(events: Sequence[Event]) -> bool:
+    """Return whether a server executes an operation in one of the events."""
+    log_lines = [str(event.subject) for event in events if event.kind == "log"]
+    return any(line.startswith(_EXECUTION_PREFIX) for line in log_lines)
+
+
+def _is_reply_send(event: Event) -> bool:
+    return event.kind == "send" and event.envelope.is_a(*_REPLY_CLASSES)

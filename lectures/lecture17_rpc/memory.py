@@ -1,61 +1,102 @@
-"""Properties of what a server remembers, in whichever attributes: little, and not for ever."""
+"""The properties of task 3: the server's memory stays bounded, and it forgets old answers.
+
+Students choose their own attributes, so both properties search all of them, at any depth.
+"""
 
 from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator, Mapping
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.api.lectures import Event, Property, about, peek, words
 from emulators.api.students import Device, Medium
 from lectures.lecture17_rpc.given import KEYS, SERVER, StoreServer
+from lectures.lecture17_rpc.properties import SHORT_RESULT_WIDTH
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
-SLACK = 25
-"""Values for each client by which the memory of a server may differ between two moments."""
-CHARACTERS = 20
-"""So many characters of a text count as one more value."""
+SLACK_PER_CLIENT = 25
+"""By so many values for each client, the server's memory may grow without counting as unbounded."""
+CHARACTERS_PER_VALUE = 20
+"""A string counts as one more value for every so many characters."""
 _NO_VISIBLE_STATE = "no attribute of the server changes; keep its state in attributes"
 
-
-def remembered(server: StoreServer) -> dict[str, list[Any]]:
-    """Return the values in each attribute of a server and its classes, but for the stored texts."""
-    classes = [kind for kind in reversed(type(server).__mro__) if kind not in StoreServer.__mro__]
-    attributes = {name: held for kind in classes for name, held in vars(kind).items()}
-    attributes |= peek.variables_of(server)
-    attributes["store"] = {key: held for key, held in server.store.items() if key not in KEYS}
-    return {name: [*_values(held)] for name, held in attributes.items() if name[:2] != "__"}
+_Memory = dict[str, list[Any]]
+"""By the name of an attribute, all values that it contains."""
 
 
-def _values(root: object) -> Iterator[Any]:
-    """Return the numbers and texts in an object, at any depth, and the class of all else in it."""
-    todo, seen = [root], set()
-    while todo:
-        value = todo.pop()
+# -- measuring a server
+
+
+def collect_memory(server: StoreServer) -> _Memory:
+    """Return the values in each attribute of a server, and of the student's classes that it has.
+
+    The strings that clients have stored are left out, since they are supposed to grow.
+    """
+    attributes: dict[str, Any] = {}
+    for cls in reversed(type(server).__mro__):
+        if cls not in StoreServer.__mro__:
+            attributes.update(vars(cls))
+    attributes.update(peek.variables_of(server))
+    attributes["store"] = {key: value for key, value in server.store.items() if key not in KEYS}
+    return {
+        name: list(_flatten(value))
+        for name, value in attributes.items()
+        if not name.startswith("__")
+    }
+
+
+def _flatten(root: object) -> Iterator[Any]:
+    """Yield each scalar in an object at any depth, and the class of each other object in it."""
+    pending = [root]
+    seen_ids = set()
+    while pending:
+        value = pending.pop()
         if value is None or isinstance(value, (str, bytes, bytearray, int, float)):
             yield value
-        elif id(value) not in seen:
-            seen.add(id(value))
+        elif id(value) not in seen_ids:
+            seen_ids.add(id(value))
             yield type(value)
-            todo += _parts(value)
+            pending.extend(_list_children(value))
 
 
-def _parts(value: Any) -> list[Any]:
+def _list_children(value: Any) -> list[Any]:
+    """Return the items or attributes of a value. Code and parts of the framework have none."""
     if isinstance(value, Mapping):
         return [*value.keys(), *value.values()]
     if isinstance(value, (list, tuple, set, frozenset, deque)):
-        return [*value]
+        return list(value)
     if callable(value) or isinstance(value, (Device, Medium, ModuleType)):
         return []
-    return [*peek.attributes_of(value).values()]
+    return list(peek.attributes_of(value).values())
 
 
-def _size(values: list[Any]) -> int:
-    texts = (value for value in values if isinstance(value, (str, bytes, bytearray)))
-    return len(values) + sum(len(text) // CHARACTERS for text in texts)
+def _count_values(values: list[Any]) -> int:
+    """Return the number of values, where a long string counts as several."""
+    strings = [value for value in values if isinstance(value, (str, bytes, bytearray))]
+    return len(values) + sum(len(string) // CHARACTERS_PER_VALUE for string in strings)
+
+
+class _MemorySample(NamedTuple):
+    """The server's memory at the event `response`, in which the `answer_count`-th call returned."""
+
+    answer_count: int
+    response: Event
+    memory: _Memory
+
+    def measure(self, attribute: str) -> int:
+        """Return the number of values in an attribute, which is 0 if it did not exist."""
+        return _count_values(self.memory.get(attribute, []))
+
+    def measure_total(self) -> int:
+        """Return the number of values in all attributes."""
+        return sum(self.measure(attribute) for attribute in self.memory)
+
+
+# -- the properties
 
 
 class BoundedMemory(Property):
@@ -67,56 +108,66 @@ class BoundedMemory(Property):
     def __init__(self) -> None:
         super().__init__()
         self._clients: set[int] = set()
-        self._answered = 0
-        self._looks: list[tuple[int, Event, dict[str, list[Any]]]] = []
+        self._answer_count = 0
+        self._samples: list[_MemorySample] = []
+
+    @property
+    def _allowed_growth(self) -> int:
+        """The number of values that the server may gain between two samples."""
+        return SLACK_PER_CLIENT * max(1, len(self._clients))
 
     def on_invoke(self, event: Event) -> None:
-        """Note a client."""
+        """Note that a device is a client."""
         self._clients.add(event.device)
 
     def on_respond(self, event: Event) -> None:
-        """Look at the server whenever the number of answers has doubled."""
-        answered = self._answered = self._answered + 1
-        if answered > self._slack and answered.bit_count() == 1 and SERVER in self.device:
-            self._looks.append((answered, event, remembered(self.device[SERVER])))
-
-    @property
-    def _slack(self) -> int:
-        return SLACK * max(1, len(self._clients))
+        """Sample the server's memory whenever the number of answers has doubled."""
+        self._answer_count += 1
+        is_power_of_two = self._answer_count.bit_count() == 1
+        # Any earlier, a leak of one value per answer would hide in the allowed growth.
+        is_late_enough = self._answer_count > self._allowed_growth
+        if is_power_of_two and is_late_enough and SERVER in self.device:
+            memory = collect_memory(self.device[SERVER])
+            self._samples.append(_MemorySample(self._answer_count, event, memory))
 
     def end(self, run: RunView) -> None:
-        """Report the attribute that has grown most between the last two looks."""
-        if len(self._looks) < 2:
+        """Report too much growth between the last two samples, in the attribute that grew most."""
+        if len(self._samples) < 2:
             return
-        (few, first, before), (many, last, after) = self._looks[-2:]
-        sizes = {name: (_size(before.get(name, [])), _size(after[name])) for name in after}
-        if sum(new - old for old, new in sizes.values()) > self._slack:
-            name = max(sizes, key=lambda name: sizes[name][1] - sizes[name][0])
-            old, new = sizes[name]
-            self.violated(
-                f"self.{name} of device {SERVER} grows with the number of requests\n"
-                f"  it has {old:,} values after {few} answers, and {new:,} after {many}",
-                first,
-                last,
-                hint="a client makes one call at a time; what does its latest number imply about "
-                "earlier ones?",
-                notes=[f"{old:,} values", f"{new:,} values"],
-                about=about.value(SERVER, name),
-            )
+        earlier, later = self._samples[-2:]
+        growth = {name: later.measure(name) - earlier.measure(name) for name in later.memory}
+        if sum(growth.values()) <= self._allowed_growth:
+            return
+
+        attribute = max(growth, key=lambda name: growth[name])
+        old_size = earlier.measure(attribute)
+        new_size = later.measure(attribute)
+        self.violated(
+            f"self.{attribute} of device {SERVER} grows with the number of requests\n"
+            f"  it has {old_size:,} values after {earlier.answer_count} answers, "
+            f"and {new_size:,} after {later.answer_count}",
+            earlier.response,
+            later.response,
+            hint="a client makes one call at a time; what does its latest number imply about "
+            "earlier ones?",
+            notes=[f"{old_size:,} values", f"{new_size:,} values"],
+            about=about.value(SERVER, attribute),
+        )
 
     def not_judged(self) -> str:
-        """Return that the run is too short, or that the memory of the server cannot be seen."""
-        if len(self._looks) < 2:
-            return f"this check needs {2 << self._slack.bit_length()} answers; see --set OPERATIONS"
-        if self._looks[-2][2] == self._looks[-1][2]:
-            return _NO_VISIBLE_STATE
-        return ""
+        """Return why there was nothing to check: too few calls, or a server with hidden state."""
+        if len(self._samples) < 2:
+            # The first sample is taken at the lowest power of two above the allowed growth.
+            first_sample_at = 2 ** self._allowed_growth.bit_length()
+            return f"this check needs {2 * first_sample_at} answers; see --set OPERATIONS"
+        earlier, later = self._samples[-2:]
+        return _NO_VISIBLE_STATE if earlier.memory == later.memory else ""
 
     def looked_at(self) -> str:
-        """Return the two sizes."""
+        """Return the size of the server's memory in the last two samples."""
         return ", ".join(
-            f"{sum(map(_size, kept.values()))} values after {answered} answers"
-            for answered, _, kept in self._looks[-2:]
+            f"{sample.measure_total()} values after {sample.answer_count} answers"
+            for sample in self._samples[-2:]
         )
 
 
@@ -130,101 +181,121 @@ class AnswersForgotten(Property):
 
     name = "answers_forgotten"
     sentence = "The server keeps no answer that is known to have arrived."
-    vacuous = ("_answers", "no answer had more than one word")
+    vacuous = ("_responses_by_answer", "no answer had more than one word")
     clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
-        self._words: set[str | None] = {None, ""}
-        self._answers: dict[str, Event] = {}
-        self._last: dict[int, Event] = {}
-        self._unheard: dict[int, Event] = {}  # what was sent and has not arrived, by serial
-        self._said: dict[int, Event] = {}  # what a client has sent since its last answer
-        self._results: dict[int, list[Any]] = {}  # what each client was sent in its last call
-        self._working: set[int] = set()
-        self._is_over = False
-        self._initial_state: dict[str, list[Any]] | None = None
-        self._has_changed = False
+        self._single_words: set[str | None] = {None, ""}
+        self._responses_by_answer: dict[str, Event] = {}  # only answers of several words
+        self._undelivered_sends: dict[int, Event] = {}  # by serial number
+
+        # Each of these is by client.
+        self._last_responses: dict[int, Event] = {}
+        self._last_sends: dict[int, Event] = {}  # only if that came after its last response
+        self._latest_results: dict[int, list[Any]] = {}  # all that it was sent in its last call
+
+        self._running_clients: set[int] = set()
+        self._is_run_complete = False
+        self._initial_memory: _Memory | None = None
+        self._has_memory_changed = False
 
     def on_invoke(self, event: Event) -> None:
-        """Note a client and its word, and what the server holds before the first call."""
-        if not self._results and SERVER in self.device:
-            self._initial_state = remembered(self.device[SERVER])
-        self._working.add(event.device)
-        self._words.add(event.subject.argument)
-        self._results[event.device] = []
+        """Note a client and the word that it writes, and the server's memory before any call."""
+        is_first_call = not self._latest_results
+        if is_first_call and SERVER in self.device:
+            self._initial_memory = collect_memory(self.device[SERVER])
+        self._running_clients.add(event.device)
+        self._single_words.add(event.subject.argument)
+        self._latest_results[event.device] = []
 
     def on_respond(self, event: Event) -> None:
         """Note an answer that has arrived, and whether the server's state shows in attributes."""
-        if not self._has_changed and SERVER in self.device:
-            self._has_changed = remembered(self.device[SERVER]) != self._initial_state
-        self._last[event.device] = event
-        self._said.pop(event.device, None)
-        if isinstance(event.subject, str) and event.subject not in self._words:
-            self._answers[event.subject] = event
+        if not self._has_memory_changed and SERVER in self.device:
+            self._has_memory_changed = collect_memory(self.device[SERVER]) != self._initial_memory
+        self._last_responses[event.device] = event
+        self._last_sends.pop(event.device, None)
+        answer = event.subject
+        if isinstance(answer, str) and answer not in self._single_words:
+            self._responses_by_answer[answer] = event
 
     def on_send(self, event: Event) -> None:
-        """Note a message on its way."""
-        self._unheard[event.envelope.serial] = self._said[event.device] = event
-        if event.envelope.is_a("Reply") and event.envelope.destination in self._results:
-            self._results[event.envelope.destination].append(event.envelope.field("result"))
+        """Note a message that is on its way, and the result in a reply."""
+        envelope = event.envelope
+        self._undelivered_sends[envelope.serial] = event
+        self._last_sends[event.device] = event
+        if envelope.is_a("Reply") and envelope.destination in self._latest_results:
+            self._latest_results[envelope.destination].append(envelope.field("result"))
 
     def on_receive(self, event: Event) -> None:
         """Note that a message has arrived."""
-        self._unheard.pop(event.envelope.serial, None)
+        self._undelivered_sends.pop(event.envelope.serial, None)
 
     def on_end(self, event: Event) -> None:
-        """Note that a client has ended."""
-        self._working.discard(event.device)
+        """Note that a client has terminated."""
+        self._running_clients.discard(event.device)
 
     def end(self, run: RunView) -> None:
-        """Report an attribute that has such an answer."""
-        self._is_over = not self._working and SERVER in self.device
-        if not self._is_over:
+        """Report an attribute of the server that holds an answer that it should have forgotten."""
+        self._is_run_complete = not self._running_clients and SERVER in self.device
+        if not self._is_run_complete:
             return
         server = self.device[SERVER]
-        needed = [*server.store.values(), *self._untold()]
-        for name, values in remembered(server).items():
-            for text in values:
-                if isinstance(text, str) and text in self._answers and text not in needed:
-                    self._report(name, self._answers[text])
+        allowed_answers = list(server.store.values()) + self._list_unacknowledged_answers()
+        for attribute, values in collect_memory(server).items():
+            for value in values:
+                is_answer = isinstance(value, str) and value in self._responses_by_answer
+                if is_answer and value not in allowed_answers:
+                    self._report_kept_answer(attribute, self._responses_by_answer[value])
 
-    def _untold(self) -> Iterator[Any]:
-        """Return the last answers after which a message of their client has not arrived.
+    def _list_unacknowledged_answers(self) -> list[Any]:
+        """Return the last answers of the clients whose acknowledgment may not have arrived.
 
-        A get that was executed again has several.
+        A client can have several, because a get may be executed again for each duplicate.
         """
-        for client, last in self._last.items():
-            if any(
-                sent.device == client and sent.time >= last.time for sent in self._unheard.values()
-            ):
-                yield from (last.subject, *self._results[client])
+        answers = []
+        for client, response in self._last_responses.items():
+            has_undelivered_message = any(
+                send.device == client and send.time >= response.time
+                for send in self._undelivered_sends.values()
+            )
+            if has_undelivered_message:
+                answers.append(response.subject)
+                answers.extend(self._latest_results[client])
+        return answers
 
-    def _report(self, name: str, answer: Event) -> None:
-        client, kept = answer.device, about.value(SERVER, name)
-        is_last, said = answer is self._last[client], self._said.get(client)
-        farewell = about.ignored(said) if said else about.call(client, "close")
-        result = words.format_value(answer.subject, 30)
+    def _report_kept_answer(self, attribute: str, response: Event) -> None:
+        """Report that an attribute still holds the answer that a call returned in `response`."""
+        client = response.device
+        kept_value = about.value(SERVER, attribute)
+        if response is not self._last_responses[client]:
+            hint = "a client's next request implies that the previous answer has arrived"
+            subjects = [kept_value]
+        elif acknowledgment := self._last_sends.get(client):
+            hint = ""
+            subjects = [about.ignored(acknowledgment), kept_value]
+        else:
+            hint = "the client sent nothing after its last answer"
+            subjects = [about.call(client, "close"), kept_value]
+        answer = words.format_value(response.subject, SHORT_RESULT_WIDTH)
         self.violated(
-            f"self.{name} of device {SERVER} still holds the answer {result}\n"
+            f"self.{attribute} of device {SERVER} still holds the answer {answer}\n"
             f"  device {client} has received it and has terminated\n"
             "  rule 7: the server forgets the answers that have arrived",
-            answer,
-            hint=("" if said else "the client sent nothing after its last answer")
-            if is_last
-            else "a client's next request implies that the previous answer has arrived",
+            response,
+            hint=hint,
             notes=["has arrived"],
-            about=[farewell, kept] if is_last else kept,
+            about=subjects,
         )
 
     def not_judged(self) -> str:
-        """Return why the end of this run shows nothing."""
-        if not self._is_over:
+        """Return why there was nothing to check, such as a client that is still running."""
+        if not self._is_run_complete:
             return "a client has not terminated, or the server has crashed"
-        if not self._has_changed:
+        if not self._has_memory_changed:
             return _NO_VISIBLE_STATE
         return super().not_judged()
 
     def looked_at(self) -> str:
-        """Return how many answers were looked for."""
-        return f"{len(self._answers):,} with more than one word"
+        """Return how many answers the server's memory was searched for."""
+        return f"{len(self._responses_by_answer):,} with more than one word"

@@ -1,4 +1,4 @@
-"""Picture of lecture 17: servers with their stores on the left, clients with their calls."""
+"""How a run of lecture 17 is drawn: the stores on the left, and the clients on the right."""
 
 from __future__ import annotations
 
@@ -6,70 +6,101 @@ from collections.abc import Sequence
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
-from lectures.lecture17_rpc.key_moments import RpcMoments
+from lectures.lecture17_rpc.key_moments import RpcMoments, peek_view
 
-_STORE, _VIEW_SERVER, _CLIENT = range(3)
+_SERVER = 0  # Importing it from `given` would slow down every command that lists lectures.
+
+_STORE = "store"
+_VIEW_SERVER = "view server"
+_CLIENT = "client"
+_X_BY_KIND = {_STORE: 0.0, _VIEW_SERVER: 0.5, _CLIENT: 1.0}
 
 
-def _column(device: object) -> int:
+def _classify_device(device: object) -> str:
+    """Return whether a device is a client, a server with a store, or the view server."""
     if peek.attribute(device, "last_call") is not None:
         return _CLIENT
-    return _VIEW_SERVER if peek.attribute(device, "store") is None else _STORE
+    if peek.attribute(device, "store") is not None:
+        return _STORE
+    return _VIEW_SERVER
 
 
-def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
-    columns = [_column(device) for device in devices]
-    places = []
-    for index, column in enumerate(columns):
-        others = columns.count(column) - 1
-        y = columns[:index].count(column) / others if others else 0.5
-        places.append((column / 2, 0 if column == _VIEW_SERVER else y))
-    return places
+def _lay_out_devices(devices: Sequence[object]) -> list[tuple[float, float]]:
+    """Return the (x, y) of each device, with one column for each kind of device."""
+    kinds = [_classify_device(device) for device in devices]
+    positions = []
+    for index, kind in enumerate(kinds):
+        row = kinds[:index].count(kind)
+        row_count = kinds.count(kind)
+        y: float
+        if kind == _VIEW_SERVER:
+            y = 0  # At the top, it is out of the way of messages between clients and replicas.
+        elif row_count == 1:
+            y = 0.5
+        else:
+            y = row / (row_count - 1)
+        positions.append((_X_BY_KIND[kind], y))
+    return positions
 
 
-def _partners(device: object) -> list[int]:
-    view = _view(device)
-    return [0] if view is None or view[1] != peek.index(device) else [0, view[2] or 0]
+def _list_partners(device: object) -> list[int]:
+    """Return the devices that a device is linked to: the server, and a primary's backup."""
+    view = peek_view(device)
+    if view is None or view.primary != peek.index(device):
+        return [_SERVER]
+    return [_SERVER, view.backup or _SERVER]
 
 
-def _view(device: object) -> tuple[Any, ...] | None:
-    view: tuple[Any, ...] = peek.attribute(device, "view", tuple) or ()
-    return view if len(view) == 3 else None
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show a client's call, a server's strings, or the view that the view server has chosen."""
+    kind = _classify_device(device)
+    if kind == _CLIENT:
+        return _annotate_client(device)
+    if kind == _STORE:
+        return _annotate_store(device)
+    view = peek_view(device)
+    if view is None:
+        return {}
+    return {"values": {"view": view.number}, "points": {"primary": view.primary}}
 
 
-def _marks(device: object) -> dict[str, Any]:
-    if _column(device) == _CLIENT:
-        call = str(peek.attribute(device, "last_call"))
-        role = call.removesuffix("…")  # which would read as if the text had been cut
-        return {"name": f"client {peek.index(device)}", "role": role, "bold": role != call}
-    texts = {
-        key: text for key, text in (peek.attribute(device, "store", dict) or {}).items() if text
+def _annotate_client(client: object) -> dict[str, Any]:
+    """Show a client's last call, in bold while it waits for the result."""
+    last_call = str(peek.attribute(client, "last_call"))
+    return {
+        "name": f"client {peek.index(client)}",
+        "role": last_call.removesuffix("…"),  # The ellipsis would look like truncated text.
+        "bold": last_call.endswith("…"),
     }
-    if (view := _view(device)) is None:
-        return (
-            {"values": texts, "name": f"server {peek.index(device)}"}
-            if _column(device) == _STORE
-            else {}
-        )
-    number, primary, backup = view
-    if _column(device) == _VIEW_SERVER:
-        return {"values": {"view": number}, "points": {"primary": primary}}
-    role = {backup: "backup", primary: "primary"}.get(peek.index(device), "spare")
-    return {"role": role, "bold": role == "primary", "values": {"view": number, **texts}}
 
 
-# -- labels
+def _annotate_store(server: object) -> dict[str, Any]:
+    """Show a server's non-empty strings. For a replica, add its view and its role in that view."""
+    index = peek.index(server)
+    store = peek.attribute(server, "store", dict) or {}
+    strings = {key: text for key, text in store.items() if text}
+    view = peek_view(server)
+    if view is None:
+        return {"values": strings, "name": f"server {index}"}
+
+    if index == view.primary:
+        role = "primary"
+    elif index == view.backup:
+        role = "backup"
+    else:
+        role = "spare"
+    return {"role": role, "bold": role == "primary", "values": {"view": view.number, **strings}}
 
 
-def _label_view(view: Any) -> str:
+def _format_view(view: Any) -> str:
     backup = "no backup" if view.backup is None else f"backup {view.backup}"
     return f"view {view.number}, primary {view.primary}, {backup}"
 
 
 PICTURE = Picture(
-    places=_places,
-    partners=_partners,
-    marks=_marks,
+    places=_lay_out_devices,
+    partners=_list_partners,
+    marks=_annotate_device,
     sentences={
         "view": "{device} is in view {value}",
         "x": "{device} now has {value} in x",
@@ -84,11 +115,11 @@ PICTURE = Picture(
     key_moments=RpcMoments,
     labels={
         "Operation": lambda operation: f"{operation.name} {operation.key} {operation.word or ''}",
-        "View": _label_view,
+        "View": _format_view,
         "Request": "Request #{number} ({operation})",
         "Reply": "Reply #{number} {result!r}",
         "Done": "Done #{number}",
-        "ViewIs": lambda message: _label_view(message.view).capitalize(),
+        "ViewIs": lambda message: _format_view(message.view).capitalize(),
         "Ping": lambda ping: f"Ping (view {ping.confirmed})" if ping.confirmed else "Ping",
         "WhichView": "Which view?",
         "Update": lambda update: f"Update {update.step} of view {update.view}",

@@ -1,21 +1,22 @@
-"""The rules of primary and backup as a property: the primary promises only what the backup has.
+"""Rules 13 to 16, for the replicas, as a property: a primary promises only what its backup has.
 
-Their messages are a program's own, so only the order counts: an acknowledgement is a message that
-the backup sends after it has heard of the matter. A replica may enter a view a little after it has
-received it; by its second `Ping` it has.
+The student defines the messages between replicas, so only their order can be checked. A message
+from the backup counts as an acknowledgment of all that the backup had received from its primary
+before. A replica may enter a view a little after it has received it, but must have done so by its
+second `Ping`.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from emulators.api.lectures import Event, about, words
-from lectures.lecture17_rpc.call_rules import NumberedCalls, kind_with_replicas
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
     SERVER,
+    Operation,
     Ping,
     Reply,
     Request,
@@ -23,187 +24,315 @@ from lectures.lecture17_rpc.given import (
     ViewIs,
     execution,
 )
-from lectures.lecture17_rpc.views import view_in
+from lectures.lecture17_rpc.messages import (
+    classify_with_replicas,
+    format_execution_prefix,
+    read_view,
+)
+from lectures.lecture17_rpc.numbered_calls import NumberedCallProperty
+from lectures.lecture17_rpc.properties import LOG_LINE_WIDTH, SHORT_RESULT_WIDTH
 
-_ONLY_PRIMARY = "rule 13: a replica enters only newer views, and only the primary accepts requests"
-_TRANSFER = "rule 14: the primary confirms only when the backup has acknowledged the state"
-_AT_ONCE = "rule 14: a primary without a backup confirms its view immediately"
-_BACKUP_FIRST = "rule 15: the backup executes and acknowledges, then the primary executes"
-_SAME_STATE = "rules 14 to 16: primary and backup have the same state and execute in the same order"
+_ONLY_PRIMARY_RULE = (
+    "rule 13: a replica enters only newer views, and only the primary accepts requests"
+)
+_TRANSFER_RULE = "rule 14: the primary confirms only when the backup has acknowledged the state"
+_NO_BACKUP_RULE = "rule 14: a primary without a backup confirms its view immediately"
+_BACKUP_FIRST_RULE = "rule 15: the backup executes and acknowledges, then the primary executes"
+_SAME_STATE_RULE = (
+    "rules 14 to 16: primary and backup have the same state and execute in the same order"
+)
+
 _NEVER = -1
+"""A time before the start of any run."""
+_TimesByLink = dict[tuple[int, int], int]
+"""By the receiver and the sender of messages, a time in ticks."""
 
 
 @dataclass
-class _Call:
+class _CallProgress:
     """What the replicas have done for an open call."""
 
-    entered: dict[int, int]  # the views of the replicas when it began
-    request: Event | None = None  # the first that a replica has received
-    executions: list[Event] = field(default_factory=list)
+    operation: Operation
+    entered_views: dict[int, int]
+    """By replica, the number of the view that it had certainly entered when the call began."""
+    first_request: Event | None = None
+    """The first event in which a replica has received a request for the call."""
+    log_events: list[Event] = field(default_factory=list)
+    """All that has been logged during the call."""
+
+    @property
+    def arrival_time(self) -> int:
+        """The time before which no replica can have known of the call."""
+        return 0 if self.first_request is None else self.first_request.time
+
+    def find_execution(self, replica: int, result: object) -> Event | None:
+        """Return the first event in which a replica has executed the call with this result."""
+        line = execution(self.operation, result)
+        for event in self.log_events:
+            if event.device == replica and event.subject == line:
+                return event
+        return None
+
+    def find_last_execution(self, replica: int) -> Event | None:
+        """Return the last event in which a replica has executed the call, with any result."""
+        prefix = format_execution_prefix(self.operation)
+        executions = [
+            event
+            for event in self.log_events
+            if event.device == replica and event.subject.startswith(prefix)
+        ]
+        return executions[-1] if executions else None
 
 
-class ReplicaRules(NumberedCalls):
+class ReplicaRules(NumberedCallProperty):
     """Only the primary replies, and only with what its backup has acknowledged.
 
     Because you define the messages between the replicas, any message from the backup that could be
     a response to the primary counts as an acknowledgment.
     """
 
-    events_only = needs_clock = True
+    events_only = True
+    needs_clock = True
 
     def __init__(self) -> None:
         super().__init__()
-        self._views: dict[View, Event | None] = {FIRST_VIEW: None}  # with their first ViewIs
-        self._received: dict[int, int] = defaultdict(int)  # by replica, numbers of views
-        self._at_ping: dict[int, int] = defaultdict(int)
-        self._entered: dict[int, int] = defaultdict(int)
-        self._calls: dict[int, _Call] = {}
-        self._heard: dict[tuple[int, int], int] = {}
-        """By receiver and sender: when the newest message that has arrived was sent."""
-        self._taken: dict[tuple[int, int], int] = {}
-        """The same, for what has reached a backup from its primary."""
-        self._answers: dict[tuple[int, int, int], int] = {}
-        """By sender, receiver and time of a message: what its sender had taken by then."""
-        self._acknowledged: dict[tuple[int, int], int] = {}
-        """By primary and backup: when the newest message that may be acknowledged was sent."""
-        self._last: dict[int, Event] = {}  # what each replica has received last from another
-        self._knows_views = True
+        self._announcements: dict[View, Event | None] = {FIRST_VIEW: None}
+        """All views in order, each with the first `ViewIs` that announced it."""
+        self._knows_all_views = True
+        self._calls: dict[int, _CallProgress] = {}  # by client
 
-    def _since(self, number: int) -> Iterator[View]:
+        # By replica, the number of the latest view that it has received: by now, by its last ping,
+        # and by the ping before that. It has certainly entered the last of these.
+        self._received_views: dict[int, int] = defaultdict(int)
+        self._views_at_last_ping: dict[int, int] = defaultdict(int)
+        self._entered_views: dict[int, int] = defaultdict(int)
+
+        # A message between replicas is identified by the time at which it was sent.
+        self._newest_messages: _TimesByLink = {}
+        """By receiver and sender, the newest message that has arrived."""
+        self._newest_updates: _TimesByLink = {}
+        """The same, but only for messages that have reached a backup from its primary."""
+        self._acknowledged_by_message: dict[tuple[int, int, int], int] = {}
+        """By the sender, receiver and time of a message, the newest update that it acknowledges."""
+        self._acknowledged_updates: _TimesByLink = {}
+        """By primary and backup, the newest update whose acknowledgment may have arrived."""
+        self._last_receipts: dict[int, Event] = {}  # by replica, from another replica
+
+    def _list_views_since(self, number: int) -> list[View]:
         """Return the views with at least this number, the latest first."""
-        return (view for view in reversed(self._views) if view.number >= number)
+        return [view for view in reversed(self._announcements) if view.number >= number]
+
+    def _list_possible_views(self, replica: int) -> list[View]:
+        """Return the views that a replica may be in at present."""
+        return self._list_views_since(self._entered_views[replica])
+
+    def _get_acknowledged_time(self, primary: int, backup: int) -> int:
+        """Return when a primary sent the newest message that its backup may have acknowledged."""
+        return self._acknowledged_updates.get((primary, backup), _NEVER)
+
+    # -- following the run
 
     def on_invoke(self, event: Event) -> None:
-        """Begin to follow a call."""
+        """Start to follow a new call."""
         super().on_invoke(event)
-        self._calls[event.device] = _Call(self._entered.copy())
+        operation = self.open_calls[event.device]
+        self._calls[event.device] = _CallProgress(operation, self._entered_views.copy())
 
     def on_log(self, event: Event) -> None:
-        """Note an execution."""
-        for client in self.open:
-            self._calls[client].executions.append(event)
+        """Note a logged line, which may be the execution of any open call."""
+        for client in self.open_calls:
+            self._calls[client].log_events.append(event)
 
     def on_receive(self, event: Event) -> None:
-        """Note what a replica learns."""
-        device, envelope = event.device, event.envelope
-        kind, sender = kind_with_replicas(envelope), envelope.sender
+        """Note a view, a reply, a request, or a message between replicas that arrives."""
+        device = event.device
+        sender = event.envelope.sender
+        kind = classify_with_replicas(event.envelope)
         if kind is ViewIs:
-            if view := view_in(envelope):
-                self._received[device] = max(self._received[device], view.number)
-        elif kind is Reply and device in self.open:
+            if view := read_view(event.envelope):
+                self._received_views[device] = max(self._received_views[device], view.number)
+        elif kind is Reply and device in self.open_calls:
             self.note_reply(event)
-        elif kind is Request and self.is_open(sender, event):
-            self._calls[sender].request = self._calls[sender].request or event
+        elif kind is Request and self.is_for_open_call(sender, event):
+            call = self._calls[sender]
+            if call.first_request is None:
+                call.first_request = event
         elif kind is not Ping:
-            link, self._last[device] = (device, sender), event
-            _raise(self._heard, link, envelope.sent)
-            answers = self._answers.get((sender, device, envelope.sent), _NEVER)
-            _raise(self._acknowledged, link, answers)
-            if any(view[1:] == (sender, device) for view in self._since(self._entered[device])):
-                _raise(self._taken, link, envelope.sent)
+            self._note_replica_message(event)
+
+    def _note_replica_message(self, receipt: Event) -> None:
+        """Note a message from another replica, which may be an update or an acknowledgment."""
+        receiver = receipt.device
+        sender = receipt.envelope.sender
+        send_time = receipt.envelope.sent
+        link = (receiver, sender)
+        self._last_receipts[receiver] = receipt
+        _advance_time(self._newest_messages, link, send_time)
+
+        update_time = self._acknowledged_by_message.get((sender, receiver, send_time), _NEVER)
+        _advance_time(self._acknowledged_updates, link, update_time)
+
+        views = self._list_possible_views(receiver)
+        if any(view.primary == sender and view.backup == receiver for view in views):
+            _advance_time(self._newest_updates, link, send_time)
 
     def on_send(self, event: Event) -> None:
-        """Judge a `Ping` or a `Reply`."""
-        device, envelope = event.device, event.envelope
-        kind, receiver = kind_with_replicas(envelope), envelope.destination
+        """Check a `Ping` or a `Reply` of a replica, and note any other message."""
+        device = event.device
+        receiver = event.envelope.destination
+        kind = classify_with_replicas(event.envelope)
         if device == SERVER:
-            if view := view_in(envelope):
-                self._views.setdefault(view, event)
-            else:
-                self._knows_views = False
+            self._note_announcement(event)
         elif kind is Ping:
-            self._entered[device], self._at_ping[device] = (
-                self._at_ping[device],
-                self._received[device],
-            )
-            if self._entered[device] > 1 or envelope.field("confirmed") not in (0, 1):
-                self._judge_ping(device, event)
-        elif kind is Request and device in self.open:
+            self._entered_views[device] = self._views_at_last_ping[device]
+            self._views_at_last_ping[device] = self._received_views[device]
+            self._check_ping(device, event)
+        elif kind is Request and device in self.open_calls:
             self.note_request(event)
-        elif kind is Reply and self.waits_for(receiver, event):
-            self._judge_reply(device, receiver, event)
+        elif kind is Reply and self.is_for_unanswered_call(receiver, event):
+            self._check_reply(self._calls[receiver], event)
         elif isinstance(receiver, int):
-            taken = self._taken.get((device, receiver), _NEVER)
-            self._answers[device, receiver, envelope.sent] = taken
+            update_time = self._newest_updates.get((device, receiver), _NEVER)
+            self._acknowledged_by_message[device, receiver, event.envelope.sent] = update_time
 
-    def _judge_ping(self, replica: int, event: Event) -> None:
-        view, announced = next(reversed(self._views.items()))
-        if view.primary != replica or announced is None:
-            return
-        confirms = event.envelope.field("confirmed") == view.number
-        if view.backup is None:
-            if not confirms and self._entered[replica] == view.number:
-                self._report(f"does not confirm {view}", _AT_ONCE, event, "confirmed", announced)
-        elif confirms and self._acknowledged.get((replica, view.backup), _NEVER) < announced.time:
-            deed = f"confirms view {view.number} before device {view.backup} has its state"
-            self._report(deed, _TRANSFER, event, "confirmed", announced, self._last.get(replica))
-
-    def _judge_reply(self, replica: int, client: int, event: Event) -> None:
-        call, operation = self._calls[client], self.open[client]
-        if all(view.primary != replica for view in self._since(self._entered[replica])):
-            deed = f"answers {operation}, but is not the primary of its view"
-            self._report(deed, _ONLY_PRIMARY, event, "", call.request)
-            return
-        views = [*self._since(call.entered[replica])]
-        backups = [view.backup for view in views if view.primary == replica]
-        began = call.request.time if call.request else 0
-        if None in backups or any(
-            self._heard.get((replica, view.primary), _NEVER) >= began
-            for view in views
-            if view.backup == replica
-        ):
-            return  # it may have worked alone, or have got the result as a backup
-        self._judge_backups(replica, client, [one for one in backups if one], began, event)
-
-    def _judge_backups(
-        self, primary: int, client: int, backups: list[int], began: int, event: Event
-    ) -> None:
-        call, operation = self._calls[client], self.open[client]
-        result = event.envelope.field("result")
-        line = execution(operation, result)
-        first = {one.device: one for one in reversed(call.executions) if one.subject == line}
-        answers = f"answers {operation} with {words.format_value(result, 30)}"
-        if primary not in first:
-            deed = f"{answers}, but has not executed it with this result"
-            self._report(deed, _BACKUP_FIRST, event, "result", call.request)
-            return
-        times = {one: self._acknowledged.get((primary, one), _NEVER) for one in backups}
-        asked = [backup for backup, time in times.items() if time >= began]
-        is_transferred = max(times.values()) >= first[primary].time
-        if is_transferred or any(one in first or operation.name == "get" for one in asked):
-            return
-        backup, start = [*asked, *backups][0], execution(operation, None).removesuffix("None")
-        theirs = [
-            one for one in call.executions if one.device == backup and one.subject.startswith(start)
-        ]
-        if asked and theirs and self._knows_views:
-            self.violated(
-                f"device {primary} {answers}, but its backup {theirs[-1].subject:.70}\n"
-                f"  {_SAME_STATE}",
-                theirs[-1],
-                first[primary],
-                event,
-                about=[about.value(one, "store", operation.key) for one in (backup, primary)],
-            )
+    def _note_announcement(self, send: Event) -> None:
+        """Note the view that the view server sends. Any other message may hide a view."""
+        if view := read_view(send.envelope):
+            self._announcements.setdefault(view, send)
         else:
-            deed = (
-                f"{answers} before device {backup} has {'executed' if asked else 'acknowledged'} it"
-            )
-            self._report(deed, _BACKUP_FIRST, event, "", call.request, self._last.get(primary))
+            self._knows_all_views = False
 
-    def _report(self, deed: str, rule: str, event: Event, name: str, *before: Event | None) -> None:
-        if self._knows_views:
-            self.violated(
-                f"device {event.device} {deed}\n  {rule}",
-                *sorted(filter(None, before), key=lambda one: one.time),
-                event,
-                about=about.message(event, name),
-            )
+    # -- pings
+
+    def _check_ping(self, replica: int, ping: Event) -> None:
+        """Report a primary that confirms the latest view too early, or fails to confirm it."""
+        confirmed_number = ping.envelope.field("confirmed")
+        entered_number = self._entered_views[replica]
+        if entered_number <= FIRST_VIEW.number and confirmed_number in (0, FIRST_VIEW.number):
+            return  # The first view needs no confirmation.
+        view, announcement = next(reversed(self._announcements.items()))
+        if view.primary != replica or announcement is None:
+            return
+
+        is_confirming = confirmed_number == view.number
+        if view.backup is None:
+            if not is_confirming and entered_number == view.number:
+                problem = f"does not confirm {view}"
+                self._report(problem, _NO_BACKUP_RULE, ping, [announcement], "confirmed")
+            return
+        has_transferred = self._get_acknowledged_time(replica, view.backup) >= announcement.time
+        if is_confirming and not has_transferred:
+            problem = f"confirms view {view.number} before device {view.backup} has its state"
+            context = [announcement, self._last_receipts.get(replica)]
+            self._report(problem, _TRANSFER_RULE, ping, context, "confirmed")
+
+    # -- replies
+
+    def _check_reply(self, call: _CallProgress, reply: Event) -> None:
+        """Report a reply from a replica that is not the primary, or has not asked its backup."""
+        replica = reply.device
+        if not any(view.primary == replica for view in self._list_possible_views(replica)):
+            problem = f"answers {call.operation}, but is not the primary of its view"
+            self._report(problem, _ONLY_PRIMARY_RULE, reply, [call.first_request])
+            return
+
+        views = self._list_views_since(call.entered_views[replica])
+        backups = [view.backup for view in views if view.primary == replica]
+        may_have_worked_alone = None in backups
+        if may_have_worked_alone or self._may_have_inherited_result(replica, call, views):
+            return
+        self._check_replication(call, reply, [backup for backup in backups if backup])
+
+    def _may_have_inherited_result(
+        self, replica: int, call: _CallProgress, views: list[View]
+    ) -> bool:
+        """Return whether a replica may have learned a call's result as the backup of some view."""
+        former_primaries = [view.primary for view in views if view.backup == replica]
+        return any(
+            self._newest_messages.get((replica, primary), _NEVER) >= call.arrival_time
+            for primary in former_primaries
+        )
+
+    def _check_replication(self, call: _CallProgress, reply: Event, backups: list[int]) -> None:
+        """Report a reply whose result may be on none of the primary's `backups` during the call."""
+        primary = reply.device
+        result = reply.envelope.field("result")
+        primary_execution = call.find_execution(primary, result)
+        if primary_execution is None:
+            problem = f"{_describe_reply(call, reply)}, but has not executed it with this result"
+            self._report(problem, _BACKUP_FIRST_RULE, reply, [call.first_request], "result")
+            return
+
+        times = {backup: self._get_acknowledged_time(primary, backup) for backup in backups}
+        if max(times.values()) >= primary_execution.time:
+            return  # The result may have been a part of the state that a backup has acknowledged.
+        responsive_backups = [backup for backup in backups if times[backup] >= call.arrival_time]
+        if not responsive_backups:
+            self._report_early_reply(call, reply, backups[0], "acknowledged")
+            return
+        if call.operation.name == "get":
+            return  # A get changes nothing, so an acknowledgment is enough.
+        if any(call.find_execution(backup, result) for backup in responsive_backups):
+            return
+
+        backup = responsive_backups[0]
+        backup_execution = call.find_last_execution(backup)
+        if backup_execution is None:
+            self._report_early_reply(call, reply, backup, "executed")
+        elif self._knows_all_views:
+            self._report_different_results(call, reply, primary_execution, backup_execution)
+
+    # -- the report
+
+    def _report_early_reply(
+        self, call: _CallProgress, reply: Event, backup: int, missing_step: str
+    ) -> None:
+        """Report a reply before the backup has "acknowledged" or "executed" the call."""
+        problem = f"{_describe_reply(call, reply)} before device {backup} has {missing_step} it"
+        context = [call.first_request, self._last_receipts.get(reply.device)]
+        self._report(problem, _BACKUP_FIRST_RULE, reply, context)
+
+    def _report_different_results(
+        self, call: _CallProgress, reply: Event, primary_execution: Event, backup_execution: Event
+    ) -> None:
+        replicas = (backup_execution.device, reply.device)
+        self.violated(
+            f"device {reply.device} {_describe_reply(call, reply)}, "
+            f"but its backup {backup_execution.subject[:LOG_LINE_WIDTH]}\n  {_SAME_STATE_RULE}",
+            backup_execution,
+            primary_execution,
+            reply,
+            about=[about.value(replica, "store", call.operation.key) for replica in replicas],
+        )
+
+    def _report(
+        self,
+        problem: str,
+        rule: str,
+        send: Event,
+        context: Sequence[Event | None],
+        wrong_field: str = "",
+    ) -> None:
+        """Report a message that breaks a rule, unless views that are unknown might justify it.
+
+        `context` has the earlier events to show with it, or None for those that never happened.
+        """
+        if not self._knows_all_views:
+            return
+        earlier_events = [event for event in context if event is not None]
+        earlier_events.sort(key=lambda event: event.time)
+        self.violated(
+            f"device {send.device} {problem}\n  {rule}",
+            *earlier_events,
+            send,
+            about=about.message(send, wrong_field),
+        )
 
     def not_judged(self) -> str:
-        """Return that views may be unknown, where that is so."""
-        unknown = "the view server sends messages other than ViewIs"
-        return super().not_judged() if self._knows_views else unknown
+        """Return why there was nothing to check, such as views that cannot be recognized."""
+        if not self._knows_all_views:
+            return "the view server sends messages other than ViewIs"
+        return super().not_judged()
 
 
 class BackupFirst(ReplicaRules):
@@ -213,13 +342,26 @@ class BackupFirst(ReplicaRules):
     computed, and how soon a primary without a backup confirms its view.
     """
 
-    events_only = needs_clock = True
+    def _report(
+        self,
+        problem: str,
+        rule: str,
+        send: Event,
+        context: Sequence[Event | None],
+        wrong_field: str = "",
+    ) -> None:
+        """Report a broken rule only if the primary has not waited for its backup."""
+        is_about_waiting = rule in (_TRANSFER_RULE, _BACKUP_FIRST_RULE) and wrong_field != "result"
+        if is_about_waiting:
+            super()._report(problem, rule, send, context, wrong_field)
 
-    def _report(self, deed: str, rule: str, event: Event, name: str, *before: Event | None) -> None:
-        is_about_the_result = name == "result"
-        if rule in (_TRANSFER, _BACKUP_FIRST) and not is_about_the_result:
-            super()._report(deed, rule, event, name, *before)
+
+def _describe_reply(call: _CallProgress, reply: Event) -> str:
+    """Return a phrase such as "answers get x with 'a1'"."""
+    result = words.format_value(reply.envelope.field("result"), SHORT_RESULT_WIDTH)
+    return f"answers {call.operation} with {result}"
 
 
-def _raise(times: dict[tuple[int, int], int], link: tuple[int, int], time: int) -> None:
+def _advance_time(times: _TimesByLink, link: tuple[int, int], time: int) -> None:
+    """Store a time for a link, unless it already has a later one."""
     times[link] = max(times.get(link, _NEVER), time)

@@ -1,28 +1,46 @@
-"""The rules of the view server as a property: a view changes when it has to, and only then.
+"""Rules 10 to 12, for the view server, as a property: a view changes when it has to, and only then.
 
-A program chooses when a replica is silent, and may look only now and then. So between
-`SHORTEST_SILENCE` and `LONGEST_SILENCE` a replica may count as silent or not. And a view shows only
-in the next `ViewIs`, so it may have been decided at any time since the one before.
+A program chooses its own timeout for pings, and may check it only now and then. So between
+`SHORTEST_SILENCE` and `LONGEST_SILENCE` after its last ping, a replica may count as silent or not.
+A new view shows only in the next `ViewIs`, so it may have been chosen at any time since the
+previous one. All times here are seconds by the view server's clock.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
+from typing import NamedTuple
 
 from emulators.api.lectures import Event, about
-from lectures.lecture17_rpc.call_rules import REPLICAS, kind_of
 from lectures.lecture17_rpc.given import SERVER, Ping, View, ViewIs
-from lectures.lecture17_rpc.views import Views
+from lectures.lecture17_rpc.messages import REPLICAS, find_provided_class
+from lectures.lecture17_rpc.views import ViewProperty
 
-SHORTEST_SILENCE, LONGEST_SILENCE = 0.7, 2.6
-_DUE_AFTER, _LONGEST_DELAY = 2.0, 1.2
-"""Seconds after which a replica is silent by the rules, and for which its view may then last."""
-_PROMOTION = "rule 10: if the primary is silent and the backup is not, the backup takes over"
-_REPLACEMENT = "rule 11: if the backup is silent and the primary is not, the backup is replaced"
-_NEW_BACKUP = "rule 12: a view without a backup gets a spare that is not silent"
+SHORTEST_SILENCE = 0.7
+LONGEST_SILENCE = 2.6
+_LONGEST_TIMEOUT = 2.0
+"""After this time without a ping, rule 8 calls a replica silent, whatever timeout was chosen."""
+_GRACE_PERIOD = 1.2
+"""For so long, a view may stay although the rules demand a change."""
+_POLLING_SLACK = 0.5
+"""For so long after a ping ends a silence, the view server may still act on that silence."""
+
+_PROMOTION_RULE = "rule 10: if the primary is silent and the backup is not, the backup takes over"
+_REPLACEMENT_RULE = (
+    "rule 11: if the backup is silent and the primary is not, the backup is replaced"
+)
+_NEW_BACKUP_RULE = "rule 12: a view without a backup gets a spare that is not silent"
+_NEW_VIEW_RULE = "rule 12: a new view differs from the old one, and its backup is a replica or None"
 
 
-class ViewRules(Views):
+class _DueChange(NamedTuple):
+    """A rule that demands a new view, and the replica whose silence or presence is the reason."""
+
+    rule: str
+    replica: int
+
+
+class ViewRules(ViewProperty):
     """A replica is replaced only when it is silent, and then by one that is not silent.
 
     Time is measured by the view server's clock, with some slack for programs that poll. Between 0.7
@@ -31,107 +49,145 @@ class ViewRules(Views):
     expire early.
     """
 
-    events_only = needs_clock = True
-    vacuous = ("_pings", "the view server has received no Ping")
+    events_only = True
+    needs_clock = True
+    vacuous = ("_last_pings", "the view server has received no Ping")
 
     def __init__(self) -> None:
         super().__init__()
-        self._pings: dict[int, Event] = {}  # the last one of each replica
-        self._heard: dict[int, float] = defaultdict(float)  # all times are seconds of the server
-        self._silent_until: dict[int, float] = {}  # the end of its last long pause
-        self._told = 0.0  # when the last ViewIs was sent
-        self._due: tuple[str, float] = ("", 0)  # the rule that demands a change, and since when
-        self._is_excused = False
+        # Each of these is by replica.
+        self._last_pings: dict[int, Event] = {}
+        self._last_ping_times: dict[int, float] = defaultdict(float)  # 0 before its first ping
+        self._silence_ends: dict[int, float] = {}  # when a ping last ended a possible silence
+
+        self._last_announcement_time = 0.0  # of any ViewIs
+        self._due_rule = ""  # the rule that demands a new view, if any
+        self._due_since = 0.0
+        self._is_exempt = False
 
     def on_pause(self, event: Event) -> None:
-        """Excuse a view server that does not keep the time."""
-        self._is_excused |= event.device == SERVER
+        """Exempt the view server for good if its timing has been disturbed."""
+        if event.device == SERVER:
+            self._is_exempt = True
 
     on_timeout = on_crash = on_pause
 
     def on_pick(self, event: Event) -> None:
-        """Excuse it, as a person decides what happens when."""
-        self._is_excused = True
+        """Exempt the view server, because the user is choosing the order of events."""
+        self._is_exempt = True
 
     on_swap = on_pick
 
-    def _now(self, event: Event) -> float:
+    def _read_server_clock(self, event: Event) -> float:
+        """Return the time of an event in seconds, as the view server measures it."""
         return event.seconds * (1 + self.clock_of(SERVER).drift)
 
     def on_receive(self, event: Event) -> None:
-        """Note a ping."""
-        if event.device == SERVER and kind_of(event.envelope.cls) is Ping:
-            super().on_receive(event)
-            replica, now = event.envelope.sender, self._now(event)
-            if now - self._heard[replica] >= SHORTEST_SILENCE:
-                self._silent_until[replica], self._due = now, ("", 0)
-            self._heard[replica], self._pings[replica] = now, event
+        """Note a ping that reaches the view server."""
+        if event.device != SERVER or find_provided_class(event.envelope.cls) is not Ping:
+            return
+        super().on_receive(event)
+        replica = event.envelope.sender
+        now = self._read_server_clock(event)
+        if now - self._last_ping_times[replica] >= SHORTEST_SILENCE:
+            self._silence_ends[replica] = now
+            self._due_rule = ""  # The situation has changed, so the grace period starts over.
+        self._last_ping_times[replica] = now
+        self._last_pings[replica] = event
+
+    # -- a view that should have changed
 
     def on_send(self, event: Event) -> None:
-        """Judge the view in a `ViewIs`: a new one, or one that should have ended."""
-        if event.device != SERVER or kind_of(event.envelope.cls) is not ViewIs:
+        """Check the view in a `ViewIs`, which may be new, or may be overdue for a change."""
+        if event.device != SERVER or find_provided_class(event.envelope.cls) is not ViewIs:
             return
-        if self._is_excused or self.has_own_clocks:
+        if self._is_exempt or self.has_own_clocks:
             return
-        super().on_send(event)
-        now = self._told = self._now(event)
-        rule, replica = self._demand(now)
-        if rule != self._due[0]:
-            self._due = rule, now
-        elif rule and now - self._due[1] > _LONGEST_DELAY:
-            self._report(f"{self.view} stays", replica, rule, event)
+        super().on_send(event)  # This calls `handle_new_view`.
+        now = self._read_server_clock(event)
+        self._last_announcement_time = now
 
-    def _demand(self, now: float) -> tuple[str, int]:
-        """Return the rule by which the view has to change, if any, and the replica that is why."""
+        change = self._find_due_change(now)
+        if change is None:
+            self._due_rule = ""
+        elif change.rule != self._due_rule:
+            self._due_rule = change.rule
+            self._due_since = now
+        elif now - self._due_since > _GRACE_PERIOD:
+            self._report(f"{self.view} stays", change.replica, change.rule, event)
+
+    def _find_due_change(self, now: float) -> _DueChange | None:
+        """Return the change that the rules demand with any permitted timeout, if there is one."""
         _, primary, backup = self.view
-        alive = [one for one in self._pings if now - self._heard[one] < SHORTEST_SILENCE]
+        ping_times = self._last_ping_times
+        live_replicas = [
+            replica for replica in self._last_pings if now - ping_times[replica] < SHORTEST_SILENCE
+        ]
         if backup is None:
-            spares = [one for one in alive if one != primary]
-            return (_NEW_BACKUP, spares[0]) if spares and primary in alive else ("", 0)
-        if primary in alive and now - self._heard[backup] > _DUE_AFTER:
-            return _REPLACEMENT, backup
-        if backup in alive and now - self._heard[primary] > _DUE_AFTER and self.is_confirmed:
-            return _PROMOTION, primary
-        return "", 0
+            spares = [replica for replica in live_replicas if replica != primary]
+            if spares and primary in live_replicas:
+                return _DueChange(_NEW_BACKUP_RULE, spares[0])
+            return None
+        if primary in live_replicas and now - ping_times[backup] > _LONGEST_TIMEOUT:
+            return _DueChange(_REPLACEMENT_RULE, backup)
+        can_take_over = self.is_confirmed and backup in live_replicas
+        if can_take_over and now - ping_times[primary] > _LONGEST_TIMEOUT:
+            return _DueChange(_PROMOTION_RULE, primary)
+        return None
 
-    def announced(self, view: View, event: Event) -> None:
-        """Report a new view for which there is no reason."""
-        old, self._due = self.view, ("", 0)
-        change = f"{view} follows {old}"
-        if view.number != old.number + 1:
-            return  # the views between them are not known
-        if view[1:] == old[1:] or view.backup not in (None, *REPLICAS):
-            rule = (
-                "rule 12: a new view differs from the old one, and its backup is a replica or None"
-            )
-            self.violated(f"{change}\n  {rule}", event, about=about.message(event, "view"))
+    # -- a view that should not have changed
+
+    def handle_new_view(self, view: View, event: Event) -> None:
+        """Report a new view that changes nothing, has no reason, or relies on a silent replica."""
+        self._due_rule = ""
+        old_view = self.view
+        if view.number != old_view.number + 1:
+            return  # The views in between were never announced, so their reasons are unknown.
+        change = f"{view} follows {old_view}"
+        is_unchanged = view.primary == old_view.primary and view.backup == old_view.backup
+        if is_unchanged or view.backup not in (None, *REPLICAS):
+            reason = f"{change}\n  {_NEW_VIEW_RULE}"
+            self.violated(reason, event, about=about.message(event, "view"))
             return
-        rule = _PROMOTION if view.primary != old.primary else _REPLACEMENT
-        dropped = old.primary if view.primary != old.primary else old.backup
-        if dropped is not None and not self._may_be_silent(dropped, self._now(event)):
-            self._report(change, dropped, rule, event)
-        elif dropped is not None and self._is_silent(view.primary):
-            self._report(change, view.primary, rule, event)
-        elif view.backup is not None and self._is_silent(view.backup):
-            self._report(change, view.backup, _NEW_BACKUP, event)
+
+        is_promotion = view.primary != old_view.primary
+        rule = _PROMOTION_RULE if is_promotion else _REPLACEMENT_RULE
+        dropped_replica = old_view.primary if is_promotion else old_view.backup
+        if dropped_replica is not None:
+            if not self._may_be_silent(dropped_replica, self._read_server_clock(event)):
+                self._report(change, dropped_replica, rule, event)
+            elif self._is_certainly_silent(view.primary):
+                self._report(change, view.primary, rule, event)
+        if view.backup is not None and self._is_certainly_silent(view.backup):
+            self._report(change, view.backup, _NEW_BACKUP_RULE, event)
 
     def _may_be_silent(self, replica: int, now: float) -> bool:
-        was_silent = self._silent_until.get(replica, -1) >= self._told - 0.5
-        return was_silent or now - self._heard[replica] >= SHORTEST_SILENCE
+        """Return whether a replica may have counted as silent at any time since the last ViewIs."""
+        if now - self._last_ping_times[replica] >= SHORTEST_SILENCE:
+            return True
+        silence_end = self._silence_ends.get(replica)
+        if silence_end is None:
+            return False
+        return silence_end >= self._last_announcement_time - _POLLING_SLACK
 
-    def _is_silent(self, replica: int) -> bool:
-        return self._told - self._heard[replica] > LONGEST_SILENCE
+    def _is_certainly_silent(self, replica: int) -> bool:
+        """Return whether a replica has been silent, with any timeout, since the last ViewIs."""
+        return self._last_announcement_time - self._last_ping_times[replica] > LONGEST_SILENCE
 
-    def _report(self, what: str, replica: int, rule: str, event: Event) -> None:
-        pings = [*filter(None, [self._pings.get(replica)])]
-        pause = self._now(event) - self._heard[replica]
-        heard = (
-            f"its last Ping arrived {pause:.1f} s ago" if pings else "no Ping has arrived from it"
-        )
-        silent = "is silent" if pause > _DUE_AFTER else "is not silent"
+    def _report(self, problem: str, replica: int, rule: str, announcement: Event) -> None:
+        """Report a `ViewIs` that breaks a rule, given how long ago `replica` has pinged."""
+        silence = self._read_server_clock(announcement) - self._last_ping_times[replica]
+        status = "is silent" if silence > _LONGEST_TIMEOUT else "is not silent"
+        subjects = [about.message(announcement, "view")]
+        if ping := self._last_pings.get(replica):
+            evidence = f"its last Ping arrived {silence:.1f} s ago"
+            events = [ping, announcement]
+            subjects.append(about.ignored(ping))
+        else:
+            evidence = "no Ping has arrived from it"
+            events = [announcement]
         self.violated(
-            f"{what}, although device {replica} {silent}\n  {heard}\n  {rule}",
-            *pings,
-            event,
-            about=[about.message(event, "view"), *map(about.ignored, pings)],
+            f"{problem}, although device {replica} {status}\n  {evidence}\n  {rule}",
+            *events,
+            about=subjects,
         )

@@ -1,199 +1,244 @@
-"""The properties of primary-backup replication, based on `ViewIs`, `Ping` and `Reply`."""
+"""The guarantees of primary-backup replication in task 4, based on `ViewIs`, `Ping` and `Reply`."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.api.lectures import Envelope, Event, Property, about
-from lectures.lecture17_rpc.given import FIRST_VIEW, SERVER, View
-from lectures.lecture17_rpc.properties import AllAnswered, Calls
+from emulators.api.lectures import Event, Property, about
+from lectures.lecture17_rpc.given import FIRST_VIEW, View
+from lectures.lecture17_rpc.messages import read_view
+from lectures.lecture17_rpc.properties import AllAnswered, CallProperty
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
-
-def view_in(envelope: Envelope) -> View | None:
-    """Return the view in a `ViewIs` from the view server, or None for any other message."""
-    view = envelope.fields.get("view") if envelope.sender == SERVER else None
-    return view if isinstance(view, View) and envelope.is_a("ViewIs") else None
+_SUCCESSOR_RULE = "rule 10: only the backup of a confirmed view becomes primary"
+_NEXT_VIEW_RULE = "rule 12: every change creates a new view, with a spare or None as its backup"
 
 
-class Views(Property):
+class ViewProperty(Property):
     """The base class of properties that track the latest `view`, and whether it `is_confirmed`."""
 
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.view, self.is_confirmed = FIRST_VIEW, True
+        self.view = FIRST_VIEW
+        self.is_confirmed = True
 
     def on_send(self, event: Event) -> None:
-        """Note a new view."""
-        if (view := view_in(event.envelope)) and view != self.view:
-            self.announced(view, event)
-            self.view, self.is_confirmed = view, False
+        """Note a new view that the view server announces."""
+        view = read_view(event.envelope)
+        if view is not None and view != self.view:
+            self.handle_new_view(view, event)
+            self.view = view
+            self.is_confirmed = False
 
-    def announced(self, view: View, event: Event) -> None:
-        """Handle a new view. At this point, `self.view` is still the previous one."""
+    def handle_new_view(self, view: View, event: Event) -> None:
+        """Override this to see the first `ViewIs` with a view. `self.view` is still the old one."""
 
     def on_receive(self, event: Event) -> None:
         """Note that the primary confirms its view."""
         envelope = event.envelope
-        if envelope.sender == self.view.primary and envelope.is_a("Ping"):
-            self.is_confirmed |= envelope.field("confirmed") == self.view.number
+        is_ping_of_primary = envelope.sender == self.view.primary and envelope.is_a("Ping")
+        if is_ping_of_primary and envelope.field("confirmed") == self.view.number:
+            self.is_confirmed = True
 
 
-class SafeViews(Views):
+class SafeViews(ViewProperty):
     """Each new view has a higher number, and a primary that has the whole state."""
 
     name = "safe_views"
     sentence = "Only the backup of a confirmed view becomes primary."
-    vacuous = ("_announced", "the view has never changed")
+    vacuous = ("_announcements", "the view has never changed")
 
     def __init__(self) -> None:
         super().__init__()
-        self._announced: list[Event] = []
+        self._announcements: list[Event] = []  # the first ViewIs of each new view
 
-    def announced(self, view: View, event: Event) -> None:
+    def handle_new_view(self, view: View, event: Event) -> None:
         """Report a view that is not a valid successor of the previous one."""
-        old = self.view
-        self._announced.append(event)
-        is_promoted = view.primary != old.primary
-        if view.number <= old.number:
-            wrong = f"another view gets the number {view.number}"
-        elif view.primary == view.backup:
-            wrong = f"device {view.primary} becomes its own backup"
-        elif is_promoted and view.primary != old.backup:
-            wrong = f"device {view.primary} becomes primary, but was not the backup"
-        elif is_promoted and not self.is_confirmed:
-            wrong = f"device {view.primary} becomes primary before view {old.number} is confirmed"
+        self._announcements.append(event)
+        if problem := self._find_malformation(view):
+            rule = _NEXT_VIEW_RULE
+            hint = ""
+        elif problem := self._find_unsafe_promotion(view):
+            rule = _SUCCESSOR_RULE
+            hint = "which replica does the view server know to have the whole state?"
         else:
             return
-        is_new = view.number > old.number and view.primary != view.backup
         self.violated(
-            f"{wrong}\n  {view} follows {old}\n  {_SUCCESSOR if is_new else _NEXT_VIEW}",
-            *self._announced[-2:],
-            hint=_HAS_STATE * is_new,
+            f"{problem}\n  {view} follows {self.view}\n  {rule}",
+            *self._announcements[-2:],
+            hint=hint,
             about=about.message(event, "view"),
         )
 
+    def _find_malformation(self, view: View) -> str:
+        """Return what is wrong with a new view's number or backup, or else an empty string."""
+        if view.number <= self.view.number:
+            return f"another view gets the number {view.number}"
+        if view.primary == view.backup:
+            return f"device {view.primary} becomes its own backup"
+        return ""
+
+    def _find_unsafe_promotion(self, view: View) -> str:
+        """Return why the primary of a new view may lack the state, or else an empty string."""
+        old_view = self.view
+        if view.primary == old_view.primary:
+            return ""
+        promotion = f"device {view.primary} becomes primary"
+        if view.primary != old_view.backup:
+            return f"{promotion}, but was not the backup"
+        if not self.is_confirmed:
+            return f"{promotion} before view {old_view.number} is confirmed"
+        return ""
+
     def looked_at(self) -> str:
-        """Return how many views were checked."""
-        return f"{len(self._announced) + 1} views"
+        """Return how many views there were, including the first."""
+        return f"{len(self._announcements) + 1} views"
 
 
-_SUCCESSOR = "rule 10: only the backup of a confirmed view becomes primary"
-_NEXT_VIEW = "rule 12: every change creates a new view, with a spare or None as its backup"
-_HAS_STATE = "which replica does the view server know to have the whole state?"
+class _ReplyWithCause(NamedTuple):
+    """A reply that a replica has sent, and the last message that it had received before."""
+
+    reply: Event
+    cause: Event | None
 
 
-class OnePrimary(Views, Calls):
+class OnePrimary(ViewProperty, CallProperty):
     """Once a primary has replied, no earlier primary replies to a call that starts later."""
 
     name = "one_primary"
     sentence = "Once a new primary has answered, the old one answers no new call."
-    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.led = {FIRST_VIEW.primary: FIRST_VIEW.number}  # replica -> its last view as primary
-        self.knows: dict[int, int] = {}  # replica -> the latest view that it has received
-        self.newest = 0  # the latest view in which a primary has answered
-        self.floors: dict[int, int] = {}  # client -> `newest` when its call began
-        self.replies: dict[int, set[tuple[int, str]]] = {}  # client -> sources and results
-        self._first: dict[int, Event] = {}  # view -> its first Reply
-        self._heard: dict[int, Event] = {}  # device -> its last message other than a ViewIs
-        self._behind: dict[tuple[int, int], tuple[Event, Event | None]] = {}
-        """By client and replica: the last Reply, and what the replica had received before it."""
+        # Views are given by their numbers here.
+        self.last_view_as_primary = {FIRST_VIEW.primary: FIRST_VIEW.number}  # by replica
+        self.known_views: dict[int, int] = {}  # by device, the latest that it has received
+        self.active_view = 0
+        """The latest view in which a primary has replied to a call."""
+        self.active_view_at_call: dict[int, int] = {}  # by client, when its latest call began
+        self.received_replies: dict[int, set[tuple[int, str]]] = {}
+        """By client, the sender and the `repr` of the result of each reply during its call."""
 
-    def announced(self, view: View, event: Event) -> None:
-        """Note the primary."""
-        self.led[view.primary] = view.number
+        self._first_replies: dict[int, Event] = {}  # by view
+        self._last_receipts: dict[int, Event] = {}  # by device, apart from views
+        self._last_replies: dict[tuple[int, int], _ReplyWithCause] = {}  # by client and replica
+
+    def handle_new_view(self, view: View, event: Event) -> None:
+        """Note the primary of a new view."""
+        self.last_view_as_primary[view.primary] = view.number
 
     def on_invoke(self, event: Event) -> None:
         """Note the latest view in which a primary replied before this call."""
         super().on_invoke(event)
-        self.floors[event.device], self.replies[event.device] = self.newest, set()
+        self.active_view_at_call[event.device] = self.active_view
+        self.received_replies[event.device] = set()
 
     def on_send(self, event: Event) -> None:
-        """Note a primary's first reply in a view."""
+        """Note a reply. The first reply of a primary in its view makes that view the active one."""
         super().on_send(event)
-        number = self.knows.get(event.device, 0)
-        if event.envelope.is_a("Reply"):
-            heard = self._heard.get(event.device)
-            self._behind[event.envelope.destination, event.device] = event, heard
-            if self.newest < number == self.led.get(event.device):
-                self.newest, self._first[number] = number, event
+        if not event.envelope.is_a("Reply"):
+            return
+        replica = event.device
+        cause = self._last_receipts.get(replica)
+        self._last_replies[event.envelope.destination, replica] = _ReplyWithCause(event, cause)
+
+        view_number = self.known_views.get(replica, 0)
+        is_primary = view_number == self.last_view_as_primary.get(replica)
+        if is_primary and view_number > self.active_view:
+            self.active_view = view_number
+            self._first_replies[view_number] = event
 
     def on_receive(self, event: Event) -> None:
-        """Note which view a replica knows, and which replicas reply to a client."""
-        device, envelope = event.device, event.envelope
-        if view := view_in(envelope):
-            self.knows[device] = max(view.number, self.knows.get(device, 0))
-        elif device in self.open and envelope.is_a("Reply"):
-            self.replies[device].add((envelope.sender, repr(envelope.field("result"))))
+        """Note which view a device knows, and which replicas reply to a client."""
+        device = event.device
+        envelope = event.envelope
+        if view := read_view(envelope):
+            self.known_views[device] = max(view.number, self.known_views.get(device, 0))
+        elif device in self.open_calls and envelope.is_a("Reply"):
+            self.received_replies[device].add((envelope.sender, repr(envelope.field("result"))))
         else:
-            self._heard[device] = event
-
-    def _subjects(self, client: int, replica: int) -> list[about.Subject]:
-        """Return a former primary's reply, preceded by the replica's message that caused it."""
-        reply, heard = self._behind.get((client, replica), (None, None))
-        is_of_replica = heard is not None and heard.envelope.sender not in self._invoked
-        return [about.message(sent) for sent in (heard if is_of_replica else None, reply) if sent]
+            self._last_receipts[device] = event
 
     def on_respond(self, event: Event) -> None:
-        """Report a result that only former primaries have sent."""
-        client, result = event.device, event.subject
-        sources = [source for source, text in self.replies.get(client, ()) if text == repr(result)]
-        floor = self.floors.get(client, 0)
-        if sources and client in self.open and all(self.led.get(at, 0) < floor for at in sources):
-            first = self._first[floor]
-            self.violated(
-                f"device {min(sources)} answers {self.open[client]}, but device {first.device} is "
-                f"primary\n  device {first.device} had answered in view {floor} "
-                "before this call began",
-                first,
-                self._invoked[client],
-                event,
-                hint="a primary that is cut off does not know that it has been replaced",
-                notes=["the new primary answers", "", "from the old primary"],
-                about=self._subjects(client, min(sources)),
-            )
+        """Report a call that returns a result that only replaced primaries have sent."""
+        client = event.device
+        if client in self.open_calls:
+            replies = self.received_replies[client]
+            senders = [sender for sender, result in replies if result == repr(event.subject)]
+            if senders and all(self._was_replaced(sender, client) for sender in senders):
+                self._report_stale_answer(min(senders), event)
         super().on_respond(event)
 
+    def _was_replaced(self, replica: int, client: int) -> bool:
+        """Return whether a later primary than `replica` had replied before a client's open call."""
+        return self.last_view_as_primary.get(replica, 0) < self.active_view_at_call[client]
 
-class AnsweredUnlessStuck(Views, AllAnswered):
+    def _report_stale_answer(self, old_primary: int, response: Event) -> None:
+        """Report that a call returns in `response` what a replaced primary has answered."""
+        client = response.device
+        view_number = self.active_view_at_call[client]
+        first_reply = self._first_replies[view_number]
+        new_primary = first_reply.device
+        self.violated(
+            f"device {old_primary} answers {self.open_calls[client]}, "
+            f"but device {new_primary} is primary\n"
+            f"  device {new_primary} had answered in view {view_number} before this call began",
+            first_reply,
+            self._invocations[client],
+            response,
+            hint="a primary that is cut off does not know that it has been replaced",
+            notes=["the new primary answers", "", "from the old primary"],
+            about=self._locate_stale_reply(client, old_primary),
+        )
+
+    def _locate_stale_reply(self, client: int, old_primary: int) -> list[about.Subject]:
+        """Return a replaced primary's reply, preceded by any replica's message that caused it."""
+        if (client, old_primary) not in self._last_replies:
+            return []
+        reply, cause = self._last_replies[client, old_primary]
+        if cause is None or self.is_client(cause.envelope.sender):
+            return [about.message(reply)]
+        return [about.message(cause), about.message(reply)]
+
+
+class AnsweredUnlessStuck(ViewProperty, AllAnswered):
     """Every call eventually returns, unless the rules do not allow a new primary."""
 
     name = "answered_unless_stuck"
     sentence = "Every call returns, unless the primary crashes and no backup can take over."
-    events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.crashed: set[int | None] = set()
+        self.crashed_devices: set[int] = set()
 
     def on_send(self, event: Event) -> None:
         """Note a new view, or a message that belongs to a call."""
-        Views.on_send(self, event)
+        ViewProperty.on_send(self, event)
         AllAnswered.on_send(self, event)
 
     def on_crash(self, event: Event) -> None:
-        """Note a crash."""
+        """Note that a device has crashed."""
         super().on_crash(event)
-        self.crashed.add(event.device)
+        self.crashed_devices.add(event.device)
 
-    @property
     def _is_stuck(self) -> bool:
-        has_heir = self.is_confirmed and self.view.backup not in {None, *self.crashed}
-        return bool(self.open) and self.view.primary in self.crashed and not has_heir
+        """Return whether a call is waiting for a crashed primary that no backup may replace."""
+        if not self.open_calls or self.view.primary not in self.crashed_devices:
+            return False
+        backup = self.view.backup
+        return not self.is_confirmed or backup is None or backup in self.crashed_devices
 
     def end(self, run: RunView) -> None:
-        """Report the call that has been open the longest."""
-        if not self._is_stuck:
+        """Report the call that has been open the longest, unless nobody is able to answer it."""
+        if not self._is_stuck():
             super().end(run)
 
     def not_judged(self) -> str:
-        """Explain that no replica can take over, if that is the case."""
-        stuck = f"the primary of view {self.view.number} has crashed, and nobody can take over"
-        return stuck if self._is_stuck else super().not_judged()
+        """Return why there was nothing to check, such as a primary that cannot be replaced."""
+        if self._is_stuck():
+            return f"the primary of view {self.view.number} has crashed, and nobody can take over"
+        return super().not_judged()

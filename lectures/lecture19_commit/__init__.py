@@ -1,4 +1,4 @@
-"""Declaration of lecture 19, two-phase commit."""
+"""The declaration of lecture 19, two-phase commit: all banks commit a transfer, or none does."""
 
 from __future__ import annotations
 
@@ -20,22 +20,27 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _properties() -> Sequence[Declared]:
-    from lectures.lecture19_commit.properties import OF_ALL
+def _load_properties() -> Sequence[Declared]:
+    """Return the lecture's properties. They are imported late, since many commands need none."""
+    from lectures.lecture19_commit.properties import COMMITMENT_PROPERTIES
     from lectures.lecture19_commit.rules import CoordinatorRules, ParticipantRules
 
-    return [*OF_ALL, CoordinatorRules, ParticipantRules]
+    return [*COMMITMENT_PROPERTIES, CoordinatorRules, ParticipantRules]
 
 
-def _workload() -> Workload:
+def _load_workload() -> Workload:
     from lectures.lecture19_commit.workload import WORKLOAD
 
     return WORKLOAD
 
 
-def _shown_scenario(constant: Constant) -> dict[str, Any]:
-    """Return the scenario of `BLOCKING` that `SHOW` names, if it names one."""
-    name, scenarios = constant("SHOW", ""), constant("BLOCKING", {})
+def _select_scenario(constant: Constant) -> dict[str, Any]:
+    """Return the faults of a run: those that the student has put in `BLOCKING[SHOW]` for task 5.
+
+    `constant` reads a constant of the exercise file. If `SHOW` is empty, there are no faults.
+    """
+    name = constant("SHOW", "")
+    scenarios = constant("BLOCKING", {})
     if not name:
         return {}
     scenario = scenarios.get(str(name)) if isinstance(scenarios, dict) else None
@@ -45,8 +50,12 @@ def _shown_scenario(constant: Constant) -> dict[str, Any]:
 
 
 _PROMISES = (
-    *("coordinator_rules", "participant_rules", "validity", "atomicity"),
-    *("no_needless_abort", "all_decide"),
+    "coordinator_rules",
+    "participant_rules",
+    "validity",
+    "atomicity",
+    "no_needless_abort",
+    "all_decide",
 )
 
 LECTURE = Lecture(
@@ -60,6 +69,7 @@ LECTURE = Lecture(
     assumes=Assumptions(
         most_crashes=lambda devices: devices,
         devices=(3, 5),
+        # In two of three runs, no account is closed (-1).
         constants={"CLOSED": (-1, -1, 2), "SHOW": ("",)},
         corners={
             "payer_closed": Corner(constants={"CLOSED": 1}, share=0.1),
@@ -68,9 +78,9 @@ LECTURE = Lecture(
     ),
     devices=(3, 6),
     limits=Limits(rounds=1000, time=100.0, messages=10_000),
-    properties=_properties,
+    properties=_load_properties,
     reads=("CLOSED", "BLOCKING", "SHOW"),
     picture=PICTURE,
-    workload=_workload,
-    network=_shown_scenario,
+    workload=_load_workload,
+    network=_select_scenario,
 )

@@ -1,4 +1,4 @@
-"""Picture of lecture 19: the votes and the decision of the coordinator, and the headlines."""
+"""How a run of two-phase commit is drawn: the coordinator's votes and decision, above the banks."""
 
 from __future__ import annotations
 
@@ -10,36 +10,47 @@ from emulators.api.lectures import Picture, peek
 if TYPE_CHECKING:
     from emulators.api.lectures import KeyMoments
 
-
-def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
-    """Return the coordinator on top, and the banks in a row below it."""
-    banks = len(devices) - 1
-    return [(0.5, 0.0), *((at / (banks - 1) if banks > 1 else 0.5, 1.0) for at in range(banks))]
+_COORDINATOR = 0  # Importing it from `given` would slow down every command that lists lectures.
 
 
-def _marks(device: object) -> dict[str, Any]:
-    """Return the marks of the coordinator. A bank has an `appearance` of its own."""
-    marks: dict[str, Any] = {}
-    if peek.index(device) != 0:
-        return marks
-    if decision := peek.attribute(device, "decision", str):
-        marks["values"] = {"decision": decision}
-    votes = peek.attribute(device, "yes_votes", peek.COLLECTIONS)
-    if votes or (votes is not None and not decision):  # a restart may keep only the decision
-        marks["pips"] = {"yes received": (len(votes), peek.number_of_devices(device) - 1)}
-    return marks
+def _lay_out_devices(devices: Sequence[object]) -> list[tuple[float, float]]:
+    """Return the (x, y) of each device: the coordinator on top, and the banks in a row below it."""
+    bank_count = len(devices) - 1
+    positions = [(0.5, 0.0)]
+    for column in range(bank_count):
+        x = column / (bank_count - 1) if bank_count > 1 else 0.5
+        positions.append((x, 1.0))
+    return positions
 
 
-def _key_moments() -> KeyMoments:
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show the coordinator's decision and yes votes. A bank has its own `appearance` instead."""
+    if peek.index(device) != _COORDINATOR:
+        return {}
+    decision = peek.attribute(device, "decision", str)
+    yes_votes = peek.attribute(device, "yes_votes", peek.COLLECTIONS)
+
+    annotations: dict[str, Any] = {}
+    if decision:
+        annotations["values"] = {"decision": decision}
+    # A restart may keep the decision and lose the votes. Showing zero votes would then mislead.
+    may_have_lost_votes = bool(decision) and not yes_votes
+    if yes_votes is not None and not may_have_lost_votes:
+        bank_count = peek.number_of_devices(device) - 1
+        annotations["pips"] = {"yes received": (len(yes_votes), bank_count)}
+    return annotations
+
+
+def _create_key_moments() -> KeyMoments:
     from lectures.lecture19_commit.key_moments import CommitMoments
 
     return CommitMoments()
 
 
 PICTURE = Picture(
-    key_moments=_key_moments,
-    places=_places,
-    marks=_marks,
+    key_moments=_create_key_moments,
+    places=_lay_out_devices,
+    marks=_annotate_device,
     sentences={
         "uncertain": "{device} locks its account",
         "refused": "{device} refuses: its account is closed",

@@ -1,29 +1,35 @@
-"""Workload of lecture 19: one transaction, and accounts that are closed before they vote."""
+"""What a user can ask for in a live run of lecture 19: begin the transfer, or close an account."""
 
 from emulators.api.lectures import ClientRequest, Workload, peek
 from lectures.lecture19_commit.given import COORDINATOR, Bank
 
 
-def _cannot_close(bank: Bank) -> str:
+def _explain_why_not_closable(bank: Bank) -> str:
+    """Return why a bank's account cannot be closed now, or an empty string if it can."""
     if entry := peek.attribute(bank, "entry", str):
         return f"it is too late: the account of bank {bank.index} has {entry}"
-    return f"the account of bank {bank.index} is already closed" * bool(bank.is_closed)
+    if bank.is_closed:
+        return f"the account of bank {bank.index} is already closed"
+    return ""
 
 
-def _close(bank: Bank) -> None:
+def _close_account(bank: Bank) -> None:
     bank.is_closed = True
 
 
 WORKLOAD = Workload(
     {
         "begin": ClientRequest(
-            lambda coordinator: None,
+            lambda coordinator: None,  # The coordinator begins by itself once the run has begun.
             to=lambda device: device.index == COORDINATOR,
             words="begin the transaction",
             begins_run=True,
         ),
         "close": ClientRequest(
-            _close, to=("Bank",), words="close the account", refuses=_cannot_close
+            _close_account,
+            to=("Bank",),
+            words="close the account",
+            refuses=_explain_why_not_closable,
         ),
     }
 )

@@ -1,0 +1,144 @@
+"""The steps of which the cases of lecture 19 consist. Each performs some runs, and checks them.
+
+A step raises `Failed` if the program fails in it. Its `options` describe the runs, and are those
+of `build_runs`.
+"""
+
+from dataclasses import replace
+
+from emulators.api.lectures import Limits, required
+from emulators.api.suites import Failed, NotYetImplemented
+from lectures.lecture19_commit.given import COORDINATOR
+from lectures.lecture19_commit.rules import KeptPromise, SoundDecision
+from tests.lectures.lecture19.faults import MAX_TARGETS, MessageFaultAdversary
+from tests.lectures.lecture19.stories import a_bank_is_never_asked
+
+SYNC = ("sync",)
+SYNC_AND_ASYNC = ("sync", "async")
+NO_BANK = -1
+
+SAFETY = ("validity", "atomicity")
+RULES = ("coordinator_rules", "participant_rules")
+"""A case keeps three quarters of its points if the program breaks only these."""
+INVARIANTS = (SoundDecision, KeptPromise)
+"""The parts of the rules on which atomicity rests. They must hold even if a rule is broken."""
+
+ONLY_BANK_1_IS_IMPATIENT = {"clock": [{"device": [COORDINATOR, 2], "drift": -0.9}]}
+"""A network in which the timeouts of the coordinator and of bank 2 take ten times as long."""
+
+
+# -- runs and networks
+
+
+def build_runs(submission, closed=NO_BANK, show="", **options):
+    """Return one asynchronous run with a coordinator and two banks, unless `options` say otherwise.
+
+    `closed` is the bank whose account refuses, and `show` names one of the student's scenarios in
+    `BLOCKING`. `options` go to `Submission.runs`, such as `devices`, `network` or `story`.
+    """
+    submission = submission.with_defaults(
+        types=("async",), devices=(3,), seeds=1, limits=Limits(messages=3_000), mix=()
+    )
+    return submission.runs(settings={"CLOSED": closed, "SHOW": show}, **options)
+
+
+def build_network(slow_bank):
+    """Return a network in which one bank is as slow as the text allows, and all others are fast."""
+    slow_link = {"from": COORDINATOR, "to": slow_bank, "both": True, "latency": "0.09s"}
+    return {"latency": "0.01s", "link": [slow_link]}
+
+
+# -- the general steps
+
+
+def require_promises(submission, *extra_checks, **options):
+    """Require all that the algorithm promises, including that the banks decide in the end."""
+    runs = build_runs(submission, **options)
+    check_with_rules(runs, *extra_checks, *list_guarantees(submission))
+
+
+def require_safety(submission, **options):
+    """Require that no bank decides wrongly. Use this for a story that may end before all decide."""
+    check_with_rules(build_runs(submission, **options), *SAFETY)
+
+
+def require_promises_under_stress(submission, runs, **bounds):
+    """Require all promises in so many `runs` with random faults. `bounds` go to `stress`."""
+    stress_runs = submission.stress(runs=runs, settings={"SHOW": ""}, **bounds)
+    check_with_rules(stress_runs, *list_guarantees(submission))
+
+
+def inject_at_each_message(submission, faults, then=(), guarantees=None, **options):
+    """Check a run without faults, and then one run for each of its messages and each of `faults`.
+
+    With `then`, each of those runs is repeated with a second fault: every one of that list, at
+    every later message. `guarantees` replaces the default, which is all that the algorithm
+    promises.
+    """
+    if guarantees is None:
+        guarantees = list_guarantees(submission)
+    # Faults are tied to the numbers of messages, which only make sense for a single seed.
+    runs = build_runs(submission.with_seeds(1), **options)
+
+    def explore(fault_plan, fault_lists):
+        """Check a plan, and all plans that extend it by one fault from each list in turn."""
+        targets = check_fault_plan(runs, fault_plan, guarantees)
+        if not fault_lists:
+            return
+        next_faults, *later_lists = fault_lists
+        for message_number in targets:
+            for fault in next_faults:
+                explore({**fault_plan, message_number: fault}, later_lists)
+
+    explore({}, [faults, then])
+
+
+def check_fault_plan(runs, fault_plan, guarantees):
+    """Check a run with the faults of a plan, which maps the number of a message to its fault.
+
+    Returns the numbers of the messages after the last fault at which another is worth trying.
+    """
+    targets = set()
+    faulty_runs = replace(runs, adversary=lambda config: MessageFaultAdversary(fault_plan, targets))
+    check_with_rules(faulty_runs, *guarantees)
+    last_faulty_number = max(fault_plan, default=-1)
+    later_targets = sorted(number for number in targets if number > last_faulty_number)
+    return later_targets[:MAX_TARGETS]
+
+
+def check_with_rules(runs, *guarantees):
+    """Check runs for some guarantees, and for the rules or, once one is broken, the invariants."""
+    runs.satisfy(*guarantees, rules=RULES, fallback=INVARIANTS)
+
+
+def list_guarantees(submission):
+    """Return the names of the properties that the case's algorithm promises, without the rules."""
+    return [name for name in submission.promises if name not in RULES]
+
+
+# -- steps for particular tasks
+
+
+def require_every_vote(submission):
+    """Fail a program that commits without the vote of a bank.
+
+    Timeouts belong to task 3, so a device may get stuck or fail while it waits for that vote.
+    """
+    try:
+        build_runs(submission, story=a_bank_is_never_asked).satisfy(*SAFETY)
+    except NotYetImplemented:
+        pass
+    except Failed as failure:
+        if failure.check in SAFETY:
+            raise
+
+
+def require_blocking_scenario(submission, name, check):
+    """Require that the student's scenario `BLOCKING[name]` of task 5 passes `check` safely."""
+    for run in build_runs(submission, types=SYNC):
+        scenarios = required(run.module, "BLOCKING")
+        if isinstance(scenarios, dict) and not scenarios.get(name):
+            raise NotYetImplemented(f'BLOCKING["{name}"] is empty')
+    # A bank that would not decide even without faults, or that decides as it likes, proves nothing.
+    build_runs(submission, types=SYNC).satisfy(*list_guarantees(submission))
+    build_runs(submission, show=name, types=SYNC).satisfy(check, *SAFETY)
