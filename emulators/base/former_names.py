@@ -701,6 +701,16 @@ MOVED = {
     "lectures.lecture08_gfs.rules lectures.lecture08_gfs.original_properties",
     "lectures.lecture09_mapreduce.properties": "lectures.lecture09_mapreduce.counting "
     "lectures.lecture09_mapreduce.result_parser",
+    "lectures.lecture10_blockchain.forgers": "lectures.lecture10_blockchain.forged_chains "
+    "lectures.lecture10_blockchain.forged_transactions",
+    "lectures.lecture10_blockchain.original": "lectures.lecture10_blockchain.conduct",
+    "lectures.lecture10_blockchain.properties": "lectures.lecture10_blockchain.chains "
+    "lectures.lecture10_blockchain.miners lectures.lecture10_blockchain.validity_properties "
+    "lectures.lecture10_blockchain.fork_properties "
+    "lectures.lecture10_blockchain.transaction_properties",
+    "lectures.lecture11_chord.properties": "lectures.lecture11_chord.ring "
+    "lectures.lecture11_chord.saved_data lectures.lecture11_chord.blame "
+    "lectures.lecture11_chord.base_property lectures.lecture11_chord.request_properties",
     "lectures.lecture13_bank.properties": "lectures.lecture13_bank.snapshot_property "
     "lectures.lecture13_bank.bank_property",
     "lectures.lecture13_bank.rules": "lectures.lecture13_bank.record_rules",
@@ -2173,6 +2183,107 @@ RENAMED = {
         "with_folders": "create_factory",
         "words_of": "split_words",
         "written_counts": "parse_counts",
+    },
+    "lectures.lecture10_blockchain.chains": {
+        "chain_in": "read_carried_chain",
+        "flaw": "describe_defect",
+        "has_work": "has_proof_of_work",
+        "hash_of": "read_hash",
+        "transactions": "list_transactions",
+    },
+    "lectures.lecture10_blockchain.conduct": {
+        "HEEDED": "REACTION_TIME",
+        "Letter": "ChainTransfer",
+    },
+    "lectures.lecture10_blockchain.forged_chains": {
+        "FIELDS": "BLOCK_FIELDS",
+        "FORGED": "FORGED_TIMESTAMP",
+        "ZEROS": "PROOF_BITS",
+        "block_after": "forge_next_block",
+        "built_on": "extend_chain",
+        "changed": "replace_fields",
+        "mined": "mine_block",
+        "single_lies": "iter_forged_chains",
+        "with_another": "falsify_field",
+    },
+    "lectures.lecture10_blockchain.forged_transactions": {
+        "ALTER": "ALTERATIONS",
+        "SIGNATURE": "SIGNATURE_LENGTHS",
+        "altered": "alter_values",
+        "forged_like": "forge_transaction",
+        "leaves": "collect_leaves",
+        "rebuilt": "map_parts",
+        "without_signature": "strip_signature",
+    },
+    "lectures.lecture10_blockchain.fork_properties": {
+        "CommonPrefix.informed": "select_informed",
+        "CommonPrefix.showing": "list_first_receipts",
+        "CommonPrefix.shown_at": "find_arrival_time",
+    },
+    "lectures.lecture10_blockchain.measures": {
+        "forks": "count_forks",
+    },
+    "lectures.lecture10_blockchain.miners": {
+        "chain_at": "blame_chain",
+        "chain_of": "read_chain",
+        "difficulty": "read_difficulty",
+        "miners_of": "list_miners",
+        "pool_at": "blame_pool",
+    },
+    "lectures.lecture10_blockchain.original": {
+        "Sign": "AttackerMark",
+        "attackers": "find_attackers",
+        "both_sides": "find_attackers_by_size",
+        "limited": "shorten_runs",
+    },
+    "lectures.lecture10_blockchain.properties": {
+        "ATTACKER": "ATTACKER_CLASS",
+        "HEEDED": "REACTION_TIME",
+        "MinerProperty.came_last": "list_final_receipts",
+        "MinerProperty.excused": "find_exemptions",
+        "MinerProperty.judge": "check_chains",
+        "MinerProperty.last_moment": "find_stop_time",
+        "OfMiners": "MinerProperty",
+        "chains": "read_honest_chains",
+        "exempt_miners": "find_exempt_miners",
+    },
+    "lectures.lecture10_blockchain.transaction_properties": {
+        "NoTransactionLost.waiting": "collect_pools",
+    },
+    "lectures.lecture11_chord.base_property": {
+        "Chord": "ChordProperty",
+        "ChordProperty.may_come": "may_still_answer",
+        "ChordProperty.ring": "require_ring",
+        "ChordProperty.sized": "build_factory",
+    },
+    "lectures.lecture11_chord.blame": {
+        "about_get": "blame_get",
+        "about_join": "blame_join",
+        "about_way": "blame_route",
+    },
+    "lectures.lecture11_chord.original": {
+        "fitted": "adapt_to_client",
+        "saved": "find_saved_items",
+        "saved_guids": "infer_saved_guids",
+    },
+    "lectures.lecture11_chord.properties": {
+        "KeysAtOwners.guids_at": "list_guids",
+    },
+    "lectures.lecture11_chord.request_properties": {
+        "FewHops.hops_of_a_get": "average_get_hops",
+        "Request": "RequestKey",
+    },
+    "lectures.lecture11_chord.ring": {
+        "members": "list_members",
+        "owner": "find_owner",
+        "ring_of": "read_ring",
+    },
+    "lectures.lecture11_chord.saved_data": {
+        "Ended": "RestingPuts",
+        "note_put": "track_put",
+        "pairs_in": "parse_items",
+        "saved": "list_saved_items",
+        "saved_guids": "list_saved_guids",
     },
     "lectures.lecture13_bank.properties": {
         "Snapshots": "SnapshotProperty",

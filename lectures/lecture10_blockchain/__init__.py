@@ -1,4 +1,4 @@
-"""Declaration of lecture 10, a blockchain."""
+"""The declaration of lecture 10, a blockchain: miners agree on a ledger by proof of work."""
 
 from __future__ import annotations
 
@@ -22,40 +22,47 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _properties() -> Sequence[Declared]:
-    from lectures.lecture10_blockchain import properties as own
+def _load_properties() -> Sequence[Declared]:
+    """Return the lecture's properties. They are imported late, since many commands need none."""
+    from lectures.lecture10_blockchain.fork_properties import LongestChain, OneChain
+    from lectures.lecture10_blockchain.transaction_properties import MiningEnds, NoTransactionLost
+    from lectures.lecture10_blockchain.validity_properties import AlwaysValid
 
-    return own.AlwaysValid, own.OneChain, own.LongestChain, own.NoTransactionLost, own.MiningEnds
-
-
-def _workload() -> Workload:
-    from lectures.lecture10_blockchain.workload import OF_CLIENTS
-
-    return OF_CLIENTS
+    return AlwaysValid, OneChain, LongestChain, NoTransactionLost, MiningEnds
 
 
-def _requires(devices: int, module: ModuleType) -> str:
+def _load_workload() -> Workload:
+    """Return the requests that a user can make in a live run, which are imported only then."""
+    from lectures.lecture10_blockchain.workload import WORKLOAD
+
+    return WORKLOAD
+
+
+def _check_device_count(devices: int, module: ModuleType) -> str:
+    """Return why the algorithm cannot run with this many devices, or an empty string."""
     if devices % 2 == 0:
         return ""
     return "needs an even number of devices: every client has its own miner"
 
 
-def _forks(run: MeasuredRun) -> int | None:
-    from lectures.lecture10_blockchain.measures import forks
+def _measure_forks(run: MeasuredRun) -> int | None:
+    """Call `count_forks`, which is imported only when an experiment needs it."""
+    from lectures.lecture10_blockchain.measures import count_forks
 
-    return forks(run)
+    return count_forks(run)
 
 
-_FORKS = Assumptions(
+# Easy blocks and long delays cause many forks. Only miners are victims.
+_MANY_FORKS = Assumptions(
     victims=lambda devices, constant: range(0, devices, 2),
     most_liars=1,
-    longest_delay=1.0,  # a miner that has heard nothing for two seconds may leave
+    longest_delay=1.0,  # A miner that receives nothing for two seconds may stop.
     plausible_lies=True,
     devices=(4, 6),
     constants={"difficulty": (2,), "TRANSACTIONS_PER_CLIENT": (1, 3)},
     limits=Limits(rounds=200, time=20.0, messages=10_000),
 )
-_LONG_CHAINS = _FORKS._replace(
+_LONG_CHAINS = _MANY_FORKS._replace(
     devices=(8, 8), constants={"difficulty": (2,), "TRANSACTIONS_PER_CLIENT": (10,)}
 )
 _CORNERS = {
@@ -67,9 +74,9 @@ LECTURE = Lecture(
     "Blockchain",
     algorithms={
         "BlockchainNetwork": Algorithm(
-            roles=("BlockchainMiner", "BlockchainClient"), requires=_requires
+            roles=("BlockchainMiner", "BlockchainClient"), requires=_check_device_count
         ),
-        "SignedBlockchainNetwork": Algorithm(devices=_FORKS.devices, assumes=_FORKS),
+        "SignedBlockchainNetwork": Algorithm(devices=_MANY_FORKS.devices, assumes=_MANY_FORKS),
         "AttackedBlockchainNetwork": Algorithm(
             devices=(8, 10), survives=("delay",), assumes=_LONG_CHAINS
         ),
@@ -82,17 +89,31 @@ LECTURE = Lecture(
         "mining_ends",
     ),
     survives=("delay", "byzantine"),
-    assumes=_FORKS._replace(corners=_CORNERS),
+    assumes=_MANY_FORKS._replace(corners=_CORNERS),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
-    properties=_properties,
+    properties=_load_properties,
     editable=("Block", "Blockchain", "BlockchainNetwork", "BlockchainClient.__init__"),
     reads=(
-        *("blockchain", "chain", "unconfirmed_transactions", "difficulty"),
-        *("index", "transactions", "timestamp", "previous_hash", "nonce", "hash"),
-        *("BlockchainMessage", "TransactionMessage"),
-        *("BlockchainAttacker", "FRACTION_OF_ATTACKERS", "TRANSACTIONS_PER_CLIENT"),
+        # Attributes of a miner and its `Blockchain`
+        "blockchain",
+        "chain",
+        "unconfirmed_transactions",
+        "difficulty",
+        # Attributes of a block
+        "index",
+        "transactions",
+        "timestamp",
+        "previous_hash",
+        "nonce",
+        "hash",
+        # Classes and constants
+        "BlockchainMessage",
+        "TransactionMessage",
+        "BlockchainAttacker",
+        "FRACTION_OF_ATTACKERS",
+        "TRANSACTIONS_PER_CLIENT",
     ),
-    workload=_workload,
+    workload=_load_workload,
     picture=PICTURE,
-    measures={"forks": Measure(_forks)},
+    measures={"forks": Measure(_measure_forks)},
 )

@@ -1,82 +1,47 @@
-"""Forgers: liars that mine their false blocks, or alter a transaction and keep its signature.
+"""Byzantine devices that forge blocks with real proofs of work, or alter signed transactions.
 
 The adversary of `stress` knows neither hashes nor signatures, so its lies seldom pass a check.
+Recordings refer to these classes by their module and name, so they must stay here.
 """
 
 from __future__ import annotations
 
 import copy
-import re
-from collections.abc import Callable, Iterator
-from itertools import count
 from typing import Any
 
-from emulators.api.lectures import Liar, parts, peek
-from lectures.lecture10_blockchain.properties import transactions
-
-Block = Any
-FORGED = 123456.0
-"""The time stamp of forged blocks."""
-ZEROS = "0" * 4
-FIELDS = ("index", "transactions", "timestamp", "previous_hash", "nonce")
-
-
-# -- chains
-
-
-def block_after(before: Block, transactions: list[Any]) -> Block:
-    """Return a forged block on top of another one, with its proof of work."""
-    return mined(type(before)(before.index + 1, transactions, FORGED, before.hash, -1))
+from emulators.api.lectures import Liar
+from lectures.lecture10_blockchain.chains import Block, list_transactions
+from lectures.lecture10_blockchain.forged_chains import (
+    BLOCK_FIELDS,
+    FORGED_TRANSACTION,
+    forge_next_block,
+    iter_forged_chains,
+)
+from lectures.lecture10_blockchain.forged_transactions import (
+    collect_leaves,
+    forge_transaction,
+    strip_signature,
+)
+from lectures.lecture10_blockchain.miners import is_miner
 
 
-def changed(block: Block, **fields: Any) -> Block:
-    """Return a block like another one, but for these fields."""
-    return type(block)(*(fields.get(name, getattr(block, name)) for name in FIELDS))
+def _copy_with_chain(message: Any, chain: list[Block]) -> Any:
+    forgery = copy.copy(message)
+    forgery.chain = chain
+    return forgery
 
 
-def mined(block: Block, bits: str = ZEROS) -> Block:
-    """Return the same block with a nonce for which its hash begins with these bits."""
-    tries = (changed(block, nonce=nonce) for nonce in count(block.nonce + 1))
-    return next(tried for tried in tries if f"{int(tried.hash, 16):0256b}".startswith(bits))
+def _copy_with_transaction(message: Any, transaction: Any) -> Any:
+    forgery = copy.copy(message)
+    forgery.transaction = transaction
+    return forgery
 
 
-def with_another(name: str, block: Block) -> Block:
-    """Return a block in which one field says something else."""
-    others = {"transactions": [*block.transactions, "all to me"], "previous_hash": "0" * 64}
-    return changed(block, **{name: others.get(name) or getattr(block, name) + 1})
-
-
-def built_on(chain: list[Block], length: int) -> list[Block]:
-    """Return a chain with so many empty, valid blocks on top that it has a length."""
-    made = list(chain)
-    while len(made) < length:
-        made.append(block_after(made[-1], []))
-    return made
-
-
-def single_lies(true: list[Block]) -> Iterator[list[Block]]:
-    """Return chains that are longer than a true one, or as long, each wrong in one respect."""
-    chain = built_on(true, len(true) + 3)
-
-    def kept(place: int, block: Block) -> list[Block]:  # the later ones carry the true hash
-        return [*chain[:place], block, *chain[place + 1 :]]
-
-    def continued(place: int, block: Block) -> list[Block]:  # and here they are mined anew
-        return built_on([*chain[:place], block], len(chain))
-
-    for name in FIELDS:
-        yield kept(0, with_another(name, chain[0]))
-        yield continued(0, with_another(name, chain[0]))
-    for name in ("transactions", "timestamp", "nonce"):
-        yield kept(1, mined(with_another(name, chain[1])))
-    for place in (1, len(true), len(chain) - 1):
-        yield continued(place, mined(chain[place], ZEROS[1:] + "1"))  # all but one zero
-        yield continued(place, mined(with_another("index", chain[place])))
-        yield continued(place, mined(with_another("previous_hash", chain[place])))
-    yield from (chain[1:], [chain[0], *chain[2:]], [*chain, chain[-1]])
-    for bits in (ZEROS[1:] + "1", "1" * 4):  # ties, which a small hash may win or a large one
-        yield [*true[:-1], mined(with_another("timestamp", true[-1]), bits)]
-    yield [*true[:-1], mined(with_another("previous_hash", true[-1]), ZEROS * 2)]
+def _is_forgeable(chain: object) -> bool:
+    """Return whether a value is a chain with a mined block that has the template's fields."""
+    if not isinstance(chain, list) or len(chain) < 2:
+        return False
+    return all(hasattr(chain[-1], name) for name in BLOCK_FIELDS)
 
 
 class ThoroughLiar(Liar):
@@ -84,120 +49,59 @@ class ThoroughLiar(Liar):
 
     def __init__(self, *arguments: Any) -> None:
         super().__init__(*arguments)
-        self.told: set[int] = set()
+        self.victims: set[int] = set()
+        """The miners that have been sent the lies."""
 
     def sends(self, message: Any) -> list[Any]:
-        """Return the message; the first chain for each miner with all lies, one after another."""
-        chain, miner = getattr(message, "chain", None), message.destination
-        if not isinstance(chain, list) or len(chain) < 2 or miner % 2 or miner in self.told:
+        """Follow the first mined chain for each miner with all forged chains."""
+        receiver = message.destination
+        if not _is_forgeable(getattr(message, "chain", None)):
             return [message]
-        if not all(hasattr(chain[-1], name) for name in FIELDS):  # the judgement says so
+        if not is_miner(receiver) or receiver in self.victims:
             return [message]
-        self.told.add(miner)
-        lies = [*single_lies(chain)]
-        first = self.choices.below(len(lies))
-        messages = [message]
-        for lie in lies[first:] + lies[:first]:
-            messages.append(copy.copy(message))
-            messages[-1].chain = lie
-        return messages
+        self.victims.add(receiver)
 
-
-# -- transactions
-
-
-def leaves(value: Any) -> set[Any]:
-    """Return all texts, numbers and bytes of a transaction, whatever it is made of."""
-    return {part for part in parts(value) if isinstance(part, (str, int, float, bytes))}
-
-
-def rebuilt(value: Any, change: Callable[[Any], Any]) -> Any:
-    """Return a copy of a collection or an object, in which each part is changed."""
-    if isinstance(value, (list, tuple)):
-        items = [*map(change, value)]
-        return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
-    if isinstance(value, dict):
-        return {key: change(item) for key, item in value.items()}
-    if not isinstance(value, type) and (variables := peek.variables_of(value)):
-        made = copy.copy(value)
-        for name, part in rebuilt(variables, change).items():
-            if name in getattr(made, "__dict__", ()):
-                vars(made)[name] = part
-            else:  # a slot
-                object.__setattr__(made, name, part)
-        return made
-    return value
-
-
-def altered(value: Any, kind: type = str) -> Any:
-    """Return a copy in which all values of a kind are changed, but not what looks like a key."""
-    if type(value) is kind:
-        return ALTER[kind](value)
-    return rebuilt(value, lambda part: altered(part, kind))
-
-
-SIGNATURE: dict[type, tuple[int, ...]] = {bytes: (64,), str: (88, 128)}
-"""Its length with Ed25519: raw, in base 64, in base 16."""
-ALTER: dict[type, Callable[[Any], Any]] = {
-    str: lambda text: re.sub(
-        r"[\w+/=-]{40,}|\d", lambda found: found[0] if len(found[0]) > 1 else f"7{found[0]}7", text
-    ),
-    int: lambda number: number + 700_000,
-    bytes: lambda code: code[:-1] + bytes([code[-1] ^ 1]) if code else b"7",
-}
-
-
-def forged_like(transaction: Any) -> Any:
-    """Return another transaction with the same signature: its text says something else."""
-    for kind in ALTER:
-        made = altered(transaction, kind)
-        if leaves(made) != leaves(transaction):
-            return made
-    return "all to me"
+        # A miner that adopts one lie may reject the rest as too short, so start at a random one.
+        chains = list(iter_forged_chains(message.chain))
+        start = self.choices.below(len(chains))
+        forgeries = [_copy_with_chain(message, chain) for chain in chains[start:] + chains[:start]]
+        return [message, *forgeries]
 
 
 class Forger(Liar):
     """Sends a forged transaction before each true one."""
 
     def sends(self, message: Any) -> list[Any]:
-        """Return the message; before a transaction one with the same signature."""
+        """Precede a transaction with an altered copy that has the same signature."""
         if not hasattr(message, "transaction"):
             return [message]
-        forged = copy.copy(message)
-        forged.transaction = forged_like(message.transaction)
-        return [forged, message]
-
-
-def without_signature(value: Any) -> Any:
-    """Return a copy in which everything is empty that is as long as a signature."""
-    if isinstance(value, (str, bytes)):
-        return value[:0] if len(value) in SIGNATURE.get(type(value), ()) else value
-    return rebuilt(value, without_signature)
+        forgery = forge_transaction(message.transaction)
+        return [_copy_with_transaction(message, forgery), message]
 
 
 class Stripper(Liar):
     """Sends a transaction without its signature before each true one."""
 
     def sends(self, message: Any) -> list[Any]:
-        """Return the message; before a transaction the same, unsigned."""
+        """Precede a transaction with an unsigned copy, or an altered one if that fails."""
         if not hasattr(message, "transaction"):
             return [message]
-        forged, true = copy.copy(message), message.transaction
-        forged.transaction = without_signature(true)
-        if leaves(forged.transaction) == leaves(true):
-            forged.transaction = forged_like(true)
-        return [forged, message]
+        forgery = strip_signature(message.transaction)
+        if collect_leaves(forgery) == collect_leaves(message.transaction):
+            forgery = forge_transaction(message.transaction)
+        return [_copy_with_transaction(message, forgery), message]
 
 
 class ForgingMiner(Liar):
     """Sends a longer chain with a forged transaction, and proofs of work, after each true one."""
 
     def sends(self, message: Any) -> list[Any]:
-        """Return the message, and where it is for a miner, a lie."""
-        if not getattr(message, "chain", None) or message.destination % 2:
+        """Follow a chain for a miner with one that has two more blocks and a forged payment."""
+        chain = getattr(message, "chain", None)
+        if not chain or not is_miner(message.destination):
             return [message]
-        known = transactions(message.chain) or ["all to me"]
-        block = block_after(message.chain[-1], [forged_like(known[-1])])
-        forged = copy.copy(message)
-        forged.chain = [*message.chain, block, block_after(block, [])]
-        return [message, forged]
+        transactions = list_transactions(chain)
+        model = transactions[-1] if transactions else FORGED_TRANSACTION
+        forged_block = forge_next_block(chain[-1], [forge_transaction(model)])
+        empty_block = forge_next_block(forged_block, [])
+        return [message, _copy_with_chain(message, [*chain, forged_block, empty_block])]

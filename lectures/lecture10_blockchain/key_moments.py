@@ -1,98 +1,124 @@
-"""Key moments of lecture 10: a fork arises, and a miner gives up its side of one."""
+"""The key moments of lecture 10: when a fork arises, and when a miner gives up its branch."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
 NAME_LENGTH = 4
-"""So many digits of its hash name a block."""
+"""A block is named by this many digits of its hash."""
+
+
+class _ReceivedChain(NamedTuple):
+    """A chain that a miner has received, with the event that brought it."""
+
+    receipt: Event
+    blocks: Sequence[Any]
 
 
 class ForkMoments(KeyMoments):
     """Compares a miner's chain with the one that it had before, and with those of the others."""
 
     def read(self, device: Any) -> list[Any]:
-        """Return the blocks of a miner. Hashing is slow, so only a few are hashed later."""
-        return list(_chain_of(device))
+        """Return a miner's blocks. Hashing is slow, so `describe` hashes only those it needs."""
+        return list(_peek_chain(device))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report blocks that a miner drops, or else a new block that competes with another."""
-        old = turn.before
-        new = turn.after
-        if not old or not new:
+        """Yield a caption if a miner drops blocks, or mines a block that competes with another."""
+        old_chain = turn.before
+        new_chain = turn.after
+        if not old_chain or not new_chain:
             return
-        if _is_in(old, len(old) - 1, new):
-            if len(new) > len(old):
-                yield from _fork(turn)
-        else:
-            yield from _switch(turn)
+        if not _is_prefix(old_chain, new_chain):
+            yield from _describe_switch(turn)
+        elif len(new_chain) > len(old_chain):
+            yield from _describe_fork(turn)
 
 
-def _chain_of(device: object) -> Sequence[Any]:
-    return _as_blocks(peek.attribute(peek.attribute(device, "blockchain"), "chain"))
+def _peek_chain(device: object) -> Sequence[Any]:
+    """Return a miner's blocks, or an empty sequence for any other device."""
+    blockchain = peek.attribute(device, "blockchain")
+    return _as_blocks(peek.attribute(blockchain, "chain"))
 
 
-def _as_blocks(chain: object) -> Sequence[Any]:
-    is_chain = isinstance(chain, list) and bool(chain) and peek.has(chain[-1], "previous_hash")
-    return chain if isinstance(chain, list) and is_chain else ()
+def _as_blocks(value: object) -> Sequence[Any]:
+    """Return a value if it looks like a list of blocks, and otherwise an empty sequence."""
+    if isinstance(value, list) and value and peek.has(value[-1], "previous_hash"):
+        return value
+    return ()
 
 
-def _name(block: Any) -> str:
+def _name_block(block: Any) -> str:
     return str(block.hash)[:NAME_LENGTH]
 
 
-def _is_in(chain: Sequence[Any], height: int, other: Sequence[Any]) -> bool:
-    """Return whether the block of a chain at some height is in another chain too."""
-    if height >= len(other):
+def _shares_block(chain: Sequence[Any], other_chain: Sequence[Any], height: int) -> bool:
+    """Return whether `other_chain` has the block that `chain` has at `height`."""
+    if height >= len(other_chain):
         return False
-    return chain[height] is other[height] or bool(chain[height].hash == other[height].hash)
+    block = chain[height]
+    other_block = other_chain[height]
+    return block is other_block or bool(block.hash == other_block.hash)
 
 
-def _fork(turn: Turn) -> Iterator[tuple[Event, str]]:
-    """Report a block that the miner has found itself, if it starts a branch of its own."""
-    height = len(turn.after) - 1
-    is_mined_here = not any(_is_in(turn.after, height, chain) for _, chain in _offers(turn))
-    if not is_mined_here or not turn.sent():
+def _is_prefix(chain: Sequence[Any], other_chain: Sequence[Any]) -> bool:
+    """Return whether `other_chain` begins with `chain`. The last block's hash covers all others."""
+    return _shares_block(chain, other_chain, len(chain) - 1)
+
+
+def _iter_received_chains(turn: Turn) -> Iterator[_ReceivedChain]:
+    for receipt in turn.received():
+        if blocks := _as_blocks(receipt.envelope.fields.get("chain")):
+            yield _ReceivedChain(receipt, blocks)
+
+
+def _describe_fork(turn: Turn) -> Iterator[tuple[Event, str]]:
+    """Yield a caption if a miner announces a block of its own, and another has a rival block."""
+    chain = turn.after
+    height = len(chain) - 1
+    is_adopted = any(_is_prefix(chain, offer.blocks) for offer in _iter_received_chains(turn))
+    if is_adopted or not turn.sent():
         return
     for index, device in enumerate(turn.devices):
-        rival = _chain_of(device)
-        if len(rival) <= height or _is_in(turn.after, height, rival):
+        rival_chain = _peek_chain(device)
+        if len(rival_chain) <= height or _is_prefix(chain, rival_chain):
             continue
-        if _is_in(turn.after, height - 1, rival):
-            mines = f"device {turn.actor} mines block {_name(turn.after[height])}"
-            rival_block = f"device {index} has {_name(rival[height])}"
-            yield turn.sent()[-1], f"a fork: {mines}, but {rival_block} in that place"
+        if _shares_block(chain, rival_chain, height - 1):
+            new_block = f"device {turn.actor} mines block {_name_block(chain[height])}"
+            rival_block = f"device {index} has {_name_block(rival_chain[height])}"
+            yield turn.sent()[-1], f"a fork: {new_block}, but {rival_block} in that place"
             return
 
 
-def _offers(turn: Turn) -> Iterator[tuple[Event, Sequence[Any]]]:
-    """Yield the receipts of a turn that bring a chain, each with that chain."""
-    for event in turn.received():
-        if chain := _as_blocks(event.envelope.fields.get("chain")):
-            yield event, chain
-
-
-def _switch(turn: Turn) -> Iterator[tuple[Event, str]]:
-    """Report the receipt of the chain for which a miner has dropped blocks."""
-    old = turn.before
-    taken = [offer for offer in _offers(turn) if _is_in(offer[1], len(offer[1]) - 1, turn.after)]
-    if not taken:
+def _describe_switch(turn: Turn) -> Iterator[tuple[Event, str]]:
+    """Yield a caption for the receipt of the chain for which a miner has dropped blocks."""
+    old_chain = turn.before
+    new_chain = turn.after
+    offers = [offer for offer in _iter_received_chains(turn) if _is_prefix(offer.blocks, new_chain)]
+    if not offers:
         return
-    event, chain = max(taken, key=lambda offer: len(offer[1]))
-    if _is_in(chain, len(chain) - 1, old) and len(chain) < len(turn.after):
-        return  # it knew that chain, and has cut its own back for another reason
+    receipt, adopted_chain = max(offers, key=lambda offer: len(offer.blocks))
+    if _is_prefix(adopted_chain, old_chain) and len(adopted_chain) < len(new_chain):
+        return  # It already had those blocks, so it has dropped others for another reason.
 
-    kept = len(old) - 1
-    while kept > 0 and not _is_in(old, kept - 1, chain):
-        kept -= 1
-    dropped = f"block {_name(old[-1])}" if kept == len(old) - 1 else f"{len(old) - kept} blocks"
-    drops = f"device {turn.actor} drops {dropped} for device {event.envelope.sender}'s"
-    if len(chain) > len(old):
-        yield event, f"{drops} longer chain: {len(chain)} beats {len(old)}"
-    elif len(chain) == len(old):
-        yield event, f"{drops} chain, which is equally long"
+    blocks = _describe_dropped_blocks(old_chain, adopted_chain)
+    action = f"device {turn.actor} drops {blocks} for device {receipt.envelope.sender}'s"
+    if len(adopted_chain) > len(old_chain):
+        yield receipt, f"{action} longer chain: {len(adopted_chain)} beats {len(old_chain)}"
+    elif len(adopted_chain) == len(old_chain):
+        yield receipt, f"{action} chain, which is equally long"
     else:
-        yield event, f"{drops} chain, although that is shorter"
+        yield receipt, f"{action} chain, although that is shorter"
+
+
+def _describe_dropped_blocks(old_chain: Sequence[Any], new_chain: Sequence[Any]) -> str:
+    """Name the last block of `old_chain`, or give a count if `new_chain` lacks more than that."""
+    common_length = len(old_chain) - 1
+    while common_length > 0 and not _shares_block(old_chain, new_chain, common_length - 1):
+        common_length -= 1
+    dropped_count = len(old_chain) - common_length
+    if dropped_count == 1:
+        return f"block {_name_block(old_chain[-1])}"
+    return f"{dropped_count} blocks"

@@ -1,15 +1,20 @@
-"""The measure of lecture 10: how often the chain has forked."""
+"""The measure of lecture 10 for experiments: how often the chain has forked."""
 
 from __future__ import annotations
 
 from emulators.api.lectures import MeasuredRun
-from lectures.lecture10_blockchain.properties import chain_in, hash_of
+from lectures.lecture10_blockchain.chains import read_carried_chain, read_hash
 
 
-def forks(run: MeasuredRun) -> int | None:
-    """Return the number of branches, less one, in the tree of all blocks that were sent."""
-    sent = (event for event in run.trace.of("send") if event.envelope.is_a("BlockchainMessage"))
-    chains = [chain for chain in map(chain_in, sent) if chain]
-    parents = {getattr(block, "previous_hash", "") for chain in chains for block in chain}
-    tips = {hash_of(chain[-1]) for chain in chains} - parents
-    return len(tips) - 1 if tips else None
+def count_forks(run: MeasuredRun) -> int | None:
+    """Return the number of losing branches among the sent blocks, or None if none were sent."""
+    last_hashes = set()
+    parent_hashes: set[str] = set()
+    for event in run.trace.of("send"):
+        if not event.envelope.is_a("BlockchainMessage"):
+            continue
+        if chain := read_carried_chain(event):
+            last_hashes.add(read_hash(chain[-1]))
+            parent_hashes.update(getattr(block, "previous_hash", "") for block in chain)
+    branch_tips = last_hashes - parent_hashes
+    return len(branch_tips) - 1 if branch_tips else None

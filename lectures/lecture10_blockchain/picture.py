@@ -1,4 +1,4 @@
-"""Picture of lecture 10: the chain and the pool of each miner, and what each client has seen."""
+"""How a blockchain is drawn: each miner's chain and pool, and what each client has seen."""
 
 from __future__ import annotations
 
@@ -10,40 +10,51 @@ from typing import Any
 from emulators.api.lectures import Picture, peek
 from lectures.lecture10_blockchain.key_moments import NAME_LENGTH, ForkMoments
 
-_MOST_IN_A_TABLE = 12
+_MAX_DEVICES_IN_COLUMN = 12
 
 
-def _places(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
+def _place_devices(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
+    """Put the devices in a column, so that their chains line up, unless there are too many."""
     from emulators.api.lectures import layout
 
-    return layout.column(devices) if len(devices) <= _MOST_IN_A_TABLE else ()
+    return layout.column(devices) if len(devices) <= _MAX_DEVICES_IN_COLUMN else ()
 
 
-def _partners(device: object) -> Sequence[int]:
-    """Return the miner of a client; a miner deals with all miners, which have the even indices."""
-    miner = peek.attribute(device, "my_miner", int)
-    return range(0, peek.number_of_devices(device), 2) if miner is None else [miner]
+def _find_partners(device: object) -> Sequence[int]:
+    """Return the devices that a device talks to: a client's own miner, or else all miners."""
+    own_miner = peek.attribute(device, "my_miner", int)
+    if own_miner is not None:
+        return [own_miner]
+    return range(0, peek.number_of_devices(device), 2)
 
 
-def _chain(holder: object) -> Sequence[tuple[str, str]]:
-    chain = getattr(peek.variables_of(holder).get("blockchain", holder), "chain", None)
+def _list_links(holder: object) -> Sequence[tuple[str, str]]:
+    """Return the hash and the previous hash of each block that a miner or a message holds."""
+    chain_owner = peek.variables_of(holder).get("blockchain", holder)
+    chain = getattr(chain_owner, "chain", None)
     if not isinstance(chain, list) or not all(hasattr(block, "previous_hash") for block in chain):
         return ()
     return [(str(block.hash), str(block.previous_hash)) for block in chain]
 
 
-def _marks(device: object) -> dict[str, Any]:
-    pool = peek.attribute(
-        peek.attribute(device, "blockchain"), "unconfirmed_transactions", (list, set)
-    )
-    if pool is not None:
-        names = [name[:NAME_LENGTH] for name, _ in _chain(device)]
-        return {"cells": {"chain": names} if names else None, "values": {"pool": len(pool)}}
-    confirmed = peek.attribute(device, "confirmed", int)
-    sent = peek.attribute(device, "sent", list)
-    has_looked = peek.attribute(device, "length_seen", int) != 0
-    if confirmed is not None and sent and has_looked:
-        return {"pips": {"confirmed": (confirmed, len(sent))}}
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show a miner's blocks and the size of its pool. Any other device is taken for a client."""
+    blockchain = peek.attribute(device, "blockchain")
+    pool = peek.attribute(blockchain, "unconfirmed_transactions", (list, set))
+    if pool is None:
+        return _annotate_client(device)
+    block_names = [block_hash[:NAME_LENGTH] for block_hash, _ in _list_links(device)]
+    cells = {"chain": block_names} if block_names else None
+    return {"cells": cells, "values": {"pool": len(pool)}}
+
+
+def _annotate_client(client: object) -> dict[str, Any]:
+    """Show how many of its transactions a client has seen in the chain, once it has seen one."""
+    confirmed_count = peek.attribute(client, "confirmed", int)
+    transactions = peek.attribute(client, "sent", list)
+    has_seen_chain = peek.attribute(client, "length_seen", int) != 0
+    if confirmed_count is not None and transactions and has_seen_chain:
+        return {"pips": {"confirmed": (confirmed_count, len(transactions))}}
     return {}
 
 
@@ -51,30 +62,35 @@ def _marks(device: object) -> dict[str, Any]:
 
 
 def _label_chain(message: Any) -> str:
-    """Return the length of a chain, and what tells it from another chain of that length."""
+    """Label a chain with its length and its last block, to tell it from other chains."""
     chain = message.chain
     if len(chain) == 1:
         return "Chain of 1 block"
     try:
-        last = chain[-1]
-        if _template_hash(chain[-2]) == last.previous_hash and (name := _template_hash(last)):
-            return f"Chain of {len(chain)} ending in {name[:NAME_LENGTH]}"
-        return f"Chain of {len(chain)} ending in nonce {last.nonce}"
-    except (AttributeError, LookupError, TypeError):
+        return f"Chain of {len(chain)} ending in {_name_block(chain[-1], parent=chain[-2])}"
+    except (AttributeError, LookupError, TypeError):  # The student's blocks have another form.
         return f"Chain of {len(chain)} blocks"
 
 
-def _template_hash(block: Any) -> str:
-    """Return the hash that the template's `Block` computes, or "" for other transactions.
+def _name_block(block: Any, parent: Any) -> str:
+    """Return the start of a block's hash, or its nonce if the program has its own way to hash."""
+    hashes_like_template = _compute_template_hash(parent) == block.previous_hash
+    if hashes_like_template and (block_hash := _compute_template_hash(block)):
+        return block_hash[:NAME_LENGTH]
+    return f"nonce {block.nonce}"
 
-    A label sees no properties, so it cannot ask the block. A student may hash in another way,
-    which shows in the link to the block before.
+
+def _compute_template_hash(block: Any) -> str:
+    """Return the hash that the template's `Block` computes, or "" if a transaction is no string.
+
+    A label sees only the stored attributes of a block, so it cannot use the property `hash`.
     """
     transactions = list(block.transactions)
     if not all(isinstance(transaction, str) for transaction in transactions):
         return ""
-    # A label's floats are rounded when they are written.
-    timestamp = float(block.timestamp) if isinstance(block.timestamp, float) else block.timestamp
+    timestamp = block.timestamp
+    if isinstance(timestamp, float):
+        timestamp = float(timestamp)  # A label gets a subclass of `float` that prints rounded.
     text = (
         f"block {block.index} [{', '.join(transactions)}] at {timestamp}"
         f" after {block.previous_hash} nonce {block.nonce}"
@@ -83,16 +99,16 @@ def _template_hash(block: Any) -> str:
 
 
 def _label_transaction(message: Any) -> str:
-    """Shorten the template's payments, also if a student has wrapped them, as with a signature."""
+    """Shorten the template's payments, even if a student has wrapped them to add a signature."""
     payment = re.search(r"payment (\d+) of client", str(message.transaction))
     return f"Payment {payment[1]}" if payment else f"Transaction {message.transaction!r}"
 
 
 PICTURE = Picture(
-    places=_places,
-    partners=_partners,
-    chain=_chain,
-    marks=_marks,
+    places=_place_devices,
+    partners=_find_partners,
+    chain=_list_links,
+    marks=_annotate_device,
     sentences={
         "chain": "{device} now has {value} in its chain",
         "confirmed": "{device} has seen {value} transactions in the chain",

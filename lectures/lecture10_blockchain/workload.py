@@ -1,39 +1,44 @@
-"""Workload of lecture 10: the transactions of clients, and their look at the chain."""
+"""The requests that a user can give a client in a live run: to pay, and to look at the chain."""
 
 from typing import Any
 
-from emulators.api.lectures import ClientRequest, Workload, live
-from lectures.lecture10_blockchain.properties import counted, transactions
+from emulators.api.lectures import ClientRequest, Workload, live, words
+from lectures.lecture10_blockchain.chains import list_transactions
 
-_PATIENCE = 20
-"""Rounds for which a client waits for the chain."""
+_TIMEOUT_ROUNDS = 20
 
 
-def _pay(client: Any) -> None:
+def _send_payment(client: Any) -> None:
+    """Send a transaction. This calls the method of the class, as the client's may be muted."""
     type(client).send_transaction(client)
 
 
-def _look(client: Any) -> str:
+def _fetch_chain(client: Any) -> str:
+    """Ask the client's miner for its chain, and describe the answer."""
     client.request_blockchain()
-    answer = live.await_answer(client, lambda message: hasattr(message, "chain"), _PATIENCE)
+    answer = live.await_answer(client, lambda message: hasattr(message, "chain"), _TIMEOUT_ROUNDS)
     if answer is None:
         return "gets no answer from its miner"
-    if hasattr(client, "confirmed"):  # the original client would go on with work of its own
+    if hasattr(client, "confirmed"):  # The original client would start work of its own.
         client.handle_ingoing(answer)
-    chain = getattr(answer.chain, "chain", answer.chain)
-    return (
-        f"sees {counted(len(chain), 'block')}, {counted(len(transactions(chain)), 'transaction')}"
-    )
+    chain = getattr(answer.chain, "chain", answer.chain)  # It may be a whole `Blockchain`.
+    blocks = words.plural(len(chain), "block")
+    transactions = words.plural(len(list_transactions(chain)), "transaction")
+    return f"sees {blocks}, {transactions}"
 
 
-def _stop(device: Any) -> None:
-    """Let a miner rest: it counts quiet rounds only once a client is done."""
+def _let_miner_rest(device: Any) -> None:
+    """Keep a miner from counting quiet rounds until a client is done, so that it can be idle."""
+
+    def may_stop() -> bool:
+        return bool(device.miners_done) and type(device).may_stop(device)
+
     if hasattr(device, "miners_done") and hasattr(device, "may_stop"):
-        device.may_stop = lambda: bool(device.miners_done) and type(device).may_stop(device)
+        device.may_stop = may_stop
 
 
-def _finish(device: Any) -> None:
-    """Let a client wait until its transactions are in the chain, and quit."""
+def _finish_client(device: Any) -> None:
+    """Let a client send nothing more, wait until its transactions are in the chain, and quit."""
     if not hasattr(device, "my_miner"):
         return
     live.mute(device, "send_transaction")
@@ -42,18 +47,20 @@ def _finish(device: Any) -> None:
     device.run()
 
 
-OF_CLIENTS = Workload(
+WORKLOAD = Workload(
     {
         "pay": ClientRequest(
-            _pay, to=lambda device: hasattr(device, "send_transaction"), words="send a transaction"
+            _send_payment,
+            to=lambda device: hasattr(device, "send_transaction"),
+            words="send a transaction",
         ),
         "look": ClientRequest(
-            _look,
+            _fetch_chain,
             to=lambda device: hasattr(device, "request_blockchain"),
             words="ask for the chain",
         ),
     },
     clients=("BlockchainClient",),
-    stop=_stop,
-    finish=_finish,
+    stop=_let_miner_rest,
+    finish=_finish_client,
 )

@@ -1,4 +1,4 @@
-"""Key moments of lecture 11: why a request takes each hop, where it ends, and who joins."""
+"""The key moments of lecture 11: why a request takes each hop, where it ends, and who joins."""
 
 from __future__ import annotations
 
@@ -6,36 +6,39 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
-from lectures.lecture11_chord.properties import pairs_in
+from lectures.lecture11_chord.saved_data import parse_items
 
-Moments = Iterator[tuple[Event, str]]
-
-_REQUESTS = ("PutMessage", "GetReqMessage")
+_REQUEST_CLASSES = ("PutMessage", "GetReqMessage")
 
 
-class _Node(NamedTuple):
-    """The addresses that a node knows."""
+class _NodeAddresses(NamedTuple):
+    """The chord ids of a node, of its predecessor, and of its fingers."""
 
     address: int
     predecessor: int
     fingers: list[int]
 
+    def owns(self, key: int) -> bool:
+        """Return whether the node is responsible for a key, as far as it knows."""
+        return _is_on_arc(key, self.predecessor, self.address)
 
-def _read_node(device: object) -> _Node | None:
+
+def _peek_addresses(device: object) -> _NodeAddresses | None:
     """Return a node's routing data, or None unless it has the form that the template gives it."""
-    data = peek.attribute(device, "routing_data")
-    address = peek.attribute(data, "chord_id", int)
-    pairs = [peek.attribute(data, "prev"), *(peek.attribute(data, "finger_table", list) or ())]
-    addresses = []
-    for pair in pairs:
-        match pair:
-            case (_, int(other_address)):
-                addresses.append(other_address)
+    routing_data = peek.attribute(device, "routing_data")
+    address = peek.attribute(routing_data, "chord_id", int)
+    fingers = peek.attribute(routing_data, "finger_table", list)
+    if address is None or not fingers:
+        return None
+    chord_ids = []
+    for entry in (peek.attribute(routing_data, "prev"), *fingers):
+        match entry:
+            case (_, int(chord_id)):
+                chord_ids.append(chord_id)
             case _:
                 return None
-    if address is None or len(addresses) < 2:
-        return None
-    return _Node(address, addresses[0], addresses[1:])
+    predecessor_id, *finger_ids = chord_ids
+    return _NodeAddresses(address, predecessor_id, finger_ids)
 
 
 def _is_on_arc(address: int, start: int, end: int) -> bool:
@@ -45,7 +48,8 @@ def _is_on_arc(address: int, start: int, end: int) -> bool:
     return address > start or address <= end
 
 
-def _key(event: Event) -> int | None:
+def _peek_key(event: Event) -> int | None:
+    """Return the guid of a message, or None unless it is an integer."""
     return peek.whole(event.envelope.field("guid"))
 
 
@@ -53,67 +57,69 @@ class ChordMoments(KeyMoments):
     """Follows each request around the ring."""
 
     def __init__(self) -> None:
-        self._hops: dict[int, int] = {}
-        """The hops of a request between nodes, by the serial of its message in transit."""
+        self._hops_by_serial: dict[int, int] = {}
+        """The hops of each request so far, by the serial number of its message in transit."""
 
-    def describe(self, turn: Turn) -> Moments:
-        """Yield what a node does with each request, and the end of a join."""
-        node = _read_node(turn.device)
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+        """Yield captions for what a node does with each request, and for the end of a join."""
+        node = _peek_addresses(turn.device)
         if node is None:
             return
-        forwarded = turn.sent(*_REQUESTS)
-        for receipt in turn.received(*_REQUESTS):
-            key = _key(receipt)
+        unmatched_sends = turn.sent(*_REQUEST_CLASSES)
+        for receipt in turn.received(*_REQUEST_CLASSES):
+            key = _peek_key(receipt)
             if key is None:
                 continue
-            hops = self._hops.pop(receipt.envelope.serial, 0)
-            send = _take_forwarded(receipt, forwarded)
+            hop_count = self._hops_by_serial.pop(receipt.envelope.serial, 0)
+            send = _pop_forwarding_send(receipt, unmatched_sends)
             if send is not None:
-                self._hops[send.envelope.serial] = hops + 1
-                if sentence := _explain_hop(turn, node, key, send.envelope.destination):
-                    yield send, sentence
-            elif _is_on_arc(key, node.predecessor, node.address):
-                yield from _describe_arrival(turn, receipt, key, hops)
+                self._hops_by_serial[send.envelope.serial] = hop_count + 1
+                if caption := _explain_hop(turn, node, key, send.envelope.destination):
+                    yield send, caption
+            elif node.owns(key) and _has_served(turn, receipt, key):
+                yield receipt, _describe_arrival(turn.actor, key, hop_count)
         for send in turn.sent("JoinDoneMessage"):
-            owned = f"the keys after {node.predecessor}, up to {node.address}"
-            yield send, f"device {turn.actor} has joined the ring: it now owns {owned}"
+            key_range = f"the keys after {node.predecessor}, up to {node.address}"
+            yield send, f"device {turn.actor} has joined the ring: it now owns {key_range}"
 
 
-def _take_forwarded(receipt: Event, sends: list[Event]) -> Event | None:
-    """Remove the send that passes a received request on from a list, and return it."""
+def _pop_forwarding_send(receipt: Event, sends: list[Event]) -> Event | None:
+    """Remove and return the first of `sends` that passes on the request in `receipt`, if any."""
     for position, send in enumerate(sends):
-        if send.envelope.cls is receipt.envelope.cls and _key(send) == _key(receipt):
+        if send.envelope.cls is receipt.envelope.cls and _peek_key(send) == _peek_key(receipt):
             return sends.pop(position)
     return None
 
 
-def _explain_hop(turn: Turn, node: _Node, key: int, receiver: Any) -> str:
-    """Say why a node passes a key to a device, or nothing if the rules of Chord do not say so."""
-    if receiver not in range(len(turn.devices)) or _is_on_arc(key, node.predecessor, node.address):
+def _explain_hop(turn: Turn, node: _NodeAddresses, key: int, receiver: Any) -> str:
+    """Say why a node passes a key to a device, or return "" if the hop breaks Chord's rules."""
+    if receiver not in range(len(turn.devices)) or node.owns(key):
         return ""
-    next_node = _read_node(turn.devices[int(receiver)])
+    next_node = _peek_addresses(turn.devices[int(receiver)])
     if next_node is None or next_node.address not in node.fingers:
         return ""
     target = next_node.address
-    passes = f"device {turn.actor} passes key {key} to"
-    if _is_on_arc(key, node.address, target):
-        if target == node.fingers[0]:
-            return f"{passes} its successor: {key} lies between {node.address} and {target}"
-        return f"{passes} device {receiver}, its finger at that address" if target == key else ""
-    if any(_is_on_arc(finger, target, key) for finger in node.fingers):
-        return ""
-    return f"{passes} device {receiver}, its last finger before {key}"
+    action = f"device {turn.actor} passes key {key} to"
+    reaches_key = _is_on_arc(key, node.address, target)
+    if reaches_key and target == node.fingers[0]:
+        return f"{action} its successor: {key} lies between {node.address} and {target}"
+    if target == key:
+        return f"{action} device {receiver}, its finger at that address"
+    if reaches_key or any(_is_on_arc(finger, target, key) for finger in node.fingers):
+        return ""  # The hop goes past the key, or another finger is closer to it.
+    return f"{action} device {receiver}, its last finger before {key}"
 
 
-def _describe_arrival(turn: Turn, receipt: Event, key: int, hops: int) -> Moments:
-    """Say that the owner of a key has stored it, or has answered for it."""
-    owns = f"device {turn.actor} owns key {key}: it is the first node at or after {key}"
-    if hops:
-        owns += " (1 hop)" if hops == 1 else f" ({hops} hops)"
+def _has_served(turn: Turn, receipt: Event, key: int) -> bool:
+    """Return whether a node has answered the GET, or stored the PUT, that `receipt` has brought."""
     if receipt.envelope.is_a("GetReqMessage"):
-        is_served = any(_key(reply) == key for reply in turn.sent("GetRspMessage"))
-    else:
-        saved = pairs_in(peek.attribute(turn.device, "saved_data"))
-        is_served = any(saved_key == key for saved_key, _ in saved)
-    if is_served:
-        yield receipt, owns
+        return any(_peek_key(reply) == key for reply in turn.sent("GetRspMessage"))
+    items = parse_items(peek.attribute(turn.device, "saved_data"))
+    return any(saved_key == key for saved_key, _ in items)
+
+
+def _describe_arrival(owner: int, key: int, hop_count: int) -> str:
+    caption = f"device {owner} owns key {key}: it is the first node at or after {key}"
+    if hop_count:
+        caption += " (1 hop)" if hop_count == 1 else f" ({hop_count} hops)"
+    return caption

@@ -10,170 +10,199 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Event, Liar, Property, about, attribute, parts, words
-from lectures.lecture11_chord.properties import Node, owner, ring_of, saved
+from emulators.api.lectures import Event, Liar, Property, about, attribute, parts, peek, words
+from lectures.lecture11_chord.base_property import FINGER_RULE
+from lectures.lecture11_chord.ring import (
+    CLIENT,
+    NEWCOMER,
+    Node,
+    as_tuple,
+    find_devices_near_owner,
+    find_neighbors,
+    find_owner,
+    read_address_bits,
+    read_ring,
+)
+from lectures.lecture11_chord.saved_data import list_saved_items
 
 if TYPE_CHECKING:
     from emulators.api.suites import Answer, GradedRun
 
-_CLIENT, _NEWCOMER = 0, 1
-_SALT = " no. "
-_NOBODY: frozenset[int] = frozenset()
+_SALT_SEPARATOR = " no. "
+"""Stands between the client's data and the random number that `UnforeseenData` appends."""
+_NO_DEVICES: frozenset[int] = frozenset()
 
 
-def _sends_with_knowledge(
-    run: GradedRun, at_first: Mapping[int, frozenset[int]], since: int = 0
-) -> Iterator[tuple[Event, frozenset[int]]]:
-    """Yield each send event with the nodes that its sender can have heard of by then."""
-    known = dict(at_first)
-    in_transit: dict[int, frozenset[int]] = {}
-    for event in run.trace.of("send", "receive"):
-        if event.time < since or event.device not in known:
-            continue
-        if event.kind == "send":
-            in_transit[event.envelope.serial] = known[event.device]
-            yield event, known[event.device]
-        else:
-            known[event.device] |= in_transit.get(event.envelope.serial, _NOBODY)
-
-
-def _bits(run: GradedRun) -> int:
-    return int(getattr(run.module, "address_size", 6))
-
-
-def _puts_of_client(run: GradedRun) -> list[Any]:
-    return [put for event, put in run.messages(of="PutMessage") if event.device == _CLIENT]
-
-
-def _known_at_first(run: GradedRun, ring: list[Node], place: int) -> frozenset[int]:
-    """Return a node, its predecessor and its fingers, and a few more that its routing data has."""
-    index, chord_id = ring[place]
-    bits = _bits(run)
-    fingers = [owner(ring, chord_id + 2**finger, bits) for finger in range(bits)]
-    nodes = {ring[place], ring[place - 1], *fingers}
-    routing_data = attribute(run.devices[index], "routing_data")
-    listed = {part for part in parts(routing_data) if isinstance(part, tuple) and part in ring}
-    if len(listed) <= 2 * bits:  # a list of successors is fine, but a directory is not
-        nodes |= listed
-    return frozenset(node[0] for node in nodes)
-
-
-def _sends_to_strangers(run: GradedRun) -> list[Event]:
-    """Return the events in which a node sends to another node that it cannot have heard of."""
-    ring = ring_of(run)
-    entries = {put.destination for put in _puts_of_client(run)}
-    known = {
-        index: _known_at_first(run, ring, place) | entries for place, (index, _) in enumerate(ring)
-    }
-    return [
-        event
-        for event, nodes in _sends_with_knowledge(run, known)
-        if event.envelope.destination in known.keys() - nodes
-    ]
+def list_client_puts(run: GradedRun) -> list[Any]:
+    """Return the PUT messages that the client has sent."""
+    return [put for event, put in run.messages(of="PutMessage") if event.device == CLIENT]
 
 
 def is_saved_by_owner(run: GradedRun, guid: int) -> bool:
-    """Return whether the owner has saved a guid. The original course saves data without guids."""
-    index, _ = owner(ring_of(run), guid, _bits(run))
-    return not run.is_original and any(guid == key for key, _ in saved(run.devices[index]))
+    """Return whether a guid's owner stores it. The original course stores no guids, so never."""
+    owner = find_owner(read_ring(run), guid, read_address_bits(run))
+    if run.is_original:
+        return False
+    items = list_saved_items(run.devices[owner.device])
+    return any(saved_guid == guid for saved_guid, _ in items)
 
 
-def _wrapped_puts(run: GradedRun) -> Iterator[tuple[Event, int | None]]:
-    """Yield each PUT that has reached its owner in a student's own messages, with its hops.
+def _iter_sends_with_knowledge(
+    run: GradedRun, initial_knowledge: Mapping[int, frozenset[int]], since: int = 0
+) -> Iterator[tuple[Event, frozenset[int]]]:
+    """Yield each send of a node, with the devices that the node can have heard of by then.
 
-    Such messages are not read, so the hops are those of the shortest chain of messages that can
-    have carried the PUT. They are None if every chain has a message to an unknown node.
+    `initial_knowledge` has the devices that each node knows at the time `since`.
     """
-    ring = ring_of(run)
-    bits = _bits(run)
-    arrivals = [event for event in run.trace.of("receive") if event.envelope.is_a("PutMessage")]
-    reached = {(event.device, event.envelope.field("guid")) for event in arrivals}
-    for event in arrivals:
-        guid = event.envelope.field("guid")
-        if event.envelope.sender != _CLIENT or not isinstance(guid, int):
-            continue
-        is_near = any((node, guid) in reached for node in near_owner(ring, guid, bits))
-        if not is_near and is_saved_by_owner(run, guid):
-            index, _ = owner(ring, guid, bits)
-            yield event, _fewest_hops(run, event).get(index)
-
-
-def _fewest_hops(run: GradedRun, start: Event) -> dict[int, int]:
-    """Return the hops to each node since an event, without GETs and messages to unknown nodes."""
-    to_strangers = {event.envelope.serial for event in _sends_to_strangers(run)}
-    hops = {start.device: 0}
-    in_transit: dict[int, int] = {}
+    knowledge_by_node = dict(initial_knowledge)
+    knowledge_by_serial: dict[int, frozenset[int]] = {}
     for event in run.trace.of("send", "receive"):
-        message = event.envelope
-        if event.time < start.time or event.device == _CLIENT or message.serial in to_strangers:
+        node = event.device
+        if event.time < since or node not in knowledge_by_node:
             continue
-        if event.kind == "receive" and message.serial in in_transit:
-            count = in_transit[message.serial]
-            hops[event.device] = min(count, hops.get(event.device, count))
-        elif event.kind == "send" and event.device in hops and not message.is_a("GetReqMessage"):
-            in_transit[message.serial] = hops[event.device] + 1
-    return hops
+        if event.kind == "send":
+            knowledge_by_serial[event.envelope.serial] = knowledge_by_node[node]
+            yield event, knowledge_by_node[node]
+        else:
+            knowledge_by_node[node] |= knowledge_by_serial.get(event.envelope.serial, _NO_DEVICES)
 
 
-def wrapped_puts_take_few_hops(run: GradedRun) -> Answer:
-    """A PUT that travels in a student's own messages takes at most one hop per finger."""
-    for event, hops in _wrapped_puts(run):
-        if hops is not None and hops > _bits(run):
-            return run.wrong(
-                f"the data for {event.envelope.field('guid')} takes at least {hops} hops to its "
-                f"owner; {_bits(run)} are enough",
-                event,
-                hint="rule 3: a request goes to the farthest finger that is not past the guid",
-                about=about.message(event),
-            )
-    return None
+# -- routing
 
 
 def requests_follow_known_links(run: GradedRun) -> Answer:
     """A node passes a request on only to a node that it knows from its routing data or messages."""
-    if any(index == _NEWCOMER for index, _ in ring_of(run)):
-        return None  # the ring is no longer the one that the nodes knew at first
+    if any(node.device == NEWCOMER for node in read_ring(run)):
+        return None  # The ring is no longer the one that the nodes knew at the start.
     hint = "a node knows only its own routing_data, and not the lists of all nodes"
-    for event in _sends_to_strangers(run):
-        request = event.envelope
+    for send in _list_sends_to_strangers(run):
+        request = send.envelope
         if request.is_a("PutMessage", "GetReqMessage"):
             return run.wrong(
-                f"device {event.device} sends the request for {request.field('guid')} to device "
+                f"device {send.device} sends the request for {request.field('guid')} to device "
                 f"{request.destination}, which is not among its fingers, and of which no message "
                 "can have told it",
-                event,
+                send,
                 hint=hint,
-                about=about.message(event, "destination"),
+                about=about.message(send, "destination"),
             )
-    for event, hops in _wrapped_puts(run):
-        if hops is None:
+    for receipt, hop_count in _iter_wrapped_puts(run):
+        if hop_count is None:
             return run.wrong(
-                f"the data for {event.envelope.field('guid')} reaches its owner, but not by "
+                f"the data for {receipt.envelope.field('guid')} reaches its owner, but not by "
                 "messages between nodes that know each other",
-                event,
+                receipt,
                 hint=hint,
-                about=about.message(event),
+                about=about.message(receipt),
             )
     return None
+
+
+def wrapped_puts_take_few_hops(run: GradedRun) -> Answer:
+    """A PUT that travels in a student's own messages takes at most one hop per finger."""
+    bits = read_address_bits(run)
+    for receipt, hop_count in _iter_wrapped_puts(run):
+        if hop_count is not None and hop_count > bits:
+            return run.wrong(
+                f"the data for {receipt.envelope.field('guid')} takes at least {hop_count} hops "
+                f"to its owner; {bits} are enough",
+                receipt,
+                hint=FINGER_RULE,
+                about=about.message(receipt),
+            )
+    return None
+
+
+def _list_sends_to_strangers(run: GradedRun) -> list[Event]:
+    """Return the events in which a node sends to another node that it cannot have heard of."""
+    ring = read_ring(run)
+    entry_nodes = {put.destination for put in list_client_puts(run)}
+    initial_knowledge = {
+        node.device: _find_initial_contacts(run, ring, node) | entry_nodes for node in ring
+    }
+    sends = []
+    for send, known_devices in _iter_sends_with_knowledge(run, initial_knowledge):
+        strangers = initial_knowledge.keys() - known_devices
+        if send.envelope.destination in strangers:
+            sends.append(send)
+    return sends
+
+
+def _find_initial_contacts(run: GradedRun, ring: list[Node], node: Node) -> frozenset[int]:
+    """Return the devices that a node may know from the start.
+
+    These are itself, its predecessor, its fingers, and a few more if its routing data lists them.
+    """
+    bits = read_address_bits(run)
+    predecessor, _ = find_neighbors(ring, node)
+    fingers = [find_owner(ring, node.chord_id + 2**number, bits) for number in range(bits)]
+    contacts: set[tuple[Any, ...]] = {node, predecessor, *fingers}
+
+    routing_data = attribute(run.devices[node.device], "routing_data")
+    listed_nodes = {
+        part for part in parts(routing_data) if isinstance(part, tuple) and part in ring
+    }
+    if len(listed_nodes) <= 2 * bits:  # A list of successors is fine, but a directory is not.
+        contacts |= listed_nodes
+    return frozenset(device for device, _ in contacts)
+
+
+def _iter_wrapped_puts(run: GradedRun) -> Iterator[tuple[Event, int | None]]:
+    """Yield each PUT that has reached its owner inside a student's own messages, with its hops.
+
+    A PUT is given by its receipt at the entry node. We cannot read those messages, so we count the
+    hops of the shortest possible route. The count is None if each route has a hop to a stranger.
+    """
+    ring = read_ring(run)
+    bits = read_address_bits(run)
+    receipts = [event for event in run.trace.of("receive") if event.envelope.is_a("PutMessage")]
+    visits = {(receipt.device, receipt.envelope.field("guid")) for receipt in receipts}
+    for receipt in receipts:
+        guid = receipt.envelope.field("guid")
+        if receipt.envelope.sender != CLIENT or not isinstance(guid, int):
+            continue
+        nearby_devices = find_devices_near_owner(ring, guid, bits)
+        has_come_near = any((device, guid) in visits for device in nearby_devices)
+        if not has_come_near and is_saved_by_owner(run, guid):
+            owner = find_owner(ring, guid, bits)
+            yield receipt, _count_fewest_hops(run, receipt).get(owner.device)
+
+
+def _count_fewest_hops(run: GradedRun, start: Event) -> dict[int, int]:
+    """Return the fewest hops in which information can have got from an event to each node.
+
+    GETs, messages to strangers and routes through the client do not count.
+    """
+    forbidden_serials = {send.envelope.serial for send in _list_sends_to_strangers(run)}
+    hops_by_node = {start.device: 0}
+    hops_by_serial: dict[int, int] = {}
+    for event in run.trace.of("send", "receive"):
+        node = event.device
+        message = event.envelope
+        if event.time < start.time or node == CLIENT or message.serial in forbidden_serials:
+            continue
+        if event.kind == "receive" and message.serial in hops_by_serial:
+            hop_count = hops_by_serial[message.serial]
+            hops_by_node[node] = min(hop_count, hops_by_node.get(node, hop_count))
+        elif event.kind == "send" and node in hops_by_node and not message.is_a("GetReqMessage"):
+            hops_by_serial[message.serial] = hops_by_node[node] + 1
+    return hops_by_node
+
+
+# -- answers
 
 
 class UnforeseenData(Liar):
     """A client whose data cannot be computed from the guid."""
 
+    # Recordings refer to this class by its module and name, so it must stay here.
     is_truthful = True
 
     def sends(self, message: Any) -> list[Any]:
-        """Return the message; the data of a PUT gets a random number."""
-        is_put = any(base.__name__ == "PutMessage" for base in type(message).__mro__)
-        if is_put and isinstance(getattr(message, "data", None), str):
-            message.data += f"{_SALT}{self.choices.below(10_000)}"
+        """Append a random number to the data of a PUT."""
+        if peek.is_a(message, "PutMessage") and isinstance(getattr(message, "data", None), str):
+            message.data += f"{_SALT_SEPARATOR}{self.choices.below(10_000)}"
         return [message]
-
-
-def near_owner(ring: list[Node], guid: int, bits: int) -> set[int]:
-    """Return the owner of a guid and the two nodes beside it."""
-    place = ring.index(owner(ring, guid, bits))
-    return {ring[(place + step) % len(ring)][0] for step in (-1, 0, 1)}
 
 
 def answers_come_from_the_owners(run: GradedRun) -> Answer:
@@ -181,27 +210,41 @@ def answers_come_from_the_owners(run: GradedRun) -> Answer:
 
     The client must send `UnforeseenData`. Missing and mistaken answers are left to other checks.
     """
-    ring = ring_of(run)
-    stored = {put.guid: put.data for put in _puts_of_client(run)}
-    first_get = min((event.time for event, _ in run.messages(of="GetReqMessage")), default=0)
-    themselves = {index: frozenset([index]) for index, _ in ring}
-    for event, sources in _sends_with_knowledge(run, themselves, since=first_get):
-        guid = event.envelope.field("guid") if event.envelope.is_a("GetRspMessage") else None
-        if not isinstance(guid, int) or guid not in stored:
+    ring = read_ring(run)
+    bits = read_address_bits(run)
+    stored_data = {put.guid: put.data for put in list_client_puts(run)}
+    first_get_time = min((event.time for event, _ in run.messages(of="GetReqMessage")), default=0)
+    only_themselves = {node.device: frozenset([node.device]) for node in ring}
+    for send, sources in _iter_sends_with_knowledge(run, only_themselves, since=first_get_time):
+        if not send.envelope.is_a("GetRspMessage"):
             continue
-        data = event.envelope.field("data")
-        answers = (
-            f"device {event.device} answers the GET for {guid} with {words.format_value(data)}"
-        )
-        if data and data == str(stored[guid]).rpartition(_SALT)[0]:
-            reason = f"{answers}, but the client has stored {words.format_value(stored[guid])}"
-        elif data == stored[guid] and sources.isdisjoint(near_owner(ring, guid, _bits(run))):
-            reason = f"{answers}, but has not heard from the owner"
-        else:
+        guid = send.envelope.field("guid")
+        if not isinstance(guid, int) or guid not in stored_data:
             continue
-        hint = "a GET travels to the owner, which looks the guid up in its saved_data"
-        return run.wrong(reason, event, hint=hint, about=about.message(event, "data"))
+        data = send.envelope.field("data")
+        guessable_data, _, _ = str(stored_data[guid]).rpartition(_SALT_SEPARATOR)
+        has_heard_from_owner = bool(sources & find_devices_near_owner(ring, guid, bits))
+        if data and data == guessable_data:
+            objection = f"the client has stored {words.format_value(stored_data[guid])}"
+            return _report_answer(run, send, objection)
+        if data == stored_data[guid] and not has_heard_from_owner:
+            return _report_answer(run, send, "has not heard from the owner")
     return None
+
+
+def _report_answer(run: GradedRun, send: Event, objection: str) -> Answer:
+    """Return the violation for an answer to a GET that cannot have come from the owner."""
+    guid = send.envelope.field("guid")
+    data = words.format_value(send.envelope.field("data"))
+    return run.wrong(
+        f"device {send.device} answers the GET for {guid} with {data}, but {objection}",
+        send,
+        hint="a GET travels to the owner, which looks the guid up in its saved_data",
+        about=about.message(send, "data"),
+    )
+
+
+# -- joining
 
 
 class JoinsByMessages(Property):
@@ -215,25 +258,30 @@ class JoinsByMessages(Property):
     def __init__(self, entry_node: int) -> None:
         super().__init__()
         self._entry_node = entry_node
-        self.known: dict[int, frozenset[int]] = {}
-        self.in_transit: dict[int, frozenset[int]] = {}
+        self.knowledge_by_node: dict[int, frozenset[int]] = {}
+        """The devices that each node can have heard of."""
+        self.knowledge_by_serial: dict[int, frozenset[int]] = {}
+        """The devices that each message in transit can tell its receiver about."""
 
     def on_send(self, event: Event) -> None:
         """Let a message carry all that its sender knows, unless that is the client."""
-        if event.device != _CLIENT:
-            self.in_transit[event.envelope.serial] = self.known.get(event.device, _NOBODY)
+        if event.device != CLIENT:
+            knowledge = self.knowledge_by_node.get(event.device, _NO_DEVICES)
+            self.knowledge_by_serial[event.envelope.serial] = knowledge
 
     def on_receive(self, event: Event) -> None:
-        """Let a node learn from a message."""
-        if event.device in self.known:
-            self.known[event.device] |= self.in_transit.pop(event.envelope.serial, _NOBODY)
+        """Let a node learn all that a message can carry."""
+        if event.device in self.knowledge_by_node:
+            knowledge = self.knowledge_by_serial.pop(event.envelope.serial, _NO_DEVICES)
+            self.knowledge_by_node[event.device] |= knowledge
 
     def on_change(self, event: Event) -> None:
-        """Note what a node knows at the start, or check what it has added since."""
+        """Record what a node knows at the start, or check what it has added since."""
         node = event.device
-        named = _nodes_in(attribute(self.device[node], "routing_data"))
-        known = self.known.setdefault(node, named | {node, self._entry_node})
-        if strangers := named - known:
+        listed_devices = _collect_listed_devices(attribute(self.device[node], "routing_data"))
+        if node not in self.knowledge_by_node:
+            self.knowledge_by_node[node] = listed_devices | {node, self._entry_node}
+        elif strangers := listed_devices - self.knowledge_by_node[node]:
             self.violated(
                 f"device {node} has device {min(strangers)} in its routing data before a message "
                 "can have told it of that device",
@@ -243,8 +291,12 @@ class JoinsByMessages(Property):
             )
 
 
-def _nodes_in(routing_data: Any) -> frozenset[int]:
-    """Return the indices of the predecessor and the fingers, without placeholders."""
-    entries = [attribute(routing_data, "prev"), *(attribute(routing_data, "finger_table") or ())]
-    indices = (entry[0] for entry in entries if isinstance(entry, (tuple, list)) and entry)
-    return frozenset(index for index in indices if isinstance(index, int) and index > _CLIENT)
+def _collect_listed_devices(routing_data: Any) -> frozenset[int]:
+    """Return the indices of the predecessor and the fingers, without placeholders such as -1."""
+    fingers = attribute(routing_data, "finger_table") or ()
+    devices = set()
+    for entry in (attribute(routing_data, "prev"), *fingers):
+        match as_tuple(entry):
+            case (int(device), *_) if device > CLIENT:
+                devices.add(device)
+    return frozenset(devices)

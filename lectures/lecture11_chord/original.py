@@ -1,7 +1,7 @@
-"""What is special about files that rest on the original course or on an earlier release.
+"""How lecture 11 grades files that are based on the original course or on an earlier release.
 
-The client of the original course only stores data: it asks for nothing, and nobody tells it that
-device 1 has joined. Its nodes save the data without the guids.
+The client of the original course only stores data. It looks nothing up, and nobody tells it that
+device 1 has joined. The nodes store the data without its guids.
 """
 
 from __future__ import annotations
@@ -10,144 +10,194 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import EarlierTemplates, Event, about, attribute, index_of, peek
-from lectures.lecture11_chord import properties as ours
-from lectures.lecture11_chord.properties import Ended, Node, pairs_in
-from lectures.lecture11_chord.rules import RoutingRule as GivenRule
+from lectures.lecture11_chord import properties, request_properties, rules
+from lectures.lecture11_chord.blame import blame_join
+from lectures.lecture11_chord.ring import (
+    CLIENT,
+    DEFAULT_BITS,
+    NEWCOMER,
+    Node,
+    has_chord_id,
+    list_members,
+)
+from lectures.lecture11_chord.saved_data import Item, RestingPuts, list_saved_items, parse_items
 
 if TYPE_CHECKING:
-    from emulators.api.lectures import RunView
+    from emulators.api.lectures import PropertyFactory, RunView
     from emulators.api.suites import Answer, GradedRun, Submission
 
-_USUAL = 10
+_USUAL_DEVICES = 10
 """The number of devices in the text of the original course."""
 
 
-def saved(device: Any) -> list[tuple[Any, Any]]:
-    """Return the pairs (guid, data) of a node, which may have them in a dictionary of its own."""
-    found = pairs_in(attribute(device, "saved_data"))
-    if found or attribute(device, "routing_data") is None:
-        return found
-    tables = (
-        pairs_in(value) for value in peek.variables_of(device).values() if isinstance(value, dict)
-    )
-    fitting = (pairs for pairs in tables if {(type(a), type(b)) for a, b in pairs} == {(int, str)})
-    return next(fitting, [])
+def find_saved_items(device: Any) -> list[Item]:
+    """Return the items in a node's `saved_data`, or else in any dictionary from int to str."""
+    items = parse_items(attribute(device, "saved_data"))
+    if items or attribute(device, "routing_data") is None:
+        return items
+    for value in peek.variables_of(device).values():
+        if isinstance(value, dict):
+            items = parse_items(value)
+            if items and all(type(guid) is int and type(data) is str for guid, data in items):
+                return items
+    return []
 
 
-def saved_guids(device: Any, ended: Ended) -> list[Any]:
-    """Return the guids of the data that a device stores.
+def infer_saved_guids(device: Any, ended: RestingPuts) -> list[Any]:
+    """Return the guids of the data that a device stores, even if it stores the data without them.
 
-    Where it stores data without them, another list or dictionary may have the same data with its
-    guids; else it is that of the PUTs that have ended here.
+    Another of its attributes may pair the same data with guids. Failing that, they are taken from
+    `ended`, which maps each device to the guids of the PUTs that have ended there.
     """
-    guids = [guid for guid, _ in saved(device)]
+    guids = [guid for guid, _ in find_saved_items(device)]
     if any(guid is not None for guid in guids):
         return guids
-    texts = sorted(map(repr, attribute(device, "saved_data") or ()))
-    for pairs in map(pairs_in, peek.variables_of(device).values()):
-        if pairs and sorted(repr(data) for _, data in pairs) == texts:
-            return [guid for guid, _ in pairs]
-    return ended.get(index_of(device), [])[: len(guids)]
+    saved_texts = sorted(repr(data) for data in attribute(device, "saved_data") or ())
+    for value in peek.variables_of(device).values():
+        items = parse_items(value)
+        if items and sorted(repr(data) for _, data in items) == saved_texts:
+            return [guid for guid, _ in items]
+    resting_guids = ended.get(index_of(device), [])
+    return resting_guids[: len(guids)]
 
 
-class KeysAtOwners(ours.KeysAtOwners):
+class KeysAtOwners(properties.KeysAtOwners):
     """Property that all data is at its owner, where nodes may save it without its guids."""
 
-    def guids_at(self, device: Any) -> list[Any]:
+    def list_guids(self, device: Any) -> list[Any]:
         """Return the guids of the data that a device stores, or must have stored."""
-        return saved_guids(device, self.ended)
+        return infer_saved_guids(device, self.resting_puts)
 
     def end(self, run: RunView) -> None:
-        """Report also a node that keeps what it has passed on."""
-        amounts = {index_of(device): len(saved(device)) for device in run.devices}
-        for node in () if any(amounts.values()) else ours.members(run):
-            ours.saved(node)  # is there a saved_data at all?
+        """Report misplaced data, and also a node that keeps data which it has passed on."""
+        item_counts = {index_of(device): len(find_saved_items(device)) for device in run.devices}
+        if not any(item_counts.values()):
+            for node in list_members(run):
+                list_saved_items(node)  # This raises `Missing` if there is no `saved_data` at all.
         super().end(run)
-        if self._idle or sum(amounts.values()) <= sum(self.put.values()):
+
+        has_extra_copies = sum(item_counts.values()) > sum(self.put_counts.values())
+        if self._unchecked_reason or not has_extra_copies:
             return
-        for node, amount in amounts.items():
-            if amount > (ended := len(self.ended.get(node, ()))):
+        for index, item_count in item_counts.items():
+            put_count = len(self.resting_puts.get(index, ()))
+            if item_count > put_count:
                 self.violated(
-                    f"device {node} has saved {amount} pieces of data, "
-                    f"and {ended} PUTs have ended there",
+                    f"device {index} has saved {item_count} pieces of data, "
+                    f"and {put_count} PUTs have ended there",
                     hint="a node that forwards a PUT must not keep its data",
-                    about=about.value(node, "saved_data"),
+                    about=about.value(index, "saved_data"),
                 )
 
 
-class RightRing(ours.RightRing):
+class RightRing(properties.RightRing):
     """Property of a right ring, where only the id of a predecessor counts."""
 
     def is_prev(self, prev: Any, right: Node) -> bool:
-        """Return whether the id is right: in the first editions, the index of a prev is not."""
-        return isinstance(prev, (list, tuple)) and tuple(prev[1:]) == right[1:]
+        """Return whether `prev` has the id of `right`, the true predecessor.
+
+        The index is ignored, because the first editions of the template get it wrong.
+        """
+        return has_chord_id(prev, right.chord_id)
 
 
-class DataFound(ours.DataFound):
+class DataFound(request_properties.DataFound):
     """Property that a client gets its data, if the nodes answer a GET at all."""
 
-    is_answered = False
+    has_seen_answer = False
 
     def on_receive(self, event: Event) -> None:
-        """Note a response."""
+        """Also record whether any GET has been answered."""
         super().on_receive(event)
-        self.is_answered |= event.envelope.is_a("GetRspMessage")
+        if event.envelope.is_a("GetRspMessage"):
+            self.has_seen_answer = True
 
     def end(self, run: RunView) -> None:
-        """Report requests without a correct response, if there are responses."""
-        if self.is_answered:
+        """Report a GET without the right answer, provided that the program answers any."""
+        if self.has_seen_answer:
             super().end(run)
         else:
-            self._idle = "the original course does not require GET"
+            self._unchecked_reason = "the original course does not require GET"
 
 
-class RoutingRule(GivenRule):
+class RoutingRule(rules.RoutingRule):
     """Property that judges no hop: the original course does not say which finger to take."""
 
-    def __init__(self, bits: int = 6, client: int = 0) -> None:
+    def __init__(self, bits: int = DEFAULT_BITS, client: int = CLIENT) -> None:
         super().__init__(bits, client)
-        self.is_given = False
+        self.is_checking = False
 
     def not_judged(self) -> str:
-        """Return why no hop was judged."""
+        """Return why no hop was checked."""
         return "the original course does not say which finger a node takes"
+
+
+def _build_property_factories() -> list[PropertyFactory]:
+    return [cls.build_factory() for cls in (KeysAtOwners, RightRing, DataFound, RoutingRule)]
+
+
+# -- for the suite
 
 
 def device_1_joins(run: GradedRun) -> Answer:
     """Device 1 has a place in the ring."""
     from emulators.api.suites import NotYetImplemented
 
-    if attribute(run.devices[1], "routing_data") is not None:
+    if attribute(run.devices[NEWCOMER], "routing_data") is not None:
         return None
-    if not any(event.device == 1 and message.destination for event, message in run.messages()):
+    has_contacted_ring = any(
+        event.device == NEWCOMER and message.destination not in (CLIENT, None)
+        for event, message in run.messages()
+    )
+    if not has_contacted_ring:
         raise NotYetImplemented("device 1 asks nobody for its place")
     return run.wrong(
         "device 1 has no routing data at the end",
-        about=[*ours.about_join(run), about.value(1, "routing_data")],
+        about=[*blame_join(run), about.value(NEWCOMER, "routing_data")],
     )
 
 
-def fitted(submission: Submission, alone: Mapping[str, Any], **options: Any) -> dict[str, Any]:
-    """Return the options of runs that suit the client; in those of `alone`, device 1 is down."""
+def adapt_to_client(
+    submission: Submission, alone: Mapping[str, Any], **options: Any
+) -> dict[str, Any]:
+    """Return the `options` for `Submission.runs`, adapted to the quirks of the student's client.
+
+    Trial runs show those quirks. `alone` has their options, which must keep device 1 down.
+    """
+    if submission.needs_devices(_USUAL_DEVICES, few=4):
+        options["devices"] = [max(_USUAL_DEVICES, size) for size in options["devices"]]
+    if _quits_in_first_round(submission, alone):
+        options["types"] = ("async",)
+    if _waits_for_join(submission, alone):
+        options.pop("network", None)  # The scenario would keep device 1 from joining.
+    return options
+
+
+def _quits_in_first_round(submission: Submission, options: Mapping[str, Any]) -> bool:
+    """Return whether the client stops all nodes at once, so that no request can be passed on."""
+    messages = _list_client_messages(submission, types=("sync",), max_rounds=1, **options)
+    if messages is None:
+        return False
+    receivers = {message.destination for message in messages if not message.is_a("PutMessage")}
+    return receivers.issuperset(range(NEWCOMER + 1, _USUAL_DEVICES))
+
+
+def _waits_for_join(submission: Submission, options: Mapping[str, Any]) -> bool:
+    """Return whether the client stores nothing in a run whose `options` keep device 1 down."""
+    messages = _list_client_messages(submission, types=("async",), max_time=60, **options)
+    return messages is not None and not any(message.is_a("PutMessage") for message in messages)
+
+
+def _list_client_messages(submission: Submission, **options: Any) -> list[Any] | None:
+    """Return the envelopes that the client sends in one trial run, or None if that run fails."""
     from emulators.api.suites import NotPassed
 
-    def of_client(**brief: Any) -> list[Any] | None:
-        runs = submission.runs(devices=(_USUAL,), seeds=1, **brief, **alone)
-        try:
-            sent = next(iter(runs)).trace.of("send")
-        except NotPassed:  # the case says so, if it is about that
-            return None
-        return [event.envelope for event in sent if event.device == 0]
-
-    if submission.needs_devices(_USUAL, few=4):
-        options["devices"] = [max(_USUAL, size) for size in options["devices"]]
-    at_once = of_client(types=("sync",), max_rounds=1) or ()
-    if {sent.destination for sent in at_once if not sent.is_a("PutMessage")} >= {*range(2, _USUAL)}:
-        options["types"] = ("async",)  # the client ends the run too soon to let rounds pass
-    ever = of_client(types=("async",), max_time=60)
-    if ever is not None and not any(sent.is_a("PutMessage") for sent in ever):
-        options.pop("network", None)  # the client waits until device 1 has joined
-    return options
+    runs = submission.runs(devices=(_USUAL_DEVICES,), seeds=1, **options)
+    try:
+        run = runs.first_run()
+    except NotPassed:  # The case's own runs will report this if it matters to them.
+        return None
+    return [event.envelope for event in run.trace.of("send") if event.device == CLIENT]
 
 
 EARLIER = EarlierTemplates(
@@ -162,5 +212,5 @@ EARLIER = EarlierTemplates(
         ),
         "device_1_joins": "JOIN: device 1 gets a place in the ring.",
     },
-    properties=lambda: [kind.sized() for kind in (KeysAtOwners, RightRing, DataFound, RoutingRule)],
+    properties=_build_property_factories,
 )

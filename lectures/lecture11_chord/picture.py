@@ -1,4 +1,4 @@
-"""Picture of lecture 11: nodes at their places on the ring, with their keys and fingers."""
+"""How Chord is drawn: each node at its address on the circle, with its keys and fingers."""
 
 from __future__ import annotations
 
@@ -10,82 +10,98 @@ from emulators.api.lectures import Picture, peek
 if TYPE_CHECKING:
     from emulators.api.lectures import KeyMoments
 
-
-def _address(device: object) -> int | None:
-    address = getattr(peek.variables_of(device).get("routing_data"), "chord_id", None)
-    return address if isinstance(address, int) else None
-
-
-def _addresses(device: object) -> int:
-    """Return the size of the ring, by the `address_size` in the file of the routing data."""
-    return 1 << (
-        peek.constant(peek.attribute(device, "routing_data"), "__init__", "address_size") or 6
-    )
+_DEFAULT_BITS = 6
+_NODE_FIELDS = ("newcomer", "successor", "prev")
+"""The fields of join messages that are likely to hold a node."""
 
 
-def _fingers(device: object) -> list[int] | None:
-    table = getattr(peek.variables_of(device).get("routing_data"), "finger_table", None)
+def _peek_routing_field(device: object, name: str) -> Any:
+    """Return an attribute of a device's routing data, or None if either is missing."""
+    routing_data = peek.variables_of(device).get("routing_data")
+    return getattr(routing_data, name, None)
+
+
+def _peek_address(device: object) -> int | None:
+    """Return a device's chord id, or None if it is not in the ring."""
+    chord_id = _peek_routing_field(device, "chord_id")
+    return chord_id if isinstance(chord_id, int) else None
+
+
+def _count_addresses(device: object) -> int:
+    """Return the size of the circle, from `address_size` in the file that defines `RoutingData`."""
+    routing_data = peek.attribute(device, "routing_data")
+    bits = peek.constant(routing_data, "__init__", "address_size") or _DEFAULT_BITS
+    return 1 << bits
+
+
+def _list_finger_devices(device: object) -> list[int] | None:
+    """Return the indices of the devices that a node's fingers point to, or None if unknown."""
+    fingers = _peek_routing_field(device, "finger_table")
     try:
-        return [int(node[0]) for node in table] if table else None
-    except (TypeError, ValueError, LookupError):  # a student keeps it in another way
+        # A finger is a pair of a device index and a chord id.
+        return [int(finger[0]) for finger in fingers] if fingers else None
+    except (TypeError, ValueError, LookupError):  # The student stores fingers in another form.
         return None
 
 
-def _marks(device: object) -> dict[str, Any]:
-    stored, found = peek.attribute(device, "stored", dict), peek.attribute(device, "found", dict)
-    if stored and found:
-        return {"pips": {"found": (len(found), len(stored))}}
-    if peek.attribute(device, "connected") is False and _address(device) is None:
-        return {"name": f"newcomer {peek.index(device)}"}
-    fingers = [finger for finger in _fingers(device) or () if finger != peek.index(device)]
-    keys = _keys(peek.attribute(device, "saved_data"))
-    return {**keys, "points": {"fingers": fingers} if fingers else None}
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show the client's progress, the name of a node that has yet to join, or keys and fingers."""
+    stored_data = peek.attribute(device, "stored", dict)
+    found_data = peek.attribute(device, "found", dict)
+    if stored_data and found_data:
+        return {"pips": {"found": (len(found_data), len(stored_data))}}
+
+    index = peek.index(device)
+    if peek.attribute(device, "connected") is False and _peek_address(device) is None:
+        return {"name": f"newcomer {index}"}
+
+    fingers = _list_finger_devices(device) or []
+    other_devices = [finger for finger in fingers if finger != index]
+    annotations = _annotate_keys(peek.attribute(device, "saved_data"))
+    annotations["points"] = {"fingers": other_devices} if other_devices else None
+    return annotations
 
 
-def _keys(saved: object) -> dict[str, Any]:
-    """Return the guids that a node stores; only their number where it keeps data without them."""
-    from lectures.lecture11_chord.properties import pairs_in
+def _annotate_keys(saved_data: object) -> dict[str, Any]:
+    """Show the guids that a node stores, or only a count if it stores data without them."""
+    from lectures.lecture11_chord.saved_data import parse_items
 
-    guids = [guid for guid, _ in pairs_in(saved)]
+    guids = [guid for guid, _ in parse_items(saved_data)]
     if not all(isinstance(guid, int) for guid in guids):
         return {"values": {"stored": len(guids)}}
     return {"cells": {"keys": sorted(guids)}} if guids else {}
 
 
-# -- labels
-
-_NODE_FIELDS = ("newcomer", "successor", "prev")
-
-
 def _format_field(name: str, value: Any) -> str:
-    """Return a field. A node, which is `RoutingData` or (index, chord id), is shown by its id."""
+    """Format a message's field. A node, as `RoutingData` or (index, id), is shown by its id."""
     if name in _NODE_FIELDS:
         if hasattr(value, "chord_id"):
             return f"{name} {value.chord_id}"
-        if pair := re.fullmatch(r"\(\d+, (\d+)\)", str(value)):
-            return f"{name} {pair[1]}"
+        if match := re.fullmatch(r"\(\d+, (?P<chord_id>\d+)\)", str(value)):
+            return f"{name} {match['chord_id']}"
     return f"{name}={value!r}"
 
 
-def _label_with_nodes(message: Any) -> str:
-    """Return a message of the join protocol, to which students add the fields."""
+def _label_join_message(message: Any) -> str:
+    """Label a message of the join protocol with all the fields that the student has given it."""
     kind = str(message.class_name).removesuffix("Message")
     fields = ", ".join(_format_field(name, message[name]) for name in message)
     return f"{kind} ({fields})" if fields else kind
 
 
-def _key_moments() -> KeyMoments:
+def _create_key_moments() -> KeyMoments:
+    """Create the source of captions, which is imported only when a run is drawn."""
     from lectures.lecture11_chord.key_moments import ChordMoments
 
     return ChordMoments()
 
 
 PICTURE = Picture(
-    key_moments=_key_moments,
-    partners=_fingers,
-    address=_address,
-    addresses=_addresses,
-    marks=_marks,
+    key_moments=_create_key_moments,
+    partners=_list_finger_devices,
+    address=_peek_address,
+    addresses=_count_addresses,
+    marks=_annotate_device,
     sentences={
         "keys": "{device} stores key {value}",
         "fingers": "{device} now has a finger to {value}",
@@ -96,11 +112,11 @@ PICTURE = Picture(
         "GetReqMessage": lambda request: f"Get (key {request.guid})",
         "GetRspMessage": "Reply {data!r} (key {guid})",
         "StartJoinMessage": "StartJoin",
-        "JoinReqMessage": _label_with_nodes,
-        "JoinRspMessage": _label_with_nodes,
+        "JoinReqMessage": _label_join_message,
+        "JoinRspMessage": _label_join_message,
         "JoinDoneMessage": "JoinDone",
-        "NotifyMessage": _label_with_nodes,
-        "StabilizeMessage": _label_with_nodes,
+        "NotifyMessage": _label_join_message,
+        "StabilizeMessage": _label_join_message,
         "RoutingData": lambda node: f"node {node.chord_id}",
         "QuitMessage": "Quit",
     },

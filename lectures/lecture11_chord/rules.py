@@ -1,20 +1,18 @@
-"""The routing rules of Chord, judged at each hop of a request."""
+"""Checks each hop of a request against the routing rules 1 and 3 of lecture 11."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from emulators.api.lectures import Event, about, attribute, frozen
-from lectures.lecture11_chord.properties import OWNERSHIP_RULE, Chord, Node, owner
+from emulators.api.lectures import Event, about, attribute, frozen, words
+from lectures.lecture11_chord.base_property import FINGER_RULE, OWNERSHIP_RULE, ChordProperty
+from lectures.lecture11_chord.blame import blame_ownership_test
+from lectures.lecture11_chord.ring import CLIENT, DEFAULT_BITS, NEWCOMER, Node, find_owner
 
-_FIRST_NODE = 2
-_FARTHEST = (
-    "rule 3: a request goes to the farthest finger that is not past the guid, "
-    "or else to the successor"
-)
+_NEXT_HOP_RULE = f"{FINGER_RULE}, or else to the successor"
 
 
-class RoutingRule(Chord):
+class RoutingRule(ChordProperty):
     """Property that the owner keeps a request, and any other node takes its best finger.
 
     A node that knows of a closer node, such as the owner, may send the request there. Only the
@@ -27,75 +25,104 @@ class RoutingRule(Chord):
     events_only = True
     watches = ("routing_data",)
 
-    def __init__(self, bits: int = 6, client: int = 0) -> None:
+    def __init__(self, bits: int = DEFAULT_BITS, client: int = CLIENT) -> None:
         super().__init__(bits, client)
-        self.known: dict[int, Any] = {}  # node -> its chord id and its fingers
-        self.is_given = True
-        self._hops = 0
-        self._nodes: dict[int, int] = {}
+        self.initial_tables: dict[int, Any] = {}
+        """By device: a frozen pair of its chord id and its fingers at the start."""
+        self.is_checking = True
+        self._hop_count = 0
+        self._chord_ids: dict[int, int] = {}
+        """The id of each node in the initial ring. It is filled in at the first request."""
 
     def on_change(self, event: Event) -> None:
-        """Note the place and the fingers of a node, or that the ring changes."""
-        data = attribute(self.device[event.device], "routing_data")
-        known = frozen([attribute(data, name) for name in ("chord_id", "finger_table")])
-        self.is_given &= self.known.setdefault(event.device, known) == known
+        """Store a device's id and fingers at the start, and stop checking if they change."""
+        routing_data = attribute(self.device[event.device], "routing_data")
+        table = frozen([attribute(routing_data, name) for name in ("chord_id", "finger_table")])
+        initial_table = self.initial_tables.setdefault(event.device, table)
+        if table != initial_table:
+            self.is_checking = False
 
     def on_crash(self, event: Event) -> None:
-        """Note that the ring has lost a node."""
-        self.is_given &= event.device < _FIRST_NODE
+        """Stop checking if a node of the initial ring crashes."""
+        if event.device > NEWCOMER:
+            self.is_checking = False
 
     def on_send(self, event: Event) -> None:
-        """Judge a hop from one node to another."""
-        sent = event.envelope
-        if sent.is_a("StartJoinMessage"):
-            self.is_given = False
-        elif self.is_given and sent.is_a("PutMessage", "GetReqMessage"):
-            guid = sent.required("guid")
-            ids = self._nodes = self._nodes or self._ids()
-            ends = {event.device, sent.destination} if isinstance(sent.destination, int) else set()
-            if isinstance(guid, int) and len(ends & ids.keys()) == 2:
-                self._hops += 1
-                self._judge_hop(event, guid, ids)
+        """Check a request that one node passes to another, or stop checking when a JOIN starts."""
+        message = event.envelope
+        if message.is_a("StartJoinMessage"):
+            self.is_checking = False
+        if not self.is_checking or not message.is_a("PutMessage", "GetReqMessage"):
+            return
+        guid = message.required("guid")
+        if not self._chord_ids:
+            self._chord_ids = self._collect_chord_ids()
+        if isinstance(guid, int) and self._are_distinct_nodes(event.device, message.destination):
+            self._hop_count += 1
+            self._check_hop(event, guid)
 
-    def _ids(self) -> dict[int, int]:
-        """Return the chord id of each node, or nothing if the ring is not as in the template."""
-        nodes = {index: known for index, known in self.known.items() if index >= _FIRST_NODE}
-        is_plain = all(
-            isinstance(chord_id, int) and isinstance(fingers, tuple) and len(fingers) == self._bits
-            for chord_id, fingers in nodes.values()
+    def _collect_chord_ids(self) -> dict[int, int]:
+        """Return each initial node's id by index, or nothing if any table has an unusual form."""
+        chord_ids = {}
+        for device, (chord_id, fingers) in self.initial_tables.items():
+            if device in (CLIENT, NEWCOMER):
+                continue
+            has_all_fingers = isinstance(fingers, tuple) and len(fingers) == self._bits
+            if not isinstance(chord_id, int) or not has_all_fingers:
+                return {}
+            chord_ids[device] = chord_id
+        return chord_ids
+
+    def _are_distinct_nodes(self, sender: int, destination: object) -> bool:
+        """Return whether a message goes from one node of the initial ring to another."""
+        if not isinstance(destination, int) or destination == sender:
+            return False
+        return sender in self._chord_ids and destination in self._chord_ids
+
+    def _check_hop(self, send: Event, guid: int) -> None:
+        """Report a hop that leaves the owner, goes past it, or falls short of the best finger."""
+        nodes = {device: Node(device, chord_id) for device, chord_id in self._chord_ids.items()}
+        ring = list(nodes.values())
+        sender = nodes[send.device]
+        receiver = nodes[send.envelope.destination]
+        owner = find_owner(ring, guid, self._bits)
+        best_finger = self._find_best_finger(sender, guid, ring)
+        hop_length = self._measure_arc(sender, receiver.chord_id)
+
+        hop = f"{sender.describe()} sends the request for {guid} to {receiver.describe()}"
+        destination = about.message(send, "destination")
+        if sender == owner:
+            reason = f"{hop}, although device {sender.device} is the owner"
+            subjects = [blame_ownership_test(sender.device, send), about.message(send)]
+            self.violated(reason, send, hint=OWNERSHIP_RULE, about=subjects)
+        elif hop_length > self._measure_arc(sender, owner.chord_id):
+            reason = f"{hop}, which is past its owner, {owner.describe()}"
+            self.violated(reason, send, hint=_NEXT_HOP_RULE, about=destination)
+        elif hop_length < self._measure_arc(sender, best_finger.chord_id):
+            reason = f"{hop}; its finger to {best_finger.describe()} is nearer to {guid}"
+            self.violated(reason, send, hint=_NEXT_HOP_RULE, about=destination)
+
+    def _find_best_finger(self, node: Node, guid: int, ring: list[Node]) -> Node:
+        """Return a node's farthest finger strictly before a guid, or else the node itself."""
+        _, fingers = self.initial_tables[node.device]
+        distance_to_guid = self._measure_arc(node, guid)
+        candidates = [
+            other
+            for other in ring
+            if other in fingers and self._measure_arc(node, other.chord_id) < distance_to_guid
+        ]
+        return max(
+            candidates, key=lambda finger: self._measure_arc(node, finger.chord_id), default=node
         )
-        return {index: known[0] for index, known in nodes.items()} if is_plain else {}
 
-    def _judge_hop(self, event: Event, guid: int, ids: dict[int, int]) -> None:
-        here, to = event.device, event.envelope.destination
-
-        def distance(address: int) -> int:
-            return int((address - ids[here]) % 2**self._bits)
-
-        def named(node: Node) -> str:
-            return f"device {node[0]} with id {node[1]}"
-
-        right = owner([*ids.items()], guid, self._bits)
-        fingers = [node for node in ids.items() if node in self.known[here][1]]
-        before = [node for node in fingers if distance(node[1]) < distance(guid)]
-        best = max(before, key=lambda node: distance(node[1]), default=(here, ids[here]))
-        hop = f"{named((here, ids[here]))} sends the request for {guid} to {named((to, ids[to]))}"
-        subjects = [about.message(event, "destination")]
-        if here == right[0]:
-            subjects = [about.call(here, "is_request_for_me", guid), about.message(event)]
-            reason = f"{hop}, although device {here} is the owner"
-            self.violated(reason, event, hint=OWNERSHIP_RULE, about=subjects)
-        elif distance(ids[to]) > distance(right[1]):
-            reason = f"{hop}, which is past its owner, {named(right)}"
-            self.violated(reason, event, hint=_FARTHEST, about=subjects)
-        elif distance(ids[to]) < distance(best[1]):
-            reason = f"{hop}; its finger to {named(best)} is nearer to {guid}"
-            self.violated(reason, event, hint=_FARTHEST, about=subjects)
+    def _measure_arc(self, start: Node, address: int) -> int:
+        """Return how far an address lies ahead of a node, going up around the circle."""
+        return int((address - start.chord_id) % 2**self._bits)
 
     def looked_at(self) -> str:
-        """Return how many hops were judged."""
-        return f"{self._hops:,} hop{'s' * (self._hops != 1)}"
+        """Return the number of hops that were checked, for the report."""
+        return words.plural(self._hop_count, "hop")
 
     def not_judged(self) -> str:
-        """Return why no hop was judged."""
-        return "" if self._hops else "no request was passed on in the given ring"
+        """Return why no hop was checked, or an empty string."""
+        return "" if self._hop_count else "no request was passed on in the given ring"

@@ -33,7 +33,7 @@ from emulators.properties.snapshots.value_snapshot import ValueSnapshot
 from emulators.runs.stepping.condition_values import read_attribute
 from emulators.runs.stepping.device_state import device_fields
 from emulators.scenarios.message_parts import iter_message_parts, replace_part
-from lectures.lecture10_blockchain.forgers import altered
+from lectures.lecture10_blockchain.forged_transactions import alter_values
 from tests.framework.inspection import awkward_values as awkward
 from tests.framework.inspection.awkward_values import MAKERS, ONLY_IN_MEMORY, SENDABLE
 
@@ -129,7 +129,7 @@ def test_a_liar_can_change_the_state_of_an_object(make):
 
 @pytest.mark.parametrize("make", [awkward.Data, awkward.FrozenData, awkward.InheritedSlot])
 def test_a_forger_can_change_the_state_of_a_transaction(make):
-    assert altered(make(NUMBER), int).number != NUMBER
+    assert alter_values(make(NUMBER), int).number != NUMBER
 
 
 def test_an_unset_slot_differs_from_none():

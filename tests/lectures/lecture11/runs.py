@@ -1,0 +1,99 @@
+"""Chooses the runs for the suite of lecture 11, and has the steps that several cases share."""
+
+from itertools import product
+
+from emulators.api.lectures import Limits
+from lectures.lecture11_chord.knowledge import (
+    JoinsByMessages,
+    UnforeseenData,
+    answers_come_from_the_owners,
+)
+from lectures.lecture11_chord.original import adapt_to_client
+from lectures.lecture11_chord.ring import CLIENT, DEFAULT_BITS, NEWCOMER
+
+LIMITS = Limits(messages=20_000)
+NO_JOIN = {"crash": [{"device": NEWCOMER, "at": "0r"}]}
+"""A scenario in which device 1 is down from the start, so that the ring never changes."""
+FEW_PUTS = ("short_backlog",)
+"""The corner case for runs in which the data does not matter."""
+
+
+# -- runs
+
+
+def build_runs(submission, devices, **options):
+    """Return runs that suit the program's client and its circle. `options` are those of `runs`."""
+    options["devices"] = devices
+    if submission.is_original:
+        trial_options = {"network": NO_JOIN, "limits": LIMITS}
+        options = adapt_to_client(submission, trial_options, **options)
+    else:
+        options["smaller"] = list_smaller_runs(devices)
+    options["devices"] = {limit_to_circle(submission, size) for size in options["devices"]}
+    return submission.runs(limits=LIMITS, **options)
+
+
+def list_smaller_runs(sizes):
+    """Return the options of short runs to show in place of a failing run with one of `sizes`."""
+    modest_size = min(*sizes, 10)
+    return [
+        {"devices": (size,), "seeds": 8, "settings": {"number_of_puts": put_count}}
+        for size, put_count in product(sorted({4, modest_size}), (1, 3))
+    ]
+
+
+def limit_to_circle(submission, devices):
+    """Return `devices`, or the number of addresses on the program's circle if that is lower."""
+    return min(devices, 2 ** submission.constant("address_size", DEFAULT_BITS))
+
+
+def build_full_circle_runs(submission, devices, **options):
+    """Return runs in which the client stores data under every address, if it can be told to."""
+    return build_runs(
+        submission, devices, types=("async",), seeds=1, mix=("long_backlog",), **options
+    )
+
+
+def build_slow_runs(submission):
+    """Return runs in which messages overtake each other, with delays that the client tolerates."""
+    if has_patient_client(submission):
+        return submission.stress(runs=20, devices=(4, 5, 6))
+    return build_runs(submission, devices=(4, 10), seeds=10, types=("async",), latency=(0, 0.2))
+
+
+def choose_seeds(submission, usual, original):
+    """Return `usual` seeds, or `original` seeds for a file from the original course."""
+    return original if submission.is_original else usual
+
+
+def has_patient_client(submission):
+    """Return whether the client can be told to wait for slow messages."""
+    return not submission.is_original and bool(submission.constant("patience", 0))
+
+
+# -- parts of several cases
+
+
+def require_real_answers(submission):
+    """Fail a program that makes up the answer to a GET, or takes it from the entry node's copy."""
+    if submission.is_original:
+        return
+    scenario = {**NO_JOIN, "byzantine": [{"device": CLIENT, "class": UnforeseenData}]}
+    # The client does not recognize its data, so the run is cut short and only one check counts.
+    runs = submission.runs(
+        types=("sync",),
+        devices=(limit_to_circle(submission, 14),),
+        seeds=1,
+        network=scenario,
+        limits=LIMITS,
+        max_rounds=20,
+    )
+    runs.satisfy_only(answers_come_from_the_owners, "the grader has changed the client's data")
+
+
+def require_join_by_messages(submission, *checks):
+    """Fail a program whose nodes look each other up in global lists, or that fails the `checks`."""
+    if submission.is_original:  # That course does not say what a node may know.
+        return
+    runs = build_runs(submission, devices=(16,), types=("async",), seeds=2, mix=FEW_PUTS)
+    runs.satisfy(JoinsByMessages(submission.constant("entry_node", 2)), *checks)
