@@ -2134,12 +2134,32 @@ RENAMED = {
         "table_reader": "make_table_reader",
         "under_way": "list_pending_messages",
     },
+    "lectures.lecture03_time.causality": {
+        "ClockCondition.judge": "check_stamp",
+        "StrongClockCondition.judge": "check_stamp",
+        "stamping": "locate_stamp",
+    },
+    "lectures.lecture03_time.clock_error": {
+        "Exchange.busy": "server_time",
+        "Exchange.wait": "duration",
+        "Exchange.ways": "delays",
+        "OLDEST_SAMPLE": "MAX_SAMPLE_AGE",
+        "PATIENCE": "REQUEST_TIMEOUT",
+    },
     "lectures.lecture04_mutual_exclusion.picture": {
         "OF_ELECTIONS": "ELECTION_SENTENCES",
         "election": "annotate_election",
     },
     "lectures.lecture04_mutual_exclusion.workload": {
         "OF_CANDIDATES": "ELECTION_WORKLOAD",
+    },
+    "lectures.lecture07_bully.original": {
+        "announcements": "list_announcements",
+        "switched_off": "find_silent_devices",
+    },
+    "lectures.lecture07_bully.properties": {
+        "ByVotes": "BullyElection",
+        "OF_ALL": "PROPERTIES",
     },
     "lectures.lecture08_gfs.original": {
         "Failures": "SimulatedFailures",

@@ -232,7 +232,8 @@ class NoLoops(Property):
         key = self._identify(event.envelope)
         if key is None:
             return
-        sender, receiver = event.device, event.envelope.destination
+        sender = event.device
+        receiver = event.envelope.destination
         hop = (key, sender, receiver)
         send_count = self.sends_by_hop.get(hop, 0) + 1
         self.sends_by_hop[hop] = send_count

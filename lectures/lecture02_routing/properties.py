@@ -53,7 +53,8 @@ def read_working_links(run: RunView) -> dict[int, list[int]]:
     have the other one at distance 1.
     """
     network = read_network(run)
-    first, last = run.ids[0], run.ids[-1]
+    first = run.ids[0]
+    last = run.ids[-1]
     other_end = {first: last, last: first}
     read_table = make_table_reader(run.devices, network)
     link_lengths = []
@@ -356,7 +357,8 @@ class NeighborsOnly(Property):
 
     def on_send(self, event: Event) -> None:
         """Remember the first message from each device to each other one."""
-        sender, receiver = event.device, event.envelope.destination
+        sender = event.device
+        receiver = event.envelope.destination
         link = (sender, receiver)
         if link not in self.used_links and sender != receiver:
             self.used_links.add(link)

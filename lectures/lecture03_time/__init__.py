@@ -1,4 +1,4 @@
-"""Declaration of lecture 3, logical and physical clocks."""
+"""The declaration of lecture 3, time: logical clocks, and the synchronization of physical ones."""
 
 from __future__ import annotations
 
@@ -12,38 +12,40 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 DRIFT = 0.002
-"""Seconds that a clock gains or loses in a second, at most."""
+"""The maximum number of seconds that a clock gains or loses per second."""
+
+# The functions below import their modules late, since many commands need none of them.
 
 
-def _properties() -> Sequence[Declared]:
+def _load_properties() -> Sequence[Declared]:
     from lectures.lecture03_time.causality import ClockCondition, Comparison, StrongClockCondition
     from lectures.lecture03_time.clock_error import BoundedError
 
     return ClockCondition, StrongClockCondition, Comparison, BoundedError
 
 
-def _of_ntp() -> Sequence[Declared]:
+def _load_ntp_properties() -> Sequence[Declared]:
     from lectures.lecture03_time.clock_error import BoundedErrorOfBestSample
     from lectures.lecture03_time.requests import NewNumbers
 
     return BoundedErrorOfBestSample, NewNumbers
 
 
-def _workload() -> Workload:
-    from lectures.lecture03_time.workload import OF_CHAT
+def _load_chat_workload() -> Workload:
+    from lectures.lecture03_time.workload import CHAT_WORKLOAD
 
-    return OF_CHAT
-
-
-def _workload_of_clocks() -> Workload:
-    from lectures.lecture03_time.workload import OF_CLOCKS
-
-    return OF_CLOCKS
+    return CHAT_WORKLOAD
 
 
-def _wrong_clocks(constant: Constant) -> dict[str, Any]:
+def _load_clock_workload() -> Workload:
+    from lectures.lecture03_time.workload import CLOCK_WORKLOAD
+
+    return CLOCK_WORKLOAD
+
+
+def _build_network(constant: Constant) -> dict[str, Any]:
     """Return a network in which only device 0 has the true time, and device 1 is always behind."""
-    clocks = [
+    clocks = [  # The entry for a single device replaces the one for all devices.
         {"offset": [-3, 3], "drift": [-DRIFT, DRIFT]},
         {"device": 0},
         {"device": 1, "offset": [-3, -1], "drift": -DRIFT},
@@ -51,25 +53,28 @@ def _wrong_clocks(constant: Constant) -> dict[str, Any]:
     return {"latency": "0.06s:0.1s", "clock": clocks}
 
 
-_ON_TIME = Assumptions(
+_PHYSICAL_CLOCK_ASSUMPTIONS = Assumptions(
     longest_delay=1.0, devices=(2, 3), limits=Limits(rounds=300, time=30.0, messages=5_000)
 )
 
 LECTURE = Lecture(
     "Time and network types",
     algorithms={
-        "WallClocks": Algorithm(assumes=_ON_TIME, needs_clocks=True),
+        "WallClocks": Algorithm(assumes=_PHYSICAL_CLOCK_ASSUMPTIONS, needs_clocks=True),
         "VectorClocks": Algorithm(("strong_clock_condition", "comparison")),
         "Cristian": Algorithm(
-            ("bounded_error",), assumes=_ON_TIME, needs_clocks=True, workload=_workload_of_clocks
+            ("bounded_error",),
+            assumes=_PHYSICAL_CLOCK_ASSUMPTIONS,
+            needs_clocks=True,
+            workload=_load_clock_workload,
         ),
         "Ntp": Algorithm(
             ("bounded_error", "new_numbers"),
             survives=("delay", "loss"),
-            assumes=_ON_TIME,
-            properties=_of_ntp,
+            assumes=_PHYSICAL_CLOCK_ASSUMPTIONS,
+            properties=_load_ntp_properties,
             needs_clocks=True,
-            workload=_workload_of_clocks,
+            workload=_load_clock_workload,
         ),
     },
     promises=("clock_condition",),
@@ -84,9 +89,9 @@ LECTURE = Lecture(
     ),
     devices=(2, 9),
     limits=Limits(rounds=700, time=70.0, messages=20_000),
-    properties=_properties,
+    properties=_load_properties,
     reads=("stamps", "earlier"),
-    workload=_workload,
+    workload=_load_chat_workload,
     picture=PICTURE,
-    network=_wrong_clocks,
+    network=_build_network,
 )

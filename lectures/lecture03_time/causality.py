@@ -1,170 +1,223 @@
-"""Properties of logical clocks: stamps are compared with the messages that a run really had."""
+"""The properties of logical clocks, which compare stamps with the true causal order of a run.
+
+That order is Lamport's happened-before relation. It is derived from the messages of the run, so
+it does not depend on the student's stamps.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from emulators.api.lectures import Event, Property, about, frozen, happened_before, required
-from lectures.lecture03_time.chat import Name, written
+from lectures.lecture03_time.chat import written
 
-_RETURN = "does each of the two methods return the stamp?"
+_EventId = tuple[int, int]
+"""A device, and the number of one of its sends and receipts, counted from 1.
+
+This is a plain tuple, because a search copies and compares many of them in every state.
+"""
 
 
-def _called(name: Name) -> str:
-    return f"event {name[1]} of device {name[0]}"
+def _describe_event(event_id: _EventId) -> str:
+    device, number = event_id
+    return f"event {number} of device {device}"
 
 
-def stamping(event: Event) -> about.Subject:
-    """Return the stamp that a sending carries, or the call that has stamped a receipt."""
+def locate_stamp(event: Event) -> about.Subject:
+    """Return the subject that makes a report trace the stamp of an event to the program.
+
+    That is the message's field for a send, and the call of `stamp_receive` for a receipt.
+    """
     if event.kind == "send":
         return about.message(event, "stamp")
     return about.call(event.device, "stamp_receive", frozen(event.envelope.field("stamp")))
 
 
-class _OfStamps(Property):
-    """Base class that knows which event happened before which, and the stamp of each."""
+class _StampProperty(Property):
+    """Base class that tracks which event happened before which, and the stamp of each."""
 
     vacuous = ("stamps", "no event was stamped")
 
     def __init__(self) -> None:
         super().__init__()
-        self.causes: dict[Name, tuple[Name, ...]] = {}  # the direct ones
-        self.past: dict[Name, frozenset[Name]] = {}  # all that happened before
-        self.counts: dict[int, int] = {}
-        self.stamps: dict[Name, Any] = {}
-        self._events: dict[Name, Event] = {}
+        self.direct_causes: dict[_EventId, tuple[_EventId, ...]] = {}
+        self.all_causes: dict[_EventId, frozenset[_EventId]] = {}
+        self.event_counts: dict[int, int] = {}
+        self.stamps: dict[_EventId, Any] = {}
+        self._events: dict[_EventId, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Note a sending."""
-        self._add(event)
+        """Add a send event to the causal order."""
+        self._add_event(event, remote_causes=[])
 
     def on_receive(self, event: Event) -> None:
-        """Note a receipt, with the sending as a cause."""
-        assert event.envelope is not None
-        self._add(event, (event.envelope.sender, event.envelope.required("event")))
+        """Add a receipt to the causal order, after the event in which its message was sent."""
+        send_id = (event.envelope.sender, event.envelope.required("event"))
+        self._add_event(event, remote_causes=[send_id])
 
-    def _add(self, event: Event, *sending: Name) -> None:
-        assert event.device is not None
-        before = (event.device, self.counts.get(event.device, 0))
-        self.counts[event.device] = before[1] + 1
-        name = (event.device, before[1] + 1)
-        causes = self.causes[name] = tuple(
-            cause for cause in (*sending, before) if cause in self.causes
-        )
-        self.past[name] = frozenset(causes).union(*(self.past[cause] for cause in causes))
-        self._events[name] = event
+    def _add_event(self, event: Event, remote_causes: list[_EventId]) -> None:
+        """Add an event that follows both `remote_causes` and the previous event of its device."""
+        number = self.event_counts.get(event.device, 0) + 1
+        self.event_counts[event.device] = number
+        event_id = (event.device, number)
+        previous_id = (event.device, number - 1)
+
+        candidates = [*remote_causes, previous_id]  # A device's first event has no previous one.
+        causes = tuple(cause for cause in candidates if cause in self.direct_causes)
+        indirect_causes = [self.all_causes[cause] for cause in causes]
+        self.direct_causes[event_id] = causes
+        self.all_causes[event_id] = frozenset(causes).union(*indirect_causes)
+        self._events[event_id] = event
 
     def on_change(self, event: Event) -> None:
-        """Judge the stamps that a device has made since the last look."""
-        assert event.device is not None
+        """Check the stamps that a device has added since it was last inspected."""
         stamps = required(self.device[event.device], "stamps")
         for number, stamp in enumerate(stamps, start=1):
-            name = (event.device, number)
-            if name in self.causes and name not in self.stamps and self.violation is None:
-                self.stamps[name] = stamp
-                self.judge(name)
+            event_id = (event.device, number)
+            is_new = event_id in self.direct_causes and event_id not in self.stamps
+            if is_new and self.violation is None:
+                self.stamps[event_id] = stamp
+                self.check_stamp(event_id)
 
-    def judge(self, name: Name) -> None:
-        """Judge the stamp of an event."""
+    def check_stamp(self, name: _EventId) -> None:
+        """Check the new stamp of the event `name`. Subclasses override this."""
 
     def looked_at(self) -> str:
-        """Return how many stamps there were."""
+        """Return how many stamps were checked."""
         return f"{len(self.stamps)} stamps"
 
-    def others(self, name: Name) -> list[Name]:
-        """Return the other events that have a stamp: the direct causes, then the latest first."""
-        names = dict.fromkeys([*self.causes[name], *reversed(self.stamps)])
-        return [other for other in names if other != name and other in self.stamps]
+    def _list_other_events(self, event_id: _EventId) -> list[_EventId]:
+        """Return the other events that have a stamp: the direct causes, then the latest first.
 
-    def chain(self, first: Name, last: Name) -> list[Name]:
-        """Return events that lead from one to another, with these two; none if there is no way."""
-        if first not in self.past[last]:
+        With this order, a report shows two events that are close to each other.
+        """
+        candidates = dict.fromkeys([*self.direct_causes[event_id], *reversed(self.stamps)])
+        return [other for other in candidates if other != event_id and other in self.stamps]
+
+    def _find_chain(self, first: _EventId, last: _EventId) -> list[_EventId]:
+        """Return a causal chain that begins with `first` and ends with `last`, or an empty list."""
+        if first not in self.all_causes[last]:
             return []
-        if first in self.causes[last]:
+        direct_causes = self.direct_causes[last]
+        if first in direct_causes:
             return [first, last]
-        leading = (cause for cause in self.causes[last] if first in self.past[cause])
-        return [*self.chain(first, min(leading, key=lambda cause: len(self.past[cause]))), last]
+        candidates = [cause for cause in direct_causes if first in self.all_causes[cause]]
+        earliest_cause = min(candidates, key=lambda cause: len(self.all_causes[cause]))
+        return [*self._find_chain(first, earliest_cause), last]
 
-    def stamping(self, name: Name) -> about.Subject:
-        """Return what has made the stamp of an event."""
-        return stamping(self._events[name])
+    def _locate_stamps(self, *event_ids: _EventId) -> list[about.Subject]:
+        return [locate_stamp(self._events[event_id]) for event_id in event_ids]
 
-    def blame(
-        self, reason: str, first: Name, second: Name, hint: str, *subjects: about.Subject
+    def _describe_stamp(self, event_id: _EventId) -> str:
+        if event_id not in self.stamps:
+            return "no stamp yet"
+        return f"stamp {written(self.stamps[event_id])}"
+
+    def _report_pair(
+        self,
+        reason: str,
+        first: _EventId,
+        second: _EventId,
+        *,
+        hint: str,
+        subjects: list[about.Subject],
     ) -> None:
-        """Report two events, with the chain between them, or that there is none."""
-        chain = self.chain(first, second) or self.chain(second, first)
-        names = chain or [name for name in self._events if name in (first, second)]
-        told = [f"{_called(name)} ({self._note(name)})" for name in names]
+        """Report two events, and add the causal chain between them, or say that there is none."""
+        chain = self._find_chain(first, second)
+        if not chain:
+            chain = self._find_chain(second, first)
+        event_ids = chain
+        if not chain:  # Show just the two events, in the order in which they occurred.
+            event_ids = [event_id for event_id in self._events if event_id in (first, second)]
+
+        labels = [
+            f"{_describe_event(event_id)} ({self._describe_stamp(event_id)})"
+            for event_id in event_ids
+        ]
         if chain:
-            reason += f"\n  the chain: {' → '.join(told)}"
+            reason += f"\n  the chain: {' → '.join(labels)}"
         elif first != second:
-            reason += f"\n  no chain leads from {' to '.join(told)}, or back"
-        events = [self._events[name] for name in names]
-        self.violated(reason, *events, hint=hint, notes=[*map(self._note, names)], about=subjects)
+            reason += f"\n  no chain leads from {' to '.join(labels)}, or back"
+        events = [self._events[event_id] for event_id in event_ids]
+        notes = [self._describe_stamp(event_id) for event_id in event_ids]
+        self.violated(reason, *events, hint=hint, notes=notes, about=subjects)
 
-    def _note(self, name: Name) -> str:
-        return f"stamp {written(self.stamps[name])}" if name in self.stamps else "no stamp yet"
-
-    def blame_order(self, cause: Name, effect: Name) -> None:
+    def _report_wrong_order(self, cause: _EventId, effect: _EventId) -> None:
         """Report an event whose stamp is not larger than that of one of its causes."""
         if self._events[effect].kind == "receive":
-            what, hint = "a receipt", "a receipt has two causes: is its stamp larger than both?"
+            action = "a receipt"
+            hint = "a receipt has two causes: is its stamp larger than both?"
         else:
-            what = "a send"
+            action = "a send"
             hint = "does the clock advance at each event, and does it store the stamp it returns?"
-        stamp, other = written(self.stamps[effect]), written(self.stamps[cause])
-        reason = f"device {effect[0]} stamps {what} with {stamp}, although a cause has {other}"
-        self.blame(reason, cause, effect, hint, self.stamping(effect), self.stamping(cause))
+        device, _ = effect
+        reason = (
+            f"device {device} stamps {action} with {written(self.stamps[effect])}, "
+            f"although a cause has {written(self.stamps[cause])}"
+        )
+        subjects = self._locate_stamps(effect, cause)
+        self._report_pair(reason, cause, effect, hint=hint, subjects=subjects)
 
-    def blame_form(self, name: Name, wanted: str) -> None:
-        """Report a stamp that is none."""
-        reason = f"device {name[0]} returns the stamp {written(self.stamps[name])}, not {wanted}"
-        self.blame(reason, name, name, _RETURN * (self.stamps[name] is None), self.stamping(name))
+    def _report_wrong_type(self, event_id: _EventId, expected_type: str) -> None:
+        """Report a stamp that is not what `expected_type` describes, such as "a number"."""
+        stamp = self.stamps[event_id]
+        device, _ = event_id
+        reason = f"device {device} returns the stamp {written(stamp)}, not {expected_type}"
+        hint = "does each of the two methods return the stamp?" if stamp is None else ""
+        subjects = self._locate_stamps(event_id)
+        self._report_pair(reason, event_id, event_id, hint=hint, subjects=subjects)
 
 
-class ClockCondition(_OfStamps):
+class ClockCondition(_StampProperty):
     """If an event happened before another, it has the smaller stamp."""
 
-    def judge(self, name: Name) -> None:
-        """Compare a new stamp with those of its causes."""
+    def check_stamp(self, name: _EventId) -> None:
+        """Compare the new stamp of the event `name` with the stamps of its causes."""
         stamp = self.stamps[name]
         try:
-            stamp < stamp  # noqa: B015  (whether it can be compared at all)
-            for other in self.others(name):
-                if other in self.past[name] and not self.stamps[other] < stamp:
-                    self.blame_order(other, name)
+            # Even an event without causes needs a stamp that can be compared.
+            stamp < stamp  # noqa: B015
+            for other in self._list_other_events(name):
+                if other in self.all_causes[name] and not self.stamps[other] < stamp:
+                    self._report_wrong_order(other, name)
         except TypeError:
-            self.blame_form(name, "a number")
+            self._report_wrong_type(name, "a number")
 
 
-class StrongClockCondition(_OfStamps):
+class StrongClockCondition(_StampProperty):
     """An event has a smaller vector than another if and only if it happened before it."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.vectors: dict[Name, dict[int, int]] = {}
+        self.vectors: dict[_EventId, dict[int, int]] = {}
 
-    def judge(self, name: Name) -> None:
-        """Compare a new vector with all others."""
-        vector = self.vectors[name] = self._vector(self.stamps[name])
-        if not vector:
-            return self.blame_form(name, f"a list of {self.number_of_devices} numbers")
-        for other in self.others(name):
-            known = self.vectors[other]
-            if other in self.past[name]:
-                if not happened_before(known, vector):
-                    return self.blame_order(other, name)
-            elif name not in self.past[other]:
-                if known == vector or happened_before(known, vector):
-                    return self._blame_concurrent(other, name)
-                if happened_before(vector, known):
-                    return self._blame_concurrent(name, other)
-        return None
+    def check_stamp(self, name: _EventId) -> None:
+        """Compare the new vector of the event `name` with the vectors of all other events."""
+        self.vectors[name] = self._parse_vector(self.stamps[name])
+        if not self.vectors[name]:
+            self._report_wrong_type(name, f"a list of {self.number_of_devices} numbers")
+            return
+        for other in self._list_other_events(name):
+            self._compare_vectors(other, name)
+            if self.violation is not None:
+                return
 
-    def _vector(self, stamp: object) -> dict[int, int]:
-        """Return the entries of a list or a dictionary by device; none for anything else."""
+    def _compare_vectors(self, old_id: _EventId, new_id: _EventId) -> None:
+        """Report two events whose vectors are not ordered in the same way as the events are."""
+        old_vector = self.vectors[old_id]
+        new_vector = self.vectors[new_id]
+        if old_id in self.all_causes[new_id]:
+            if not happened_before(old_vector, new_vector):
+                self._report_wrong_order(old_id, new_id)
+        elif new_id not in self.all_causes[old_id]:
+            if old_vector == new_vector or happened_before(old_vector, new_vector):
+                self._report_concurrent(old_id, new_id)
+            elif happened_before(new_vector, old_vector):
+                self._report_concurrent(new_id, old_id)
+
+    def _parse_vector(self, stamp: object) -> dict[int, int]:
+        """Return the entries of a list or a dictionary by device, or {} if it is not a vector."""
         devices = range(self.number_of_devices)
         if isinstance(stamp, Mapping) and all(key in devices for key in stamp):
             stamp = [stamp.get(device, 0) for device in devices]
@@ -173,55 +226,71 @@ class StrongClockCondition(_OfStamps):
         is_vector = all(isinstance(entry, (int, float)) for entry in stamp)
         return dict(enumerate(stamp)) if is_vector else {}
 
-    def _blame_concurrent(self, smaller: Name, larger: Name) -> None:
-        low, high = written(self.stamps[smaller]), written(self.stamps[larger])
-        self.blame(
-            f"two events are concurrent, although their stamps say {low} ≤ {high}",
+    def _report_concurrent(self, smaller: _EventId, larger: _EventId) -> None:
+        """Report two concurrent events, of which the first has a smaller or an equal vector."""
+        smaller_device, _ = smaller
+        larger_device, _ = larger
+        comparison = f"{written(self.stamps[smaller])} ≤ {written(self.stamps[larger])}"
+        self._report_pair(
+            f"two events are concurrent, although their stamps say {comparison}",
             smaller,
             larger,
-            f"device {larger[0]} has not heard of {_called(smaller)}: why is its entry for "
-            f"device {smaller[0]} not smaller? Who may add to an entry, and when?",
-            self.stamping(larger),
-            self.stamping(smaller),
+            hint=f"device {larger_device} has not heard of {_describe_event(smaller)}: why is its "
+            f"entry for device {smaller_device} not smaller? Who may add to an entry, and when?",
+            subjects=self._locate_stamps(larger, smaller),
         )
 
 
-class Comparison(_OfStamps):
+class Comparison(_StampProperty):
     """happened_before returns True if and only if the first event happened before the second."""
 
-    vacuous = ("answers", "no stamps were compared")
+    vacuous = ("answer_counts", "no stamps were compared")
 
     def __init__(self) -> None:
         super().__init__()
-        self.answers: dict[int, int] = {}
+        self.answer_counts: dict[int, int] = {}
 
     def on_change(self, event: Event) -> None:
-        """Judge what a device says of the pairs of events that it has seen."""
+        """Check what a device's `happened_before` has returned for each pair of events."""
         super().on_change(event)
-        assert event.device is not None
-        earlier = required(self.device[event.device], "earlier")
-        if earlier:
-            self.answers[event.device] = len(earlier)
-        pairs = [pair for pair in earlier if all(name in self.stamps for name in pair)]
-        for first, second in sorted(pairs, key=lambda pair: pair[0] == pair[1]):
-            if earlier[first, second] != (first in self.past[second]):
-                return self._blame_answer(event.device, first, second, earlier[first, second])
-        return None
+        answers = required(self.device[event.device], "earlier")
+        if answers:
+            self.answer_counts[event.device] = len(answers)
+        pairs = [pair for pair in answers if self._has_stamps(pair)]
+        # A mistake about two different events is more instructive, so such pairs come first.
+        pairs.sort(key=_is_same_event)
+        for first, second in pairs:
+            answer = answers[first, second]
+            is_cause = first in self.all_causes[second]
+            if answer != is_cause:
+                self._report_answer(event.device, first, second, answer)
+                return
 
-    def _blame_answer(self, device: int, first: Name, second: Name, answer: bool) -> None:
+    def _has_stamps(self, event_ids: Iterable[_EventId]) -> bool:
+        return all(event_id in self.stamps for event_id in event_ids)
+
+    def _report_answer(self, device: int, first: _EventId, second: _EventId, answer: bool) -> None:
+        """Report the wrong answer of a device to whether `first` happened before `second`."""
         if not answer:
             truth, hint = "the first event is a cause", ""
         elif first == second:
             truth, hint = "they are the same event", "does an event happen before itself?"
-        elif second in self.past[first]:
+        elif second in self.all_causes[first]:
             truth, hint = "the second event is a cause", "which of the two has to be smaller?"
         else:
             truth, hint = "the events are concurrent", "every entry counts (rule 5)"
-        call = f"happened_before({written(self.stamps[first])}, {written(self.stamps[second])})"
-        stamps = (frozen(self.stamps[name]) for name in (first, second))
-        answering = about.call(device, "happened_before", *stamps)
-        self.blame(f"{call} is {answer}, although {truth}", first, second, hint, answering)
+        first_stamp = self.stamps[first]
+        second_stamp = self.stamps[second]
+        call = f"happened_before({written(first_stamp)}, {written(second_stamp)})"
+        subject = about.call(device, "happened_before", frozen(first_stamp), frozen(second_stamp))
+        reason = f"{call} is {answer}, although {truth}"
+        self._report_pair(reason, first, second, hint=hint, subjects=[subject])
 
     def looked_at(self) -> str:
-        """Return how many pairs were compared."""
-        return f"{sum(self.answers.values())} pairs"
+        """Return how many pairs of stamps were compared."""
+        return f"{sum(self.answer_counts.values())} pairs"
+
+
+def _is_same_event(pair: tuple[_EventId, _EventId]) -> bool:
+    first, second = pair
+    return first == second

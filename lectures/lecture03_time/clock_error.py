@@ -1,7 +1,8 @@
-"""Property of physical clocks: how far a corrected clock may be from the true time.
+"""The property of physical clocks: how far a corrected clock may be from the true time.
 
-Cristian, "Probabilistic clock synchronization", Distributed Computing 3, 1989: a clock that is set
-by an answer is wrong by at most half of the round trip, less the least time that a message takes.
+A clock that is set from a server's answer is wrong by at most half of the round trip, minus the
+minimum delay of a message (Cristian, "Probabilistic clock synchronization", Distributed Computing
+3, 1989). If a clock is further off, the property looks for a common mistake as the cause.
 """
 
 from __future__ import annotations
@@ -14,83 +15,92 @@ from emulators.api.lectures import ROUND, CannotTell, Event, Property, about, fr
 from lectures.lecture03_time import DRIFT
 
 FIRST_READING = 4.5
-"""Seconds that a client has to set its clock for the first time."""
-OLDEST_SAMPLE = 15.0
-"""Seconds for which a clock may drift."""
-PATIENCE = 0.6
-"""Seconds after which a request without an answer has failed."""
+"""The seconds that a client has to set its clock for the first time."""
+MAX_SAMPLE_AGE = 15.0
+"""The seconds for which a clock may drift before it has to be set again."""
+REQUEST_TIMEOUT = 0.6
+"""The seconds after which a request without an answer has failed."""
 EXTENSION = 1.0
-"""Seconds by which each failed request extends `FIRST_READING` and `OLDEST_SAMPLE`."""
-_CLOSE = 0.002
-"""Seconds within which a mistake has to explain an error to be named in a hint."""
-_MULTIPLES = {
+"""The seconds by which each failed request extends `FIRST_READING` and `MAX_SAMPLE_AGE`."""
+
+_MAX_DRIFT_ERROR = DRIFT * MAX_SAMPLE_AGE
+_ROUNDING_ERROR = 0.001
+"""Clients round their readings to milliseconds."""
+_HINT_TOLERANCE = 0.002
+"""A hint names a mistake only if that predicts the error to within this many seconds."""
+_CLEAR_OFFSET = 0.5
+"""A device's own clock must be this many seconds off for a multiple of that to be recognized."""
+
+_HINTS_BY_MULTIPLE = {
     2.0: "the correction doubles the error of its own clock: look at the sign",
     -1.0: "the correction is twice what it should be: what is counted twice?",
 }
-"""Hints for an error that is so many times that of the device's own clock."""
-_OF_SLOW_EXCHANGE = (
+"""The hints for an error that is a multiple of the error of the device's own clock."""
+_SLOW_EXCHANGE_HINT = (
     "this slow exchange explains the error: which sample is the best? "
     "The time that the server was busy does not count in a round trip"
 )
-_OF_LATE_ANSWER = (
+_LATE_ANSWER_HINT = (
     "this answer arrived after a newer request was sent: which request does it belong to? "
     "Does each request get a new number, even after a timeout?"
 )
 
 
-def _true_time(event: Event, in_rounds: bool) -> float:
-    """Return what a right clock shows at an event. Within a round all clocks stand still."""
-    return seconds(event.time - event.time % ROUND) if in_rounds else event.seconds
-
-
 class Exchange(NamedTuple):
-    """The four events of a request and its answer."""
+    """A request and its answer, each with the event that sends it and the one that receives it."""
 
     request: Event
     arrival: Event
     answer: Event
     receipt: Event
-    times: tuple[float, ...]  # the true ones of the four
+    times: tuple[float, ...]
+    """The true times of the four events, in seconds."""
 
     @property
-    def ways(self) -> tuple[float, float]:
-        """The true seconds that the request and the answer were on their way."""
-        return self.times[1] - self.times[0], self.times[3] - self.times[2]
+    def delays(self) -> tuple[float, float]:
+        """The seconds for which the request and the answer were in transit."""
+        request_time, arrival_time, answer_time, receipt_time = self.times
+        return arrival_time - request_time, receipt_time - answer_time
 
     @property
-    def busy(self) -> float:
+    def round_trip(self) -> float:
+        """The sum of both delays, which leaves out the time at the server."""
+        return sum(self.delays)
+
+    @property
+    def server_time(self) -> float:
         """The seconds that the server needed to answer."""
-        return self.times[2] - self.times[1]
+        _, arrival_time, answer_time, _ = self.times
+        return answer_time - arrival_time
 
     @property
-    def wait(self) -> float:
+    def duration(self) -> float:
         """The seconds from the request to the receipt of its answer."""
-        return self.times[3] - self.times[0]
+        request_time, _, _, receipt_time = self.times
+        return receipt_time - request_time
 
 
-def _mistakes(exchange: Exchange, age: float) -> Iterator[tuple[float, str]]:
-    """Return the errors that the usual mistakes make of an exchange, each with a hint."""
-    there, back = exchange.ways
-    unavoidable = (there - back) / 2
-    if age > OLDEST_SAMPLE:
-        yield (
-            unavoidable,
-            f"this sample explains the error, but it is {age:.0f} s old: why is it used?",
-        )
-    elif abs(unavoidable) > DRIFT * OLDEST_SAMPLE / 2:
-        yield unavoidable, _OF_SLOW_EXCHANGE
-    if age <= OLDEST_SAMPLE:
-        yield -back, "the error equals the answer's delay: how old is an answer when it arrives?"
-        yield there, "the error equals the request's delay: how old is an answer when it arrives?"
-        for part in (1 / 2, -1 / 2, 1, -1) if exchange.busy > DRIFT * OLDEST_SAMPLE else ():
-            hint = "the time that the server was busy explains the error: where does it count?"
-            yield unavoidable + part * exchange.busy, hint
+def _predict_errors(exchange: Exchange, age: float) -> Iterator[tuple[float, str]]:
+    """Yield the clock error that each common mistake would cause, with a hint about the mistake.
 
-
-def _serial(event: Event) -> int:
-    """Return the number of the message in an event; a duplicate has that of its original."""
-    assert event.envelope is not None
-    return event.envelope.original
+    The clock is assumed to have been set from `exchange`, which ended `age` seconds ago.
+    """
+    request_delay, answer_delay = exchange.delays
+    # Even a correct client has this error, because it must assume that both delays are equal.
+    asymmetry = (request_delay - answer_delay) / 2
+    if age > MAX_SAMPLE_AGE:
+        hint = f"this sample explains the error, but it is {age:.0f} s old: why is it used?"
+        yield asymmetry, hint
+        return
+    if abs(asymmetry) > _MAX_DRIFT_ERROR / 2:
+        yield asymmetry, _SLOW_EXCHANGE_HINT
+    question = "how old is an answer when it arrives?"
+    yield -answer_delay, f"the error equals the answer's delay: {question}"
+    yield request_delay, f"the error equals the request's delay: {question}"
+    if exchange.server_time > _MAX_DRIFT_ERROR:
+        hint = "the time that the server was busy explains the error: where does it count?"
+        for factor in (1 / 2, -1 / 2, 1, -1):
+            yield asymmetry + factor * exchange.server_time, hint
 
 
 class BoundedError(Property):
@@ -105,130 +115,186 @@ class BoundedError(Property):
     needs_clock = True
     vacuous = ("_errors", "no clock was read after the first few seconds")
     samples = 1
-    """Of so many exchanges a client has to use the fastest."""
+    """The number of exchanges of which a client has to use the fastest."""
 
     def __init__(self) -> None:
         super().__init__()
-        self._begun: dict[int, tuple[Event, ...]] = {}  # by the message that is on its way
-        self._at_server: dict[Hashable, list[tuple[Event, ...]]] = defaultdict(list)
-        self._requests: dict[int | None, list[Event]] = defaultdict(list)
-        self._exchanges: dict[int | None, list[Exchange]] = defaultdict(list)
+        # An exchange moves through these three tables, and gains an event at each step. Messages
+        # are identified by `envelope.original`, which is the same for a message and its duplicate.
+        self._sent_requests: dict[int, Event] = {}
+        self._requests_at_server: dict[Hashable, list[tuple[Event, Event]]] = defaultdict(list)
+        self._sent_answers: dict[int, tuple[Event, Event, Event]] = {}
+
+        self._requests_by_client: dict[int, list[Event]] = defaultdict(list)
+        self._exchanges_by_client: dict[int, list[Exchange]] = defaultdict(list)
         self._errors: list[float] = []
 
     def on_send(self, event: Event) -> None:
-        """Note a request, or the answer to one."""
-        assert event.envelope is not None
-        if event.envelope.is_a("Request"):
-            self._requests[event.device].append(event)
-            self._begun[_serial(event)] = (event,)
-        elif event.envelope.is_a("Answer"):
-            waiting = self._waiting(event.envelope.destination, event)
-            if waiting:
-                self._begun[_serial(event)] = (*waiting.pop(0), event)
+        """Remember a request, or match an answer with the oldest request that has its number."""
+        envelope = event.envelope
+        if envelope.is_a("Request"):
+            self._requests_by_client[event.device].append(event)
+            self._sent_requests[envelope.original] = event
+        elif envelope.is_a("Answer"):
+            number = frozen(envelope.required("number"))
+            open_requests = self._requests_at_server[envelope.destination, number]
+            if open_requests:
+                request, arrival = open_requests.pop(0)
+                self._sent_answers[envelope.original] = (request, arrival, event)
 
     def on_receive(self, event: Event) -> None:
-        """Note that a request has reached the server, or an answer its client."""
-        events = (*self._begun.get(_serial(event), ()), event)
-        if len(events) == 2:
-            self._waiting(events[0].device, event).append(events)
-        elif len(events) == 4:
-            times = tuple(_true_time(part, bool(self.present_round)) for part in events)
-            self._exchanges[event.device].append(Exchange(*events, times))
-
-    def _waiting(self, client: int | None, event: Event) -> list[tuple[Event, ...]]:
-        """Return the unanswered requests of a client that have the number of a message."""
-        return self._at_server[client, frozen(event.envelope.required("number"))]
+        """Remember that a request has reached the server, or complete an answer's exchange."""
+        envelope = event.envelope
+        if envelope.original in self._sent_requests:
+            request = self._sent_requests[envelope.original]
+            number = frozen(envelope.required("number"))
+            self._requests_at_server[request.device, number].append((request, event))
+        elif envelope.original in self._sent_answers:
+            events = (*self._sent_answers[envelope.original], event)
+            times = tuple(self._get_true_time(step) for step in events)
+            self._exchanges_by_client[event.device].append(Exchange(*events, times))
 
     def on_respond(self, reading: Event) -> None:
-        """Compare what a corrected clock shows with the true time."""
+        """Compare a reading of a corrected clock with the true time."""
         if self.present_round and reading.time > self.present_round * ROUND:
             raise CannotTell(
                 "a device has held up the rounds, and with them all clocks",
                 "wait with self.pause, not with time.sleep; or use --type async",
             )
-        extension = EXTENSION * self._failures(reading)
+        extension = EXTENSION * self._count_failed_requests(reading)
         if reading.seconds < FIRST_READING + extension:
             return
-        now = _true_time(reading, bool(self.present_round))
-        error = reading.subject - now
+        error = reading.subject - self._get_true_time(reading)
         self._errors.append(abs(error))
-        of_trip, of_drift = self._of_round_trip(reading), DRIFT * (OLDEST_SAMPLE + extension)
-        if abs(error) <= of_trip + of_drift + 0.001:  # readings are rounded
+        round_trip_error = self._bound_round_trip_error(reading.device)
+        max_error = round_trip_error + DRIFT * (MAX_SAMPLE_AGE + extension)
+        if abs(error) <= max_error + _ROUNDING_ERROR:
             return
-        hint, exchange = self._suspect(reading, error)
-        side = "ahead" if error > 0 else "behind"
-        lines = [
-            f"the clock of device {reading.device} is {abs(error):.3f} s {side}",
-            f"it shows {reading.subject:.3f} at the true time {now:.3f}",
-            f"it may be at most {of_trip + of_drift:.3f} s off, allowing for drift"
-            + f" and for the round trip ({of_trip:.3f} s)" * (round(of_trip, 3) > 0),
-        ]
-        notes = []
-        if exchange:
-            there, back = exchange.ways
-            busy = exchange.busy
-            notes = ["asks", f"{there:.2f} s there", f"{busy:.2f} s busy", f"{back:.2f} s back"]
-            lines.append(f"the exchange below: {', '.join(notes[1:])}")
-        notes.append(f"{error:+.3f} s off")
-        events = exchange[:4] if exchange else ()
-        subjects = [about.value(reading.device, "correction"), *map(about.ignored, events[-1:])]
-        self.violated("\n  ".join(lines), *events, reading, hint=hint, notes=notes, about=subjects)
-
-    def _failures(self, reading: Event) -> int:
-        """Return how many requests of a client had no answer in time."""
-        answered = {
-            _serial(exchange.request)
-            for exchange in self._exchanges[reading.device]
-            if exchange.receipt.seconds - exchange.request.seconds < PATIENCE
-        }
-        return sum(
-            _serial(request) not in answered and reading.seconds - request.seconds >= PATIENCE
-            for request in self._requests[reading.device]
-        )
-
-    def _of_round_trip(self, reading: Event) -> float:
-        """Return the largest error that an exchange can have caused which the client may use.
-
-        The fastest of n is not among the n - 1 slowest of all. Those without an answer are slowest.
-        """
-        ways = [exchange.ways for exchange in self._exchanges[reading.device]]
-        if not ways:
-            return 0.0
-        trips = sorted(map(sum, ways), reverse=True)
-        unanswered = max(0, len(self._requests[reading.device]) - len(trips))
-        spared = max(0, self.samples - 1 - unanswered) if len(trips) >= self.samples else 0
-        return trips[spared] / 2 - min(map(min, ways))
-
-    def _suspect(self, reading: Event, error: float) -> tuple[str, Exchange | None]:
-        """Return a hint that fits an error, and the exchange to show with it."""
-        assert reading.device is not None
-        exchanges, clock = self._exchanges[reading.device], self.clock_of(reading.device)
-        if not exchanges:
-            return "it has no answer yet: does it ask right away, and again after a timeout?", None
-        last, own = exchanges[-1], clock.at(reading.seconds) - reading.seconds
-        if abs(error - own) < _CLOSE:
-            return "that is the error of its own clock: when is self.correction set?", last
-        if (age := reading.seconds - last.receipt.seconds) > OLDEST_SAMPLE / 2:
-            return f"its last answer is {age:.0f} s old, and clocks drift: when does it ask?", last
-        if abs(own) > 0.5 and (hint := _MULTIPLES.get(round(2 * error / own) / 2)):
-            return hint, last
-        latest = sorted(exchanges[-self.samples :], key=lambda exchange: exchange.wait)
-        for exchange in (*latest, *reversed(exchanges[: -self.samples])):
-            age = reading.seconds - exchange.receipt.seconds
-            for expected, hint in _mistakes(exchange, age):
-                if abs(error - expected - clock.drift * age) < _CLOSE:
-                    return hint, exchange
-        slowest = sorted(exchanges[-2 * self.samples :], key=lambda exchange: -sum(exchange.ways))
-        for exchange in slowest:
-            begin, end = exchange.request.time, exchange.receipt.time
-            if any(begin < newer.time < end for newer in self._requests[reading.device]):
-                return _OF_LATE_ANSWER, exchange
-        hint = "work this exchange out on paper: what should your client make of it, if anything?"
-        return hint, slowest[0]
+        bound = f"it may be at most {max_error:.3f} s off, allowing for drift"
+        if round(round_trip_error, 3) > 0:
+            bound += f" and for the round trip ({round_trip_error:.3f} s)"
+        self._report_error(reading, error, bound)
 
     def looked_at(self) -> str:
         """Return the number of readings and the largest error."""
         return f"{len(self._errors)} readings, at most {max(self._errors, default=0):.3f} s off"
+
+    def _get_true_time(self, event: Event) -> float:
+        """Return what a perfect clock shows at an event. Within a round, all clocks stand still."""
+        if self.present_round:
+            return seconds(event.time - event.time % ROUND)
+        return event.seconds
+
+    def _count_failed_requests(self, reading: Event) -> int:
+        """Return how many requests of a client have timed out by the time of a clock reading."""
+        answered_in_time = {
+            exchange.request.envelope.original
+            for exchange in self._exchanges_by_client[reading.device]
+            if exchange.receipt.seconds - exchange.request.seconds < REQUEST_TIMEOUT
+        }
+        count = 0
+        for request in self._requests_by_client[reading.device]:
+            is_due = reading.seconds - request.seconds >= REQUEST_TIMEOUT
+            if is_due and request.envelope.original not in answered_in_time:
+                count += 1
+        return count
+
+    def _bound_round_trip_error(self, client: int) -> float:
+        """Return the largest error that unequal delays can cause in a correct client's clock."""
+        exchanges = self._exchanges_by_client[client]
+        if not exchanges:
+            return 0.0
+        round_trips = sorted((exchange.round_trip for exchange in exchanges), reverse=True)
+        # The fastest of n samples cannot be among the n - 1 slowest of all exchanges. Requests
+        # without an answer count as the slowest.
+        if len(exchanges) >= self.samples:
+            unanswered_count = max(0, len(self._requests_by_client[client]) - len(exchanges))
+            excluded_count = max(0, self.samples - 1 - unanswered_count)
+        else:
+            excluded_count = 0
+        shortest_delay = min(min(exchange.delays) for exchange in exchanges)
+        return round_trips[excluded_count] / 2 - shortest_delay
+
+    def _report_error(self, reading: Event, error: float, bound: str) -> None:
+        """Report a reading that is `error` seconds ahead. `bound` says how much is allowed."""
+        hint, exchange = self._diagnose(reading, error)
+        direction = "ahead" if error > 0 else "behind"
+        lines = [
+            f"the clock of device {reading.device} is {abs(error):.3f} s {direction}",
+            f"it shows {reading.subject:.3f} at the true time {self._get_true_time(reading):.3f}",
+            bound,
+        ]
+        events = [reading]
+        notes = [f"{error:+.3f} s off"]
+        subjects = [about.value(reading.device, "correction")]
+        if exchange is not None:
+            request_delay, answer_delay = exchange.delays
+            durations = [
+                f"{request_delay:.2f} s there",
+                f"{exchange.server_time:.2f} s busy",
+                f"{answer_delay:.2f} s back",
+            ]
+            lines.append(f"the exchange below: {', '.join(durations)}")
+            events = [
+                exchange.request,
+                exchange.arrival,
+                exchange.answer,
+                exchange.receipt,
+                reading,
+            ]
+            notes = ["asks", *durations, *notes]
+            subjects.append(about.ignored(exchange.receipt))
+        self.violated("\n  ".join(lines), *events, hint=hint, notes=notes, about=subjects)
+
+    def _diagnose(self, reading: Event, error: float) -> tuple[str, Exchange | None]:
+        """Return a hint about the likely cause of a clock's error, and the exchange to show."""
+        exchanges = self._exchanges_by_client[reading.device]
+        if not exchanges:
+            return "it has no answer yet: does it ask right away, and again after a timeout?", None
+        if hint := self._diagnose_correction(reading, error, exchanges[-1]):
+            return hint, exchanges[-1]
+        if diagnosis := self._find_miscalculation(reading, error):
+            return diagnosis
+
+        recent_exchanges = exchanges[-2 * self.samples :]
+        recent_exchanges.sort(key=lambda exchange: exchange.round_trip, reverse=True)
+        requests = self._requests_by_client[reading.device]
+        for exchange in recent_exchanges:
+            if any(
+                exchange.request.time < other.time < exchange.receipt.time for other in requests
+            ):
+                return _LATE_ANSWER_HINT, exchange
+        hint = "work this exchange out on paper: what should your client make of it, if anything?"
+        return hint, recent_exchanges[0]
+
+    def _diagnose_correction(self, reading: Event, error: float, last_exchange: Exchange) -> str:
+        """Return a hint for a missing, stale, negated or doubled correction, or an empty string."""
+        uncorrected_error = self.clock_of(reading.device).at(reading.seconds) - reading.seconds
+        if abs(error - uncorrected_error) < _HINT_TOLERANCE:
+            return "that is the error of its own clock: when is self.correction set?"
+        age = reading.seconds - last_exchange.receipt.seconds
+        if age > MAX_SAMPLE_AGE / 2:
+            return f"its last answer is {age:.0f} s old, and clocks drift: when does it ask?"
+        if abs(uncorrected_error) > _CLEAR_OFFSET:
+            multiple = round(2 * error / uncorrected_error) / 2  # To the nearest half.
+            return _HINTS_BY_MULTIPLE.get(multiple, "")
+        return ""
+
+    def _find_miscalculation(self, reading: Event, error: float) -> tuple[str, Exchange] | None:
+        """Return the hint for a common mistake, and an exchange in which it gives just this error.
+
+        The latest samples are tried first, beginning with the fastest, and then the older ones.
+        """
+        exchanges = self._exchanges_by_client[reading.device]
+        candidates = sorted(exchanges[-self.samples :], key=lambda exchange: exchange.duration)
+        candidates.extend(reversed(exchanges[: -self.samples]))
+        drift = self.clock_of(reading.device).drift
+        for exchange in candidates:
+            age = reading.seconds - exchange.receipt.seconds
+            for predicted_error, hint in _predict_errors(exchange, age):
+                if abs(error - predicted_error - drift * age) < _HINT_TOLERANCE:
+                    return hint, exchange
+        return None
 
 
 class BoundedErrorOfBestSample(BoundedError):

@@ -1,7 +1,7 @@
-"""Key moments of lecture 3: what a receipt does to a logical clock, and a corrected physical one.
+"""The key moments of lecture 3: a receipt moves a logical clock, or a client corrects its clock.
 
-The stamps are the student's, so the sentences only quote them. Whether two events are concurrent is
-taken from the messages of the run.
+The stamps are the student's and may be wrong, so the captions only quote them. Whether two events
+are concurrent is derived from the messages of the run.
 """
 
 from __future__ import annotations
@@ -14,115 +14,132 @@ from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
 
 class ClockMoments(KeyMoments):
-    """Passes each turn on to the finder for logical clocks or to that for physical clocks."""
+    """Passes each turn on to the narrator for logical clocks, or to that for physical clocks."""
 
     def __init__(self) -> None:
-        self._stamps = _Stamps()
-        self._corrections = _Corrections()
+        self._stamp_narrator = _StampNarrator()
+        self._correction_narrator = _CorrectionNarrator()
 
     def read(self, device: Any) -> float | None:
-        """Return what a client adds to its physical clock."""
+        """Return what a client adds to its clock. A `Turn` has that in `before` and `after`."""
         correction: float | None = peek.attribute(device, "correction", (int, float))
         return correction
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report the receipts that move a clock in a way worth seeing."""
+        """Yield captions for the receipts in a turn that move a clock in an instructive way."""
         if peek.has(turn.device, "stamps"):
-            yield from self._stamps.describe(turn)
+            yield from self._stamp_narrator.describe(turn)
         elif turn.after is not None:
-            yield from self._corrections.describe(turn)
+            yield from self._correction_narrator.describe(turn)
 
 
-class _Stamps:
-    """Follows the chat. A *past* is a set of events, as a number with one bit for each event."""
+class _StampNarrator:
+    """Describes what the receipt of a chat message does to a logical clock."""
 
     def __init__(self) -> None:
-        self._events = 0
-        self._past_of_device: defaultdict[int, int] = defaultdict(int)
-        self._past_of_message: dict[int, int] = {}
+        # A causal past is a set of events. It is stored as an integer with one bit for each event.
+        self._event_count = 0
+        self._past_by_device: defaultdict[int, int] = defaultdict(int)
+        self._past_by_message: dict[int, int] = {}
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        chats = [event for event in turn.events if event.kind in ("send", "receive")]
+        """Yield captions for the receipts of a turn, whose events have the device's last stamps."""
+        events = [event for event in turn.events if event.kind in ("send", "receive")]
         stamps = peek.attribute(turn.device, "stamps", list) or []
-        first_position = len(stamps) - len(chats)
+        first_position = len(stamps) - len(events)
         # A clock that raises an exception leaves an event without a stamp.
-        is_stamped = first_position >= 0 and not turn.of_kind("fail")
-        for position, event in enumerate(chats, first_position):
-            is_concurrent = self._add(event)
-            if event.kind == "receive" and is_stamped:
-                previous = stamps[position - 1] if position else None
-                sentence = _describe_receipt(event, previous, stamps[position], is_concurrent)
-                if sentence:
-                    yield event, sentence
+        has_all_stamps = first_position >= 0 and not turn.of_kind("fail")
+        for position, event in enumerate(events, start=first_position):
+            is_concurrent = self._add_event(event)
+            if event.kind == "receive" and has_all_stamps:
+                old_stamp = stamps[position - 1] if position > 0 else None
+                caption = _describe_receipt(event, old_stamp, stamps[position], is_concurrent)
+                if caption:
+                    yield event, caption
 
-    def _add(self, event: Event) -> bool:
-        """Add an event. Return whether its message is concurrent with the device's last event."""
-        own = self._past_of_device[event.device]
-        carried = self._past_of_message.pop(event.envelope.serial, 0)
-        both = own | carried
-        self._past_of_device[event.device] = both | (1 << self._events)
-        self._events += 1
+    def _add_event(self, event: Event) -> bool:
+        """Add a send or a receipt to the causal past of its device.
+
+        Returns whether it receives a message that is concurrent with the device's previous event.
+        """
+        device_past = self._past_by_device[event.device]
+        message_past = self._past_by_message.pop(event.envelope.serial, 0)
+        joint_past = device_past | message_past
+        self._past_by_device[event.device] = joint_past | (1 << self._event_count)
+        self._event_count += 1
         if event.kind == "send":
-            self._past_of_message[event.envelope.serial] = self._past_of_device[event.device]
-        return both not in (own, carried)
+            self._past_by_message[event.envelope.serial] = self._past_by_device[event.device]
+        # Two events are concurrent if neither one's past contains the other's.
+        return joint_past not in (device_past, message_past)
 
 
-def _describe_receipt(event: Event, previous: object, new: object, is_concurrent: bool) -> str:
+def _describe_receipt(
+    event: Event, old_stamp: object, new_stamp: object, is_concurrent: bool
+) -> str:
+    """Return a caption for a receipt that moves a clock, or an empty string if it is ordinary.
+
+    `is_concurrent` says whether the message is concurrent with the event that has `old_stamp`.
+    """
     from lectures.lecture03_time.chat import written
 
     device = f"device {event.device}"
-    sent = event.envelope.field("stamp")
-    if isinstance(sent, (int, float)) and isinstance(new, (int, float)):
-        if new <= sent:
-            receipt = f"{device} stamps the receipt {written(new)}"
-            return f"{receipt}, although the send was stamped {written(sent)}"
-        if isinstance(previous, int) and isinstance(new, int) and previous < sent:
-            return f"{device}'s clock jumps from {previous} to {new}: the message has stamp {sent}"
-    elif is_concurrent and previous is not None and new not in (previous, sent):
-        stamps = f"{written(previous)} and {written(sent)}"
-        if _is_merge_and_tick(previous, sent, new, event.device):
-            return f"{device} merges the concurrent {stamps}, then ticks: {written(new)}"
-        return f"{stamps} are concurrent: {device} turns them into {written(new)}"
+    message_stamp = event.envelope.field("stamp")
+    if isinstance(message_stamp, (int, float)) and isinstance(new_stamp, (int, float)):
+        if new_stamp <= message_stamp:
+            receipt = f"{device} stamps the receipt {written(new_stamp)}"
+            return f"{receipt}, although the send was stamped {written(message_stamp)}"
+        is_lamport_clock = isinstance(new_stamp, int)
+        if is_lamport_clock and isinstance(old_stamp, int) and old_stamp < message_stamp:
+            jump = f"{device}'s clock jumps from {old_stamp} to {new_stamp}"
+            return f"{jump}: the message has stamp {message_stamp}"
+    elif is_concurrent and old_stamp is not None and new_stamp not in (old_stamp, message_stamp):
+        both_stamps = f"{written(old_stamp)} and {written(message_stamp)}"
+        if _is_merge_and_tick(old_stamp, message_stamp, new_stamp, event.device):
+            return f"{device} merges the concurrent {both_stamps}, then ticks: {written(new_stamp)}"
+        return f"{both_stamps} are concurrent: {device} turns them into {written(new_stamp)}"
     return ""
 
 
-def _is_merge_and_tick(previous: Any, sent: Any, new: Any, index: int) -> bool:
-    """Return whether a vector is the maximum of two others, plus 1 in a device's own entry."""
-    if not all(isinstance(stamp, (list, tuple)) for stamp in (previous, sent, new)):
+def _is_merge_and_tick(old_stamp: Any, message_stamp: Any, new_stamp: Any, device: int) -> bool:
+    """Return whether `new_stamp` is the maximum of the other two vectors, plus 1 for `device`."""
+    if not all(isinstance(stamp, (list, tuple)) for stamp in (old_stamp, message_stamp, new_stamp)):
         return False
     try:
-        expected = [max(pair) for pair in zip(previous, sent, strict=True)]
-        expected[index] += 1
+        expected_stamp = [max(entries) for entries in zip(old_stamp, message_stamp, strict=True)]
+        expected_stamp[device] += 1
     except (IndexError, TypeError, ValueError):
         return False
-    return list(new) == expected
+    return list(new_stamp) == expected_stamp
 
 
-class _Corrections:
-    """Measures the round trips from which a client corrects its clock."""
+class _CorrectionNarrator:
+    """Describes how a client corrects its clock, and after which round trips."""
 
     def __init__(self) -> None:
-        self._asked_at: dict[tuple[int, str], float] = {}  # by client and number of the request
+        self._request_times: dict[tuple[int, str], float] = {}
+        # For each client, the round trips since its last correction.
         self._round_trips: defaultdict[int, list[float]] = defaultdict(list)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+        """Yield a caption for the last answer in a turn that changes the client's correction."""
         answers = turn.received("Answer")
-        for event in answers:
-            asked_at = self._asked_at.pop(_exchange_of(event), None)
-            if asked_at is not None:
-                self._round_trips[turn.actor].append(event.seconds - asked_at)
-        for event in turn.sent("Request"):
-            self._asked_at[_exchange_of(event)] = event.seconds
+        for answer in answers:
+            request_time = self._request_times.pop(_identify_exchange(answer), None)
+            if request_time is not None:
+                self._round_trips[turn.actor].append(answer.seconds - request_time)
+        for request in turn.sent("Request"):
+            self._request_times[_identify_exchange(request)] = request.seconds
 
         if not answers or turn.after == turn.before:
             return
         round_trips = self._round_trips.pop(turn.actor, [])
-        corrects = f"device {turn.actor} corrects its clock by {turn.after:+.3f} s"
+        correction = f"device {turn.actor} corrects its clock by {turn.after:+.3f} s"
         if len(round_trips) == 1:
-            yield answers[-1], f"{corrects}, after a round trip of {round_trips[0]:.3f} s"
+            yield answers[-1], f"{correction}, after a round trip of {round_trips[0]:.3f} s"
         elif round_trips:
-            yield answers[-1], f"{corrects}, after {len(round_trips)} round trips to the server"
+            yield answers[-1], f"{correction}, after {len(round_trips)} round trips to the server"
 
 
-def _exchange_of(event: Event) -> tuple[int, str]:
-    return event.device, repr(event.envelope.field("number"))
+def _identify_exchange(event: Event) -> tuple[int, str]:
+    """Return a key that is equal when a client sends a request and when it receives the answer."""
+    return event.device, repr(event.envelope.field("number"))  # The "number" may be unhashable.

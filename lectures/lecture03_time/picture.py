@@ -1,4 +1,4 @@
-"""Picture of lecture 3: the stamps of logical clocks, and the corrections of physical ones."""
+"""How a run of lecture 3 is drawn: the stamps of logical clocks, and corrections of real ones."""
 
 from __future__ import annotations
 
@@ -8,26 +8,29 @@ from emulators.api.lectures import Picture, peek
 from lectures.lecture03_time.key_moments import ClockMoments
 
 
-def _marks(device: object) -> dict[str, Any]:
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show the latest stamp of a logical clock, or the correction of a physical one."""
     from lectures.lecture03_time.chat import Chatter, written
 
     if isinstance(device, Chatter):
         stamps = peek.attribute(device, "stamps", list)
-        return {"values": {"stamp": written(stamps[-1]) if stamps else None}}
+        latest_stamp = written(stamps[-1]) if stamps else None
+        return {"values": {"stamp": latest_stamp}}
     correction = peek.attribute(device, "correction", (int, float))
-    return {} if correction is None else {"values": {"correction": f"{correction:+.3f} s"}}
-
-
-# -- labels
+    if correction is None:
+        return {}
+    return {"values": {"correction": f"{correction:+.3f} s"}}
 
 
 def _label_chat(chat: Any) -> str:
+    """Label a chat message with its stamp, which is a number or a vector."""
     if isinstance(chat.stamp, (int, float)):
         return f"Message (time {chat.stamp})"
     return f"Message {chat.stamp}".replace(", ", ",")
 
 
 def _label_answer(answer: Any) -> str:
+    """Label a server's answer with its number, and with the server's two times if they differ."""
     received = f"{answer.received:.2f}"
     sent = f"{answer.sent:.2f}"
     times = received if received == sent else f"{received} to {sent}"
@@ -35,7 +38,7 @@ def _label_answer(answer: Any) -> str:
 
 
 PICTURE = Picture(
-    marks=_marks,
+    marks=_annotate_device,
     sentences={
         "correction": "{device} now corrects its clock by {value}",
         "respond:clock": "{device} reads {result} on its clock",

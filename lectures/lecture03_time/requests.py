@@ -1,4 +1,4 @@
-"""The rule for the requests of an NTP client, judged at the step that breaks it."""
+"""The rule that each request of an NTP client has a new number (rule 9 in the lecture's text)."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from collections.abc import Hashable
 from emulators.api.lectures import Event, Property, about, frozen, words
 
 LONGEST_EXCHANGE = 2.3
-"""Seconds for which an answer may still come: one for each way, and the time of a busy server."""
+"""The seconds for which an answer may still come: 1 in each direction, and 0.3 at a busy server."""
 SAME_TIME = 0.1
-"""Seconds within which requests are sent together, so that either answer fits both."""
+"""Requests within this many seconds count as sent together, so that either answer fits both."""
 
 
 class NewNumbers(Property):
@@ -21,39 +21,44 @@ class NewNumbers(Property):
 
     name = "new_numbers"
     sentence = "A request does not reuse the number of a request whose answer may still arrive."
-    vacuous = ("_requests", "no request was sent")
+    vacuous = ("_request_count", "no request was sent")
     needs_clock = True
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self._open: dict[tuple[int, Hashable], Event] = {}
-        self._requests = 0
+        # By the client and the number of the request.
+        self._unanswered_requests: dict[tuple[int, Hashable], Event] = {}
+        self._request_count = 0
 
     def on_send(self, event: Event) -> None:
-        """Report a request with the number of one that has had no answer."""
+        """Report a request that has the number of a recent, unanswered one."""
         if not event.envelope.is_a("Request"):
             return
-        self._requests += 1
+        self._request_count += 1
         number = frozen(event.envelope.field("number"))
-        before = self._open.get((event.device, number))
-        self._open[event.device, number] = event
-        if before and SAME_TIME < event.seconds - before.seconds <= LONGEST_EXCHANGE:
+        previous = self._unanswered_requests.get((event.device, number))
+        self._unanswered_requests[event.device, number] = event
+        if previous is None:
+            return
+        if SAME_TIME < event.seconds - previous.seconds <= LONGEST_EXCHANGE:
             self.violated(
                 f"device {event.device} "
                 f"sends a second request with number {words.format_value(number)} before the "
                 "first is answered (rule 9: each request has a new number)",
-                before,
+                previous,
                 event,
                 hint="the first answer may just be late, and its round trip would then look short",
                 about=about.message(event, "number"),
             )
 
     def on_receive(self, event: Event) -> None:
-        """Note that a request has its answer."""
+        """Allow a client to reuse a number once it has received the answer."""
         if event.envelope.is_a("Answer"):
-            self._open.pop((event.device, frozen(event.envelope.field("number"))), None)
+            number = frozen(event.envelope.field("number"))
+            self._unanswered_requests.pop((event.device, number), None)
 
     def looked_at(self) -> str:
         """Return how many requests there were."""
-        return f"{self._requests:,} request{'s' * (self._requests > 1)}"
+        noun = "requests" if self._request_count > 1 else "request"
+        return f"{self._request_count:,} {noun}"

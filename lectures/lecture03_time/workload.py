@@ -1,4 +1,4 @@
-"""Workload of lecture 3: messages that get stamps, and the user of a physical clock."""
+"""The workloads of lecture 3: a user can send chat messages, or read and synchronize a clock."""
 
 from functools import partial
 from typing import Any
@@ -8,80 +8,102 @@ from emulators.api.students import invoke, respond
 from lectures.lecture03_time.chat import Chatter
 from lectures.lecture03_time.time_service import TimeServer
 
-_PATIENCE = 5.0
-"""Seconds within which a client has to pause, so that it can be asked to synchronize."""
+_SYNCHRONIZE_TIMEOUT = 5.0
+"""The seconds for which a request to synchronize waits until the client pauses."""
 
 
-def _send(chatter: Chatter, receiver: int) -> None:
+# -- logical clocks
+
+
+def _send_chat(chatter: Chatter, receiver: int) -> None:
+    """Send a stamped message, and compare the stamps again."""
     chatter._send(receiver)
     chatter._compare()
 
 
-def _listen(chatter: Chatter) -> None:
-    if (chat := chatter.medium.wait_for_message()) is not None:
+def _receive_chat(chatter: Chatter) -> None:
+    """Wait for one message, stamp its receipt, and compare the stamps again."""
+    chat = chatter.medium.wait_for_message()
+    if chat is not None:
         chatter._receive(chat)
         chatter._compare()
 
 
-def _listen_on(chatter: Chatter) -> None:
+def _receive_chats_forever(chatter: Chatter) -> None:
     while True:
-        _listen(chatter)
+        _receive_chat(chatter)
 
 
 _SEND = ClientRequest(
-    _send,
+    _send_chat,
     {"receiver": live.others},
     to=("Chatter",),
     words="send a message to device {receiver}",
     refuses=live.not_another,
 )
-OF_CHAT = Workload({"send": _SEND}, clients=("Chatter",), idle=_listen, finish=_listen_on)
+CHAT_WORKLOAD = Workload(
+    {"send": _SEND}, clients=("Chatter",), idle=_receive_chat, finish=_receive_chats_forever
+)
 
 
-def _read(client: Any) -> None:
+# -- physical clocks
+
+
+def _read_clock(client: Any) -> None:
+    """Record a reading of the client's corrected clock, to the millisecond."""
     invoke(client, "clock")
     respond(client, round(client.corrected_time(), 3))
 
 
-def _pause(client: Any, seconds: float) -> None:
-    """Do what `TimeClient.pause` does, but only until the client is asked to synchronize."""
-    end = client.medium.now + seconds
-    while client.medium.now < end and not vars(client).pop("is_asked", False):
+def _take_synchronize_request(client: Any) -> bool:
+    """Return whether a client has been asked to synchronize, and remove that request."""
+    return bool(vars(client).pop("is_asked", False))
+
+
+def _pause_until_asked(client: Any, seconds: float) -> None:
+    """Wait like `TimeClient.pause`, but return early if the client is asked to synchronize."""
+    deadline = client.medium.now + seconds
+    while client.medium.now < deadline and not _take_synchronize_request(client):
         client.medium.wait_for_next_round()
         client.medium.receive_all()
 
 
 def _synchronize(client: Any) -> str:
-    """End the present pause of a client, or the next one."""
-    end, client.is_asked = client.medium.now + _PATIENCE, True
-    while hasattr(client, "is_asked") and client.medium.now < end:
+    """End the client's current or next pause. Return a note for the user if it never pauses."""
+    deadline = client.medium.now + _SYNCHRONIZE_TIMEOUT
+    client.is_asked = True
+    while hasattr(client, "is_asked") and client.medium.now < deadline:
         client.medium.wait_for_next_round()
-    is_unheard = vars(client).pop("is_asked", False)
+    was_ignored = _take_synchronize_request(client)
     # Recordings store these words, and a replay compares them.
-    return "does not wait in self.pause, and goes on as before" if is_unheard else ""
+    return "does not wait in self.pause, and goes on as before" if was_ignored else ""
 
 
-def _stop(device: Any) -> None:
-    if hasattr(device, "_read_clock"):
+def _hand_control_to_user(device: Any) -> None:
+    """Stop the periodic readings of a client, and let the user end its pauses."""
+    is_client = hasattr(device, "_read_clock")
+    if is_client:
         live.mute(device, "_read_clock")
-        device.pause = partial(_pause, device)
+        device.pause = partial(_pause_until_asked, device)
 
 
-def _answer(server: TimeServer) -> None:
-    if (request := server.medium.wait_for_message()) is not None:
+def _answer_request(server: TimeServer) -> None:
+    request = server.medium.wait_for_message()
+    if request is not None:
         server.handle(request)
 
 
-_CLIENTS = ("TimeClient",)
-OF_CLOCKS = Workload(
+_CLIENT_CLASSES = ("TimeClient",)
+CLOCK_WORKLOAD = Workload(
     {
-        "read": ClientRequest(_read, to=_CLIENTS, words="read the clock"),
+        "read": ClientRequest(_read_clock, to=_CLIENT_CLASSES, words="read the clock"),
         "synchronize": ClientRequest(
-            _synchronize, to=_CLIENTS, words="synchronize the clock", only_live=True
+            _synchronize, to=_CLIENT_CLASSES, words="synchronize the clock", only_live=True
         ),
     },
-    clients=("TimeServer",),  # whose `run` would end the whole run after a minute
-    idle=_answer,
-    stop=_stop,
+    # The workload replaces the server's `run`, which would end the whole run after a minute.
+    clients=("TimeServer",),
+    idle=_answer_request,
+    stop=_hand_control_to_user,
     from_start=True,
 )

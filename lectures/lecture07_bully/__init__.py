@@ -1,4 +1,4 @@
-"""Declaration of lecture 7, the Bully algorithm."""
+"""The declaration of lecture 7, replication: the Bully algorithm elects a new primary."""
 
 from __future__ import annotations
 
@@ -17,31 +17,32 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _properties() -> Sequence[Declared]:
-    from lectures.lecture07_bully.properties import OF_ALL
+def _load_properties() -> Sequence[Declared]:
+    """Return the lecture's properties. They are imported late, since many commands need none."""
+    from lectures.lecture07_bully.properties import PROPERTIES
 
-    return OF_ALL
+    return PROPERTIES
 
 
-def _workload() -> Workload:
+def _load_workload() -> Workload:
     from lectures.lecture04_mutual_exclusion.workload import ELECTION_WORKLOAD
 
     return ELECTION_WORKLOAD
 
 
 def _label_vote(vote: Any) -> str:
+    """Label a `Vote` with its meaning, which depends on whether it goes to a larger device."""
     if vote.decided:
         return f"Coordinator {vote.vote}"
     return "Election" if vote.source < vote.destination else "Answer"
 
 
-def _marks(device: object) -> dict[str, Any]:
-    failed = peek.constant(device, "run", "FAILED")
-    return (
-        {"role": "failed"}
-        if failed is not None and failed == peek.index(device)
-        else annotate_election(device)
-    )
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show a device as failed if the constant `FAILED` names it, or else as in any election."""
+    failed_index = peek.constant(device, "run", "FAILED")
+    if failed_index is not None and failed_index == peek.index(device):
+        return {"role": "failed"}
+    return annotate_election(device)
 
 
 _REASONS: dict[str, str | Callable[[int, Any, Any], str | None]] = {
@@ -67,11 +68,11 @@ LECTURE = Lecture(
     ),
     devices=(2, 9),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
-    properties=_properties,
+    properties=_load_properties,
     reads=("leader", "Vote", "STARTER", "FAILED"),
-    workload=_workload,
+    workload=_load_workload,
     picture=Picture(
-        marks=_marks,
+        marks=_annotate_device,
         sentences=ELECTION_SENTENCES,
         reasons=_REASONS,
         key_moments=BullyMoments,

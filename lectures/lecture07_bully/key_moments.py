@@ -1,4 +1,4 @@
-"""Key moments of lecture 7: why a device announces itself, or starts its election again."""
+"""The key moments of lecture 7: why a device announces itself, or starts its election again."""
 
 from __future__ import annotations
 
@@ -12,22 +12,22 @@ class BullyMoments(KeyMoments):
     """Remembers whom each device has asked in its latest election, and who has answered."""
 
     def __init__(self) -> None:
-        self._asked: defaultdict[int, set[int]] = defaultdict(set)
-        self._answered: defaultdict[int, set[int]] = defaultdict(set)
+        self._addressees: defaultdict[int, set[int]] = defaultdict(set)
+        self._responders: defaultdict[int, set[int]] = defaultdict(set)
         self._leaders: set[int] = set()
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report the last send of an announcement, or of a repeated election."""
+        """Yield a caption for the last message of a repeated election, or of an announcement."""
         device = turn.actor
         if turn.of_kind("crash"):
             self._leaders.discard(device)
-            self._asked.pop(device, None)
-            self._answered.pop(device, None)
+            self._addressees.pop(device, None)
+            self._responders.pop(device, None)
         for event in turn.received("Vote"):
             if event.envelope.sender > device and not event.envelope.field("decided"):
-                self._answered[device].add(event.envelope.sender)
+                self._responders[device].add(event.envelope.sender)
 
-        elections = []
+        election_sends = []
         announcements = []
         for event in turn.sent("Vote"):
             envelope = event.envelope
@@ -35,32 +35,35 @@ class BullyMoments(KeyMoments):
                 if envelope.field("vote") == device:
                     announcements.append(event)
             elif envelope.destination > device:
-                elections.append(event)
+                election_sends.append(event)
 
-        if elections:
-            yield from self._start_election(turn, elections)
+        if election_sends:
+            yield from self._start_election(turn, election_sends)
         if announcements and device not in self._leaders:
             yield announcements[-1], self._explain_announcement(turn)
             self._leaders.add(device)
 
     def _start_election(self, turn: Turn, sends: list[Event]) -> Iterator[tuple[Event, str]]:
+        """Record a new election, and yield a caption if it follows a vain wait for a leader."""
         device = turn.actor
-        answered = self._answered.pop(device, set())
-        self._asked[device] = {event.envelope.destination for event in sends}
-        if answered and not self._leaders and not turn.received():
-            reason = f"{words.devices(answered)} answered, but no leader has followed"
+        earlier_responders = self._responders.pop(device, set())
+        self._addressees[device] = {event.envelope.destination for event in sends}
+        has_timed_out = not turn.received()
+        if earlier_responders and has_timed_out and not self._leaders:
+            reason = f"{words.devices(earlier_responders)} answered, but no leader has followed"
             yield sends[-1], f"device {device} starts again: {reason}"
 
     def _explain_announcement(self, turn: Turn) -> str:
+        """Return a caption that says why a device may announce itself, or why it should not."""
         device = turn.actor
-        asked = self._asked[device]
-        answered = self._answered[device]
-        if answered:
-            return f"device {device} claims the lead, although {words.devices(answered)} answered"
+        addressees = self._addressees[device]
+        responders = self._responders[device]
+        if responders:
+            return f"device {device} claims the lead, although {words.devices(responders)} answered"
         if device == len(turn.devices) - 1:
             reason = "no device is larger"
-        elif asked:
-            reason = f"it got no answer from {words.devices(asked)}"
+        elif addressees:
+            reason = f"it got no answer from {words.devices(addressees)}"
         else:
             return f"device {device} claims the lead without asking the larger devices"
         if self._leaders:

@@ -1,4 +1,4 @@
-"""What is special about files that rest on the original course or on an earlier release."""
+"""Allowances for files that are based on the original course, or on an earlier release."""
 
 from __future__ import annotations
 
@@ -14,31 +14,35 @@ if TYPE_CHECKING:
 ROUNDS_ONLY = "the original course and the textbook require only sync"
 
 
-def _properties() -> Sequence[Declared]:
-    """Return the properties of an election in which a device fails by ending without a word."""
+def _load_properties() -> Sequence[Declared]:
+    """Return the properties for the original template, in which a device fails by ending."""
     from emulators.api.lectures import election
     from lectures.lecture07_bully.rules import FreeVotes
 
     return election.EveryoneKnows, election.OneLeader, election.RightLeader, FreeVotes
 
 
-def announcements(run: GradedRun) -> list[tuple[Event, object]]:
-    """Return the votes that announce a leader, where the file has kept the given message."""
-    votes = (event for event in run.trace.of("send") if event.envelope.is_a("Vote"))
-    decided = (event for event in votes if event.envelope.field("decided") is True)
-    return [(event, event.envelope.field("vote")) for event in decided]
+def list_announcements(run: GradedRun) -> list[tuple[Event, object]]:
+    """Return the send event and the leader of each announcement that uses the provided `Vote`."""
+    return [
+        (event, event.envelope.field("vote"))
+        for event in run.trace.of("send")
+        if event.envelope.is_a("Vote") and event.envelope.field("decided") is True
+    ]
 
 
-def switched_off(run: GradedRun) -> set[int]:
-    """Return the devices that the file itself lets fail: they say nothing, and end or never listen.
+def find_silent_devices(run: GradedRun) -> set[int]:
+    """Return the devices that never send, and that either end or never read their messages.
 
-    The original template has no constant for that.
+    The original template has no constant `FAILED`, so this is how its files simulate a failure.
     """
-    sent = list(run.trace.of("send"))
-    asked = {event.envelope.destination for event in sent} & {*range(run.config.devices)}
-    deaf = asked - {event.device for event in run.trace.of("receive")}
-    returned = {event.device for event in run.trace.of("end") if event.device is not None}
-    return (returned | deaf) - {event.device for event in sent}
+    sends = list(run.trace.of("send"))
+    senders = {event.device for event in sends}
+    addressees = {event.envelope.destination for event in sends} & set(range(run.config.devices))
+    receivers = {event.device for event in run.trace.of("receive")}
+    ended_devices = {event.device for event in run.trace.of("end") if event.device is not None}
+    deaf_devices = addressees - receivers
+    return (ended_devices | deaf_devices) - senders
 
 
 EARLIER = EarlierTemplates(
@@ -53,5 +57,5 @@ EARLIER = EarlierTemplates(
             "If the device that was about to lead fails, the others elect the next largest."
         ),
     },
-    properties=_properties,
+    properties=_load_properties,
 )

@@ -1,8 +1,9 @@
-"""Properties of the Bully algorithm: those of any election, which read its votes, and its end."""
+"""The properties of the Bully algorithm: those of any election, and that the election ends."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Declared, Event, Property, PropertyFactory, about, election
 from lectures.lecture07_bully.rules import ElectionRules
@@ -10,21 +11,23 @@ from lectures.lecture07_bully.rules import ElectionRules
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
+_NO_DEVICE = -1
 
-class ByVotes(election.Election):
-    """Base class of properties that know a winner by its first announcement."""
+
+class BullyElection(election.Election):
+    """Base class of properties for which a device has won once it announces itself in a `Vote`."""
 
     events_only = True
 
     def on_send(self, event: Event) -> None:
-        """Note a device that announces itself."""
+        """Count a device as a winner if it announces itself as the leader."""
         super().on_send(event)
         vote = event.envelope
         if vote.is_a("Vote") and vote.field("decided") and vote.field("vote") == event.device:
             self.winners.add(event.device)
 
 
-class OneLeader(ByVotes, election.OneLeader):
+class OneLeader(BullyElection, election.OneLeader):
     """Safety of the Bully algorithm: one leader.
 
     If a device crashes after it has won, the devices that still follow it are exempt, because the
@@ -32,7 +35,7 @@ class OneLeader(ByVotes, election.OneLeader):
     """
 
 
-class RightLeader(ByVotes, election.RightLeader):
+class RightLeader(BullyElection, election.RightLeader):
     """Safety of the Bully algorithm: the largest leads.
 
     A leader that crashed after taking part in the election is accepted. If it had won, the devices
@@ -50,37 +53,51 @@ class ElectionEnds(Property):
 
     name = "election_ends"
     sentence = "The election ends once all devices know their leader."
-    vacuous = ("_last", "nothing was sent")
+    vacuous = ("_last_send", "nothing was sent")
     events_only = True
     clock_optional = True
 
     def __init__(self) -> None:
         super().__init__()
-        self._last: Event | None = None
-        self._crashed_at = 0
+        self._last_send: Event | None = None
+        self._last_crash_time = 0
 
     def on_send(self, event: Event) -> None:
-        """Keep the last message to another device."""
+        """Remember the latest message from one device to another."""
         if event.envelope.destination != event.device:
-            self._last = event
+            self._last_send = event
 
     def on_crash(self, event: Event) -> None:
-        """Note that the election may have to begin again."""
-        self._crashed_at = event.time
+        """Remember the time of a crash, after which the election may have to begin again."""
+        self._last_crash_time = event.time
 
     def end(self, run: RunView) -> None:
-        """Report a message in the second half of the time that has passed without a crash."""
-        if run.standing and self._last and 2 * self._last.time > self._crashed_at + run.time:
+        """Report a message in the second half of the time since the last crash or the start."""
+        running_devices = run.standing
+        if not running_devices or self._last_send is None:
+            return
+        halftime = (self._last_crash_time + run.time) / 2
+        if self._last_send.time > halftime:
             self.violated(
                 "the devices are still holding an election when the run ends",
-                self._last,
-                about=about.message(self._last),
+                self._last_send,
+                about=about.message(self._last_send),
             )
 
 
-def _without_the_failed(kind: type[election.Election | ElectionRules]) -> Declared:
-    return PropertyFactory(kind, lambda constants: kind(failed=[constants.get("FAILED", -1)]))
+def _exempt_failed_device(property_class: type[election.Election | ElectionRules]) -> Declared:
+    """Declare a property that expects nothing of the device that the constant `FAILED` names."""
+
+    def create_property(constants: Mapping[str, Any]) -> Property:
+        return property_class(failed=[constants.get("FAILED", _NO_DEVICE)])
+
+    return PropertyFactory(property_class, create_property)
 
 
-_KNOW_THE_FAILED = election.EveryoneKnows, OneLeader, RightLeader, ElectionRules
-OF_ALL = (*map(_without_the_failed, _KNOW_THE_FAILED), ElectionEnds)
+PROPERTIES = (
+    _exempt_failed_device(election.EveryoneKnows),
+    _exempt_failed_device(OneLeader),
+    _exempt_failed_device(RightLeader),
+    _exempt_failed_device(ElectionRules),
+    ElectionEnds,
+)

@@ -1,27 +1,42 @@
-"""The rules of the Bully algorithm that its votes show, each judged at the step that breaks it."""
+"""Checks the rules of the Bully algorithm against the votes of a run, one step at a time.
+
+A `Vote` is an announcement if it is `decided`. Otherwise, it is a question if it goes to a larger
+device, and an answer if it goes to a smaller one. The rules are numbered as in the lecture's text.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Collection
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.api.lectures import ROUND, Event, Property, about
 
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
-SOON = 10 * ROUND
-"""Time that a device may take for what it has to do without waiting for anybody."""
+GRACE_PERIOD = 10 * ROUND
+"""The time that a device may take for something that it should do immediately."""
 
-_ANSWER, _ELECTION, _ANNOUNCEMENT = "answer", "election", "announcement"
-_OF_ASKED = _ANSWER, _ELECTION
-_MISSED = {
+# The actions that a device may owe.
+_ANSWER = "answer"
+_ELECTION = "election"
+_ANNOUNCEMENT = "announcement"
+
+_OMISSION_TEXTS = {
     _ANSWER: "does not answer device {} (rule 2: a device that is asked answers)",
     _ELECTION: "is asked by device {}, but asks no larger device (rule 2: a device that is asked "
     "starts its own election)",
     _ANNOUNCEMENT: "is the leader, but does not tell device {} (rule 4: the leader tells all "
     "smaller devices)",
 }
+
+
+class _Duty(NamedTuple):
+    """An action that a device owes to a smaller device, its `peer`."""
+
+    device: int
+    action: str
+    peer: int
 
 
 class ElectionRules(Property):
@@ -38,123 +53,148 @@ class ElectionRules(Property):
     events_only = True
 
     def __init__(self, failed: Collection[object] = ()) -> None:
+        """`failed` holds the devices that the program itself treats as failed from the start."""
         super().__init__()
-        self._failed = tuple(failed)
+        self._failed_devices = tuple(failed)
         self._has_other_messages = False
-        self._votes = 0
-        self._asked: dict[int, set[int]] = {}  # by a device, so far
-        self._answers: dict[int, dict[int, Event]] = {}  # of those that it has not asked since
-        self._done: set[int] = set()
-        self._due: dict[tuple[int, str, int], Event] = {}  # who owes what to whom -> since when
+        self._vote_count = 0
+        # For each device, the larger devices that it has asked at any time.
+        self._addressees: dict[int, set[int]] = {}
+        # For each device, the answers from those devices that it has not asked again since.
+        self._valid_answers: dict[int, dict[int, Event]] = {}
+        # The devices that know their leader, or have failed during the run.
+        self._finished_devices: set[int] = set()
+        # The open duties, oldest first, each with the event that has caused it.
+        self._duties: dict[_Duty, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Note what a vote settles, and judge the first announcement of a device."""
-        device, vote = event.device, event.envelope
-        if not self._is_judged(event):
+        """Remove the duties that a vote fulfills, and check a device's first announcement."""
+        self._observe_message(event)
+        if self._has_other_messages:
             return
-        self._votes += 1
-        other = vote.destination
+        self._vote_count += 1
+        device = event.device
+        vote = event.envelope
+        receiver = vote.destination
         if vote.field("decided"):
-            if vote.field("vote") == device and device not in self._done:
-                self._announces(event)
-            self._due.pop((device, _ANNOUNCEMENT, other), None)
-        elif other > device:
-            self._asked.setdefault(device, set()).add(other)
-            self._answers.get(device, {}).pop(other, None)
+            if vote.field("vote") == device and device not in self._finished_devices:
+                self._check_announcement(event)
+                self._record_victory(event)
+            self._duties.pop(_Duty(device, _ANNOUNCEMENT, receiver), None)
+        elif receiver > device:
+            self._addressees.setdefault(device, set()).add(receiver)
+            self._valid_answers.get(device, {}).pop(receiver, None)
             self._release(device, _ELECTION)
-        self._due.pop((device, _ANSWER, other), None)
+        self._duties.pop(_Duty(device, _ANSWER, receiver), None)  # An announcement will do too.
 
     def on_receive(self, event: Event) -> None:
-        """Note what a vote obliges its receiver to do."""
-        device, other = event.device, event.envelope.sender
-        if not self._is_judged(event) or device in self._done or device in self._failed:
+        """Record an announcement or an answer, or add the duties of a device that is asked."""
+        self._observe_message(event)
+        device = event.device
+        sender = event.envelope.sender
+        is_exempt = device in self._finished_devices or device in self._failed_devices
+        if self._has_other_messages or is_exempt:
             return
         if event.envelope.field("decided"):
-            self._done.add(device)
-            self._release(device, *_OF_ASKED)
-        elif other > device:
-            self._answers.setdefault(device, {})[other] = event
-        elif other < device:
-            self._due.setdefault((device, _ANSWER, other), event)
-            if device not in self._asked and self._larger(device):
-                self._due.setdefault((device, _ELECTION, other), event)
+            self._finished_devices.add(device)
+            self._release(device, _ANSWER, _ELECTION)
+        elif sender > device:
+            self._valid_answers.setdefault(device, {})[sender] = event
+        elif sender < device:
+            self._duties.setdefault(_Duty(device, _ANSWER, sender), event)
+            if device not in self._addressees and self._list_larger_devices(device):
+                self._duties.setdefault(_Duty(device, _ELECTION, sender), event)
 
     def on_crash(self, event: Event) -> None:
-        """Expect nothing more of a device that has failed, or whose step is not written yet."""
-        self._done.add(event.device)
-        self._release(event.device, *_MISSED)
+        """Expect nothing more of a device that has crashed, raised an error, or called `todo`."""
+        self._finished_devices.add(event.device)
+        self._release(event.device, _ANSWER, _ELECTION, _ANNOUNCEMENT)
 
     on_fail = on_todo = on_crash
 
     def on_end(self, event: Event) -> None:
-        """Let a device fail by ending; only a leader has to tell the others first."""
-        self._release(event.device, *_OF_ASKED)
+        """Allow a device to simulate a failure by ending. A leader must still tell the others."""
+        self._release(event.device, _ANSWER, _ELECTION)
 
     def on_round(self, event: Event) -> None:
-        """Report what is overdue."""
+        """Report a duty that is overdue when a round begins."""
         super().on_round(event)
-        self._judge_at(event.time)
+        self._report_overdue_duty(event.time)
 
     def end(self, run: RunView) -> None:
-        """Report what is overdue when the run is over."""
-        self._judge_at(run.time)
+        """Report a duty that is overdue when the run ends."""
+        self._report_overdue_duty(run.time)
 
-    def _is_judged(self, event: Event) -> bool:
-        self._judge_at(event.time)
-        self._has_other_messages |= not event.envelope.is_a("Vote")
-        return not self._has_other_messages
+    def not_judged(self) -> str:
+        """Return why the votes were not checked, or an empty string if they were."""
+        if self._has_other_messages:
+            return "the program uses its own message classes"
+        return "" if self._vote_count else "nothing was sent"
 
-    def _larger(self, device: int) -> list[int]:
-        return [one for one in range(device + 1, self.number_of_devices) if one not in self._failed]
+    def looked_at(self) -> str:
+        """Return how many votes were checked."""
+        noun = "votes" if self._vote_count > 1 else "vote"
+        return f"{self._vote_count:,} {noun}"
 
-    def _release(self, device: int, *duties: str) -> None:
-        for duty in [one for one in self._due if one[0] == device and one[1] in duties]:
-            del self._due[duty]
+    def _observe_message(self, event: Event) -> None:
+        """Check the deadlines up to a send or receipt, and notice a message of an unknown class."""
+        self._report_overdue_duty(event.time)
+        if not event.envelope.is_a("Vote"):
+            self._has_other_messages = True
 
-    def _announces(self, event: Event) -> None:
+    def _list_larger_devices(self, device: int) -> list[int]:
+        """Return the devices that `device` has to ask in an election."""
+        larger_devices = range(device + 1, self.number_of_devices)
+        return [other for other in larger_devices if other not in self._failed_devices]
+
+    def _release(self, device: int, *actions: str) -> None:
+        """Remove all duties of a device to do any of these actions."""
+        for duty in list(self._duties):
+            if duty.device == device and duty.action in actions:
+                del self._duties[duty]
+
+    def _check_announcement(self, event: Event) -> None:
+        """Report a device that announces itself despite an answer, or without having asked."""
         device = event.device
-        for other, answer in self._answers.get(device, {}).items():
+        for responder, answer in self._valid_answers.get(device, {}).items():
             self.violated(
-                f"device {device} announces itself as leader, although device {other} has answered "
-                "(rules 3 and 6: after an answer it waits, and then asks again)",
+                f"device {device} announces itself as leader, although device {responder} has "
+                "answered (rules 3 and 6: after an answer it waits, and then asks again)",
                 answer,
                 event,
                 about=[about.ignored(answer), about.message(event)],
             )
-        for other in self._larger(device):
-            if other not in self._asked.get(device, ()):
+        for larger_device in self._list_larger_devices(device):
+            if larger_device not in self._addressees.get(device, ()):
                 self.violated(
                     f"device {device} announces itself as leader without asking device "
-                    f"{other} (rule 1: it asks all larger devices)",
+                    f"{larger_device} (rule 1: it asks all larger devices)",
                     event,
                     about=[about.message(event), about.missing(device, "Vote")],
                 )
-        self._done.add(device)
-        self._release(device, *_OF_ASKED)
-        smaller = (other for other in range(device) if other not in self._failed)
-        self._due |= {(device, _ANNOUNCEMENT, other): event for other in smaller}
 
-    def _judge_at(self, now: int) -> None:
-        if not self._due or self._has_other_messages or self.has_own_clocks:
+    def _record_victory(self, announcement: Event) -> None:
+        """Replace the duties of a new leader with the duty to tell each smaller device."""
+        leader = announcement.device
+        self._finished_devices.add(leader)
+        self._release(leader, _ANSWER, _ELECTION)
+        for follower in range(leader):
+            if follower not in self._failed_devices:
+                self._duties[_Duty(leader, _ANNOUNCEMENT, follower)] = announcement
+
+    def _report_overdue_duty(self, now: int) -> None:
+        """Report the oldest open duty if its grace period has passed."""
+        if not self._duties or self._has_other_messages or self.has_own_clocks:
             return
-        (device, duty, other), cause = next(iter(self._due.items()))
-        if now - cause.time > SOON:
-            is_receipt = cause.kind == "receive"
-            self.violated(
-                f"device {device} {_MISSED[duty].format(other)}",
-                cause,
-                about=about.ignored(cause) if is_receipt else about.message(cause, "destination"),
-            )
-
-    def not_judged(self) -> str:
-        """Return why no vote was judged."""
-        if self._has_other_messages:
-            return "the program uses its own message classes"
-        return "" if self._votes else "nothing was sent"
-
-    def looked_at(self) -> str:
-        """Return how many votes there were."""
-        return f"{self._votes:,} vote{'s' * (self._votes > 1)}"
+        duty, cause = next(iter(self._duties.items()))
+        if now - cause.time <= GRACE_PERIOD:
+            return
+        if cause.kind == "receive":
+            subject = about.ignored(cause)
+        else:
+            subject = about.message(cause, "destination")
+        omission = _OMISSION_TEXTS[duty.action].format(duty.peer)
+        self.violated(f"device {duty.device} {omission}", cause, about=subject)
 
 
 class FreeVotes(Property):
@@ -164,5 +204,5 @@ class FreeVotes(Property):
     sentence = ElectionRules.sentence
 
     def not_judged(self) -> str:
-        """Return why no vote is judged."""
+        """Return why no vote is checked."""
         return "the original course does not say what a Vote means"

@@ -16,6 +16,7 @@ else:
     import tomli as tomllib
 
 from emulators.base.errors import UsageError
+from emulators.base.time_units import Limits
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.grading import Submission
 from emulators.grading.cases.suite_files import SUITES, list_lectures_with_suites
@@ -28,7 +29,7 @@ from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.run import EXERCISES
 from ex9data.unpack import ensure_books
 from tests.framework.grading.suites import Outcome, judging, told
-from tests.lectures.test_lecture2 import runs as lecture2_runs
+from tests.lectures.lecture02.runs import build_runs as lecture2_runs
 from tests.windows_lacks import need_rust
 
 pytestmark = [pytest.mark.content, pytest.mark.usefixtures("by_name_only")]
@@ -110,7 +111,9 @@ def test_tables_that_flood_the_network_are_judged_in_few_and_short_runs(tmp_path
         text = text.replace("return new_table if changed else None", end)
         (tmp_path / "exercise2.py").write_text(text, encoding="utf-8")
         submission = Submission(2, tmp_path, algorithm="RipCommunication")
-        made.append(lecture2_runs(submission, devices=(10,), seeds=5, max_messages=4_000))
+        made.append(
+            lecture2_runs(submission, devices=(10,), seeds=5, limits=Limits(messages=4_000))
+        )
     right, flooding = ((len(runs), runs.configs[0].max_messages) for runs in made)
     assert (right, flooding) == ((10, 4_000), (4, 1_000))
 

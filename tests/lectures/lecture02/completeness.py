@@ -1,0 +1,270 @@
+"""The checks of task 4, which ask a program's *rule* whether a routing table is complete.
+
+The rule is the method `routing_table_complete`. After a run, the checks put a table of their choice
+into a device, and call the rule. Some rules say yes only once, and remember that in an attribute.
+The checks therefore also set the device's *flags*: all its integer and Boolean attributes.
+"""
+
+from functools import partial
+
+from emulators.api.lectures import Missing, about, index_of, peek, table
+from emulators.api.suites import CouldNotRun
+from lectures.lecture02_routing import original
+from lectures.lecture02_routing.network import compute_distances
+from lectures.lecture02_routing.tables import get_distance, is_pair
+from tests.lectures.lecture02.rings import build_ring_of_size, set_table
+from tests.lectures.lecture02.tables import (
+    make_ring_reader,
+    make_table_recorder,
+    select_finite_routes,
+)
+
+# -- the checks
+
+
+def complete_in_the_end(run):
+    """`routing_table_complete` returns True once the table is correct."""
+    read_table = make_ring_reader(run)
+    rule_name = find_rule_name(run)
+    for device in run.devices:
+        correct_table(run, device, read_table)
+        if not ask_rule(device, rule_name, choose_flags(device, rule_name)):
+            return run.wrong(
+                f"the table of device {index_of(device)} is complete, "
+                "but routing_table_complete() returns False",
+                about=about.call(index_of(device), rule_name),
+            )
+    return None
+
+
+def not_complete_at_first(run):
+    """`routing_table_complete` returns False while a device knows only the nearer devices."""
+    size = run.config.devices
+    if size < 5:
+        return run.nothing_to_judge("on so small a ring, nearly all devices are neighbors")
+    device = run.devices[0]
+    rule_name = find_rule_name(run)
+    all_rows = table(device, "routing_table")
+    nearest_first = list(measure_ring_distances(run, 0))  # This begins with device 0 itself.
+    # At least two rows are missing, because a rule that counts rows may expect one for device 0.
+    for count in range(2, size - 2):
+        known_devices = nearest_first[: count + 1]
+        set_table(device, {index: all_rows[index] for index in known_devices if index in all_rows})
+        if ask_rule(device, rule_name, read_initial_flags(device)):
+            return run.wrong(
+                f"device 0 knows {count} of {size - 1} destinations, "
+                "but routing_table_complete() returns True",
+                hint="a complete table has a row for every other device",
+                about=about.call(0, rule_name),
+            )
+    return None
+
+
+def make_early_completion_checks():
+    """Return a property that records all tables, and a check that shows them to the rule."""
+    history = []
+
+    def never_complete_too_early(run):
+        """`routing_table_complete` returns False while a distance is still wrong."""
+        return check_unfinished_tables(run, history)
+
+    return make_table_recorder(history), never_complete_too_early
+
+
+def check_unfinished_tables(run, history):
+    """Return a violation if the rule accepts an unfinished table, or one with a detour.
+
+    `history` has each send event of the run, with the table that its device had at the time.
+    """
+    read_table = make_ring_reader(run)
+    rule_name = find_rule_name(run)
+    for device in run.devices:
+        correct_table(run, device, read_table)
+    flags = [choose_flags(device, rule_name) for device in run.devices]
+    trials = [(event.device, rows, event) for event, rows in history]
+    trials += [(0, rows, None) for rows in build_tables_with_detours(run)]
+
+    has_asked = False
+    for index, rows, event in trials:
+        excused_rows = set()
+        if run.is_original:
+            excused_rows = original.find_excused_rows(index, rows, run.config.devices)
+        defect = describe_wrong_row(run, index, read_table(rows), excused_rows)
+        if not defect or has_impossible_route(run, index, read_table(rows)):
+            continue
+        has_asked = True
+        set_table(run.devices[index], rows)
+        if ask_rule(run.devices[index], rule_name, flags[index]):
+            return describe_early_yes(run, defect, event, about.call(index, rule_name))
+    return None if has_asked else run.nothing_to_judge("no table was ever incomplete")
+
+
+def describe_early_yes(run, defect, event, rule_call):
+    """Return the violation for a rule that accepts a table with a defect.
+
+    `event` is a send at which the device had that table, or None if the suite has made it up.
+    """
+    reason = f"{defect}, but its rule says that the table is complete"
+    if event is None:
+        return run.wrong(f"with a table of the grader's choice, {reason}", about=rule_call)
+    return run.wrong(reason, event, about=rule_call)
+
+
+# -- calling the rule
+
+
+def find_rule_name(run):
+    """Return the name of the rule. In a file from the original course, it may have any name."""
+    device_class = type(run.devices[0])
+    if run.is_original:
+        return original.find_rule_name(device_class, partial(acts_as_rule, run))
+    if not hasattr(device_class, "routing_table_complete"):
+        raise Missing(device_class.__name__, "routing_table_complete")
+    return "routing_table_complete"
+
+
+def acts_as_rule(run, name):
+    """Return whether a method says True for device 0's final table, and False for an empty one."""
+    device = run.devices[0]
+    final_answer = try_method(device, name, table(device, "routing_table"))
+    empty_answer = try_method(device, name, {})
+    return final_answer is True and empty_answer is False
+
+
+def try_method(device, name, rows):
+    """Call a method as the rule of a new device with these rows. Return None if it raises."""
+    try:
+        new_device = recreate_device(device)
+        new_device._medium = None  # A method that is not the rule must neither send nor wait.
+        set_table(new_device, dict(rows))
+        return call_rule(new_device, name)
+    except Exception:
+        return None
+
+
+def recreate_device(device):
+    """Return a new instance of a device's class, with the same index and medium."""
+    device_class = type(device)
+    return device_class(index_of(device), peek.number_of_devices(device), device._medium)
+
+
+def ask_rule(device, rule_name, flags):
+    """Set the attributes in `flags` on a device, and return what its rule says about its table."""
+    vars(device).update(flags)
+    return call_rule(device, rule_name)
+
+
+def call_rule(device, name):
+    """Return a rule's answer. It may be a property, a method, or a method that takes the table."""
+    rule = getattr(device, name)
+    if not callable(rule):
+        return rule
+    try:
+        return rule()
+    except TypeError as error:
+        if is_raised_in_callee(error):
+            raise
+    try:
+        return rule(table(device, "routing_table"))
+    except TypeError as error:
+        if is_raised_in_callee(error):
+            raise
+    raise CouldNotRun(f"{name} must take no parameters other than self")
+
+
+def is_raised_in_callee(error):
+    """Return whether a caught `TypeError` comes from within a function, not from its arguments."""
+    return error.__traceback__.tb_next is not None
+
+
+def read_initial_flags(device):
+    """Return the values that a device's integer and Boolean attributes have in a new device."""
+    new_device = recreate_device(device)
+    names = [name for name, value in vars(device).items() if isinstance(value, int)]
+    return {name: getattr(new_device, name, False) for name in names}
+
+
+def choose_flags(device, rule_name):
+    """Return a device's initial flags if its rule says yes with them, or else its current ones."""
+    initial_flags = read_initial_flags(device)
+    current_flags = {name: vars(device)[name] for name in initial_flags}
+    return initial_flags if ask_rule(device, rule_name, initial_flags) else current_flags
+
+
+# -- right and wrong tables
+
+
+def measure_ring_distances(run, device):
+    """Return the true distance from a device to each device on the ring, nearest first."""
+    return compute_distances(build_ring_of_size(run.config.devices), device)
+
+
+def describe_wrong_row(run, device, rows, excused_rows=()):
+    """Describe the first row of a table that is missing or has a wrong distance, or return None.
+
+    The rows for the destinations in `excused_rows` are not checked.
+    """
+    for destination, shortest_distance in measure_ring_distances(run, device).items():
+        if destination == device or destination in excused_rows:
+            continue
+        if destination not in rows:
+            return f"device {device} has no route to device {destination}"
+        if not is_pair(rows[destination]):
+            return f"device {device} has no next hop and distance for device {destination}"
+        distance = get_distance(rows[destination])
+        if distance != shortest_distance:
+            return f"device {device} believes that device {destination} is {distance} links away"
+    return None
+
+
+def has_impossible_route(run, device, rows):
+    """Return whether a route is shorter than the ring allows, which is the fault of the merge."""
+    shortest_distances = measure_ring_distances(run, device)
+    routes = select_finite_routes(rows, run.config.devices)
+    return any(
+        distance < shortest_distances.get(destination, 0)
+        for destination, (_, distance) in routes.items()
+    )
+
+
+def correct_table(run, device, read_table):
+    """Give a device the right table if its own is wrong, since that is not the rule's fault."""
+    rows = table(device, "routing_table")
+    index = index_of(device)
+    if describe_wrong_row(run, index, read_table(rows)):
+        # If the program has the distance first, the reader swaps the new rows into that order.
+        right_rows = read_table(build_right_table(run, index))
+        set_table(device, rows | right_rows)
+
+
+def build_right_table(run, device):
+    """Return the (next hop, distance) pair for each other device on the ring."""
+    size = run.config.devices
+    rows = {}
+    for destination, distance in measure_ring_distances(run, device).items():
+        if destination != device:
+            direction = 1 if (device + distance) % size == destination else -1
+            rows[destination] = ((device + direction) % size, distance)
+    return rows
+
+
+def build_tables_with_detours(run):
+    """Return copies of device 0's complete table in which one far route goes the long way around.
+
+    There is one for each direction, but none if the rows are neither tuples nor lists, because the
+    suite cannot create objects of the program's own classes.
+    """
+    rows = table(run.devices[0], "routing_table")
+    read_table = make_ring_reader(run)
+    size = run.config.devices
+    distance = (size - 1) // 2  # The largest for which the two ways around differ in length.
+    tables = []
+    for direction in (1, -1):
+        destination = (direction * distance) % size
+        row_type = type(rows.get(destination))
+        if distance > 1 and row_type in (tuple, list):
+            wrong_neighbor = -direction % size
+            detour = row_type((wrong_neighbor, size - distance))
+            # If the program has the distance first, the reader swaps the new row into that order.
+            tables.append(rows | read_table({destination: detour}))
+    return tables

@@ -1,0 +1,169 @@
+"""Chooses the runs for the suite of lecture 2, and has the steps that several cases share."""
+
+from dataclasses import replace
+
+from emulators.api.lectures import Limits
+from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, graded_run
+from lectures.lecture02_routing import original
+from tests.lectures.lecture02.checks import (
+    make_link_usage_checks,
+    routes_come_from_offers,
+    tables_go_around_the_ring,
+    the_tables_come_to_rest,
+)
+from tests.lectures.lecture02.delivery import (
+    NO_ROUTABLE_MESSAGE,
+    collect_arrivals,
+    describe_lack_of_far_messages,
+    get_ends,
+    list_departures,
+)
+from tests.lectures.lecture02.rings import close_the_ring, is_far, split_ring
+
+SHORT = Limits(rounds=100, time=10, messages=4_000)
+LONG = Limits(rounds=1000, time=100, messages=50_000)
+BRIEF = LONG._replace(messages=5_000)
+"""As much time as `LONG`, but a flood is stopped much sooner."""
+MAX_FLOOD_MESSAGES = 4_000
+
+SMALLEST_PROPER_RING = 4
+"""On a smaller ring, all devices are neighbors."""
+SAME_IN_ALL_RUNS = "the other runs are alike"
+
+
+# -- runs
+
+
+def build_runs(submission, devices, seeds, limits, repair=None, **options):
+    """Return runs of a submission, but fewer and shorter ones if it floods even a small ring.
+
+    One flood shows as much as a hundred, and one case is about floods. `repair` is a function that
+    changes the devices before each run.
+    """
+    if submission.is_original:
+        devices = original.choose_ring_sizes(submission, devices)
+    else:
+        options["smaller"] = [{"devices": (3, 4, 5), "seeds": 6}]
+    pilot_runs = submission.runs(types=("sync",), devices=(4,), seeds=1, limits=SHORT)
+    if replace(pilot_runs, repair=repair).floods(the_tables_come_to_rest):
+        seeds = 2
+        limits = limits._replace(messages=min(limits.messages // 4, MAX_FLOOD_MESSAGES))
+    runs = submission.runs(devices=devices, seeds=seeds, limits=limits, **options)
+    return replace(runs, repair=repair)
+
+
+def build_ring_runs(submission, **options):
+    """Return short runs on the ring. Wrong neighbors are repaired, since task 1 checks those."""
+    runs = build_runs(submission, limits=SHORT, **options)
+    first_config = runs.configs[0]
+    size = max(SMALLEST_PROPER_RING, first_config.devices)
+    trial_run = graded_run(replace(first_config, devices=size))
+    violation = tables_go_around_the_ring(trial_run)
+    if violation:
+        return build_runs(submission, limits=SHORT, repair=close_the_ring, **options)
+    return runs
+
+
+# -- task 2: the merge
+
+
+def satisfy_despite_early_routing(usual_runs, delayed_runs, checks, rules):
+    """Check both series of runs, but excuse those that fail because a message is routed too early.
+
+    A device that forwards a message before it has a route raises `KeyError`. That costs the points
+    of task 5, so it should not cost those of the merge as well.
+    """
+    try:
+        usual_runs.satisfy(*checks, rules=rules)
+        delayed_runs.satisfy(*checks, rules=rules)
+    except Failed as failure:
+        if "KeyError" not in failure.happened:
+            raise
+        all_runs = usual_runs + delayed_runs
+        configs = [
+            config for config in all_runs.configs if not routes_too_early(config, all_runs.repair)
+        ]
+        if all(config.devices <= SMALLEST_PROPER_RING for config in configs):
+            raise  # Such small rings have too little to merge.
+        replace(all_runs, configs=configs).satisfy(*checks, rules=rules)
+
+
+def routes_too_early(config, repair):
+    """Perform a run, and return whether its first failure is a `KeyError` outside of the merge."""
+    failures = graded_run(config, repair=repair).failures
+    if not failures:
+        return False
+    failure = failures[0]
+    is_outside_merge = failure.place is not None and failure.place.function != "merge_tables"
+    return failure.problem.startswith("KeyError") and is_outside_merge
+
+
+def require_learning(submission, limits, repair=None):
+    """Fail a program that computes its routes from the indices, instead of learning them.
+
+    On a whole ring, the two cannot be told apart, so the program runs on a split ring. It need not
+    survive that, and only its tables are checked.
+    """
+    sizes = (7,)
+    if submission.is_original:
+        sizes = original.choose_ring_sizes(submission, sizes)
+    runs = submission.runs(
+        types=("sync",), devices=sizes, seeds=1, network=split_ring, mix=(), limits=limits
+    )
+    runs = replace(runs, repair=repair)
+    run = runs.observe()
+    if violation := routes_come_from_offers(run):
+        raise runs.blame(run, "the ring is split from the start", violation)
+
+
+# -- tasks 5 and 6: messages over several links
+
+
+def require_far_delivery(submission, runs):
+    """Fail a program unless, in one of the runs, a message arrives over several links.
+
+    The original course accepts a message to any device.
+    """
+    has_sent_any = False
+    has_sent_far = False
+    for run in runs:
+        routes = {get_ends(message) for _, message in list_departures(run)}
+        if routes:
+            has_sent_any = True
+        if not submission.is_original:
+            routes = {ends for ends in routes if is_far(run, ends.first, ends.last)}
+        if not routes.isdisjoint(collect_arrivals(run)):
+            return
+        if routes:
+            has_sent_far = True
+
+    if has_sent_far:
+        raise CouldNotRun("every run ended while its RoutableMessage was still in transit")
+    if has_sent_any:
+        raise runs.blame(run, SAME_IN_ALL_RUNS, describe_lack_of_far_messages(run))
+    reason = "no RoutableMessage is sent by any device"
+    if submission.is_original or submission.is_unfinished():
+        raise NotYetImplemented(reason)
+    raise runs.blame(run, SAME_IN_ALL_RUNS, run.wrong(reason, about=NO_ROUTABLE_MESSAGE))
+
+
+def require_far_messages(submission):
+    """Fail a program in which no message can be stranded, because none has to be forwarded."""
+    runs = submission.runs(devices=(10,), seeds=3, limits=LONG)
+    for run in runs:  # The first run is enough, unless the destinations are random.
+        for _, message in list_departures(run):
+            ends = get_ends(message)
+            if is_far(run, ends.first, ends.last):
+                return
+    raise runs.blame(run, SAME_IN_ALL_RUNS, describe_lack_of_far_messages(run))
+
+
+# -- task 8: a link fails
+
+
+def require_routes_over_the_link(submission):
+    """Fail a program whose routes avoid the link from the start, so that nothing fails."""
+    runs = submission.runs(
+        types=("sync",), devices=(6,), seeds=1, mix=(), limits=SHORT, max_rounds=40
+    )
+    runs.satisfy(*make_link_usage_checks())

@@ -1,0 +1,52 @@
+"""Reads the routing tables of a run, and records how they change.
+
+A *reader* is a function that converts the rows of a table to (next hop, distance) pairs, whatever
+form the student has given them.
+"""
+
+from emulators.api.lectures import Property, table
+from lectures.lecture02_routing.tables import INFINITY, is_pair, make_table_reader
+from tests.lectures.lecture02.rings import build_line, build_ring_of_size
+
+
+def make_ring_reader(run):
+    """Return a reader for the tables of a run on the whole ring."""
+    return make_table_reader(run.devices, build_ring_of_size(run.config.devices))
+
+
+def make_line_reader(run):
+    """Return a reader for a run in which the link from the last device to device 0 may fail."""
+    return make_table_reader(run.devices, build_line(range(run.config.devices)))
+
+
+def select_finite_routes(rows, size):
+    """Return the (next hop, distance) pairs of a table that are real routes among `size` devices.
+
+    This leaves out a device's row for itself, and distances that mean "unknown" or "unreachable".
+    """
+    routes = {}
+    for destination, row in rows.items():
+        if is_pair(row):
+            next_hop, distance = row
+            if isinstance(distance, (int, float)) and 0 < distance < min(size, INFINITY):
+                routes[destination] = (next_hop, distance)
+    return routes
+
+
+def make_table_recorder(history):
+    """Return a property that fills the list `history` with the tables of the current run.
+
+    Each entry is a send event and the sender's own table, which may differ from the one it sends.
+    """
+
+    class OwnTables(Property):
+        """Every device has a routing table."""
+
+        def begin(self, number_of_devices):
+            super().begin(number_of_devices)
+            history.clear()
+
+        def on_send(self, event):
+            history.append((event, table(self.device[event.device], "routing_table")))
+
+    return OwnTables

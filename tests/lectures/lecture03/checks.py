@@ -1,0 +1,129 @@
+"""The checks of the suite of lecture 3, which complement the lecture's properties.
+
+A check takes a finished run, and returns a violation or None. Reports show its name, and quote its
+docstring as what was expected.
+"""
+
+from itertools import product
+
+from emulators.api.lectures import about
+from lectures.lecture03_time.causality import locate_stamp
+from lectures.lecture03_time.chat import written
+from lectures.lecture03_time.clock_error import FIRST_READING
+
+MAX_ERROR = 0.15
+MAX_REQUESTS = 300
+
+CAUSES_BY_STAMP = {
+    (1, 0, 0): [],
+    (0, 0, 1): [],
+    (1, 1, 0): [(1, 0, 0)],
+    (2, 0, 0): [(1, 0, 0)],
+    (1, 2, 0): [(1, 0, 0), (1, 1, 0)],
+    (1, 2, 2): [(1, 0, 0), (0, 0, 1), (1, 1, 0), (1, 2, 0)],
+}
+"""The correct stamps of a run with three devices, each with the stamps of its causes."""
+
+
+# -- logical clocks
+
+
+def make_determinism_check():
+    """Return a check that a device with the same history has the same stamp in all runs."""
+    stamps_by_history = {}
+
+    def stamps_follow_from_own_events(run):
+        """A stamp depends only on the device's own events and the stamps it has received."""
+        for event, history, stamp in iter_stamped_events(run):
+            earlier_stamp = stamps_by_history.setdefault(history, stamp)
+            if earlier_stamp != stamp:
+                return run.wrong(
+                    f"device {event.device} stamps an event with {stamp}; in another run it had "
+                    f"sent and received exactly the same, but its stamp was {earlier_stamp}",
+                    event,
+                    hint="a logical clock must not read the time or a shared variable",
+                    about=locate_stamp(event),
+                )
+        return None
+
+    return stamps_follow_from_own_events
+
+
+def iter_stamped_events(run):
+    """Yield each send and receipt, with its device's history up to then, and its stamp as text.
+
+    The history is all that a stamp may depend on: the number of devices, the device's index, and
+    for each of its events the stamp that it has received, or None for a send.
+    """
+    all_events = list(run.trace.of("send", "receive"))
+    for index, device in enumerate(run.devices):
+        history = [len(run.devices), index]
+        events = [event for event in all_events if event.device == index]
+        for event, stamp in zip(events, device.stamps, strict=False):
+            received_stamp = written(event.message.stamp) if event.kind == "receive" else None
+            history.append(received_stamp)
+            yield event, tuple(history), written(stamp)
+
+
+def compares_right_stamps(run):
+    """happened_before returns True if and only if the first stamp is that of a cause."""
+    if run.config.devices != 3:
+        return run.nothing_to_judge("the stamps to compare are those of three devices")
+    for first, second in product(CAUSES_BY_STAMP, repeat=2):
+        answer = bool(run.devices[0].happened_before(list(first), list(second)))
+        is_cause = first in CAUSES_BY_STAMP[second]
+        if answer != is_cause:
+            reason = f"happened_before({list(first)}, {list(second)}) is {answer}"
+            return run.wrong(reason, about=about.call(0, "happened_before"))
+    return None
+
+
+# -- physical clocks
+
+
+def list_clock_errors(run):
+    """Return each reading of a corrected clock after the first seconds, with its error.
+
+    A reading is a `respond` event, whose subject is the time that the clock shows.
+    """
+    readings = [event for event in run.trace.of("respond") if event.seconds >= FIRST_READING]
+    return [(reading, reading.subject - reading.seconds) for reading in readings]
+
+
+def close_to_the_true_time(run):
+    """In the lecture's default network, no corrected clock is off by more than 0.15 s."""
+    for reading, error in list_clock_errors(run):
+        if abs(error) > MAX_ERROR:
+            reason = (
+                f"the clock of device {reading.device} is {abs(error):.3f} s off, "
+                f"but at most {MAX_ERROR:g} s are allowed"
+            )
+            return run.wrong(reason, reading, about=about.value(reading.device, "correction"))
+    return None
+
+
+def few_requests(run):
+    """A client sends at most 300 requests during the one-minute run."""
+    for client in range(1, run.config.devices):  # Device 0 is the server.
+        sends = [event for event, _ in run.messages(of="Request") if event.device == client]
+        if len(sends) > MAX_REQUESTS:
+            reason = f"device {client} sends {len(sends)} requests; {MAX_REQUESTS} are allowed"
+            return run.wrong(reason, about=about.message(sends[-1]))
+    return None
+
+
+def lasts_the_minute(run):
+    """The clients do not flood the network, so that the run can last its whole minute."""
+    if run.stopped_by != "messages":
+        return None
+    reason = f"the run is stopped early, after {run.statistics.sent:,} messages"
+    return run.wrong(reason, hint="does the client pause?", about=about.device(1))
+
+
+def the_server_is_busy(run):
+    """The server of Ntp needs time to answer."""
+    answers = [answer for _, answer in run.messages(of="Answer")]
+    if not answers or any(answer.sent > answer.received for answer in answers):
+        return None
+    hint = "keep BusyTimeServer in Ntp.roles"
+    return run.wrong("the server answers every request at once", hint=hint, about=about.device(0))

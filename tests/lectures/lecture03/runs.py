@@ -1,0 +1,143 @@
+"""Builds the runs for the suite of lecture 3, and has the steps that several cases share."""
+
+from contextlib import contextmanager
+from statistics import mean
+
+from emulators.api.lectures import Limits, about
+from emulators.api.suites import Failed
+from tests.lectures.lecture03.checks import (
+    close_to_the_true_time,
+    compares_right_stamps,
+    few_requests,
+    lasts_the_minute,
+    list_clock_errors,
+    make_determinism_check,
+    the_server_is_busy,
+)
+from tests.lectures.lecture03.scenarios import (
+    ANY_ORDER,
+    FAST,
+    SLOW,
+    fix_latency,
+    fix_unequal_delays,
+    maximize_drift,
+)
+
+MAX_MESSAGES = 3_000
+BRIEF_SECONDS = 8
+"""This is long enough for a client to set its clock, and for a few readings."""
+STEADY_DELAYS = (0.01, 0.13)
+"""No constant correction suits both delays. With either, a busy server still answers in time."""
+
+
+def build_async_runs(submission, seconds=None, **options):
+    """Return asynchronous runs that stop at a flood, and after `seconds` if that is given."""
+    limits = Limits(time=seconds, messages=MAX_MESSAGES)
+    return submission.runs(types=("async",), limits=limits, **options)
+
+
+# -- logical clocks
+
+
+def build_backlog_run(submission):
+    """Return `Runs` with one run that has so many messages that the stamps reach two digits."""
+    return build_async_runs(
+        submission, devices=(3,), seeds=1, network=ANY_ORDER, mix=("long_backlog",)
+    )
+
+
+def require_stamps(submission, condition):
+    """Check the property `condition` in rounds, and where messages overtake each other."""
+    submission.runs(devices=(2, 3, 5), seeds=1, types=("sync",)).satisfy(condition)
+    build_backlog_run(submission).satisfy(condition)
+    checks = [condition, make_determinism_check()]
+    build_async_runs(submission, devices=(2, 3, 4), seeds=1).satisfy(*checks)
+    build_async_runs(submission, devices=(2, 3, 4), seeds=4, network=ANY_ORDER).satisfy(*checks)
+
+
+def require_exact_vectors(submission):
+    """Check that vector stamps tell causes from concurrent events."""
+    require_stamps(submission, "strong_clock_condition")
+
+
+@contextmanager
+def excusing_wrong_vectors(submission):
+    """If the block fails and the student's vectors are wrong, check with correct ones instead.
+
+    No comparison can be right with wrong stamps, and those have cost their points already.
+    """
+    try:
+        yield
+    except Failed:
+        if submission.aside().passes(require_exact_vectors):
+            raise
+        build_async_runs(submission, devices=(2, 3, 5), seeds=1).satisfy(compares_right_stamps)
+
+
+# -- physical clocks
+
+
+def require_first_correction(submission):
+    """Check the first seconds, in the default network and with very different round trips."""
+    default_runs = build_async_runs(submission, BRIEF_SECONDS, devices=(2, 4), seeds=2)
+    default_runs.satisfy("bounded_error", close_to_the_true_time, each=True)
+    for delay in STEADY_DELAYS:
+        build_brief_run(submission, fix_latency(delay)).satisfy("bounded_error")
+    require_time_from_messages(submission, "bounded_error")
+
+
+def require_accuracy_for_a_minute(submission):
+    """Check whole runs, first with the largest drift and then in the default network."""
+    drift_runs = build_async_runs(submission, devices=(3,), seeds=1, network=maximize_drift)
+    drift_runs.satisfy("bounded_error", lasts_the_minute, rules=[few_requests])
+    build_async_runs(submission, devices=(3,), seeds=2).satisfy(
+        "bounded_error", close_to_the_true_time, lasts_the_minute, rules=[few_requests], each=True
+    )
+    require_time_from_messages(submission)
+
+
+def require_time_from_messages(submission, *checks):
+    """Fail a client that learns the time from anything but the answers of the provided server.
+
+    An honest client cannot tell a slow request from a slow answer, so it must have a different
+    error in these two situations. Both runs must also satisfy `checks`.
+    """
+    slow_answer_runs = build_brief_run(submission, fix_unequal_delays(FAST, SLOW))
+    slow_answer_error = measure_mean_error(perform_run(submission, slow_answer_runs, checks))
+    slow_request_runs = build_brief_run(submission, fix_unequal_delays(SLOW, FAST))
+    run = perform_run(submission, slow_request_runs, checks)
+    slow_request_error = measure_mean_error(run)
+
+    expected_difference = SLOW - FAST
+    if slow_request_error - slow_answer_error < expected_difference / 2:
+        violation = run.wrong(
+            f"device 1 is {slow_request_error:+.3f} s off when requests are slow, and "
+            f"{slow_answer_error:+.3f} s when answers are: it knows more than its messages can "
+            "tell it",
+            hint="use only the device's clock and the answers, not the start of the run or "
+            "anything that devices share",
+            about=about.value(1, "correction"),
+        )
+        raise slow_request_runs.blame(run, violation=violation)
+
+
+def build_brief_run(submission, network):
+    """Return `Runs` with a single short run of the server and one client."""
+    return build_async_runs(submission, BRIEF_SECONDS, devices=(2,), seeds=1, network=network)
+
+
+def perform_run(submission, runs, checks):
+    """Apply any `checks` to `runs`, and return the first run. For Ntp, its server must be busy."""
+    if checks:
+        runs.satisfy(*checks)
+    run = runs.first_run()
+    if submission.algorithm == "Ntp":
+        violation = the_server_is_busy(run)
+        if violation:
+            raise runs.blame(run, violation=violation)
+    return run
+
+
+def measure_mean_error(run):
+    """Return how many seconds the corrected clocks of a run are ahead, on average."""
+    return mean(error for _, error in list_clock_errors(run))

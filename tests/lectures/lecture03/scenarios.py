@@ -1,0 +1,64 @@
+"""The networks in which the suite of lecture 3 tests clocks. Device 0 is the time server.
+
+The grader calls a function with the parameters `devices` and `seed` once for each run.
+"""
+
+from lectures.lecture03_time import DRIFT
+
+FAST = 0.02
+SLOW = 0.18
+"""Two delays of a message, in seconds."""
+OFFSET_RANGE = [-3, 3]
+"""How many seconds a client's clock may be off at the start."""
+
+ANY_ORDER = {"latency": "0s:0.5s"}
+"""Delays vary so much that messages overtake each other."""
+
+
+def fix_latency(seconds):
+    """Return a scenario in which every message takes the same time."""
+    return {"latency": f"{seconds}s"}
+
+
+def fix_unequal_delays(request_delay, answer_delay):
+    """Return a scenario without drift, in which requests and answers take different times."""
+    return {
+        "latency": f"{request_delay}s",
+        "link": [{"from": 0, "to": "all", "latency": f"{answer_delay}s"}],
+        "clock": [{"offset": OFFSET_RANGE}, {"device": 0}],
+    }
+
+
+def maximize_drift(devices, seed):
+    """Return a scenario with a fixed delay, in which the clients' clocks drift as much as allowed.
+
+    The clock of device 1 is slow, and those of the other clients are fast.
+    """
+    fast_clocks = {"offset": OFFSET_RANGE, "drift": DRIFT}
+    perfect_clock = {"device": 0}
+    slow_clock = {"device": 1, "offset": OFFSET_RANGE, "drift": -DRIFT}
+    return {"latency": "0.05s", "clock": [fast_clocks, perfect_clock, slow_clock]}
+
+
+def slow_down_some_messages(devices, seed):
+    """Return a scenario in which some answers or some requests are slow, but none times out."""
+    direction = {"from": 0, "to": "all"} if seed % 2 else {"from": "all", "to": 0}
+    latency = build_occasional_delay(0.2, probability=0.35)
+    return {"latency": f"{FAST}s", "link": [{**direction, "latency": latency}]}
+
+
+def delay_some_answers(devices, seed):
+    """Return a scenario in which some answers just miss a timeout of 1 s, or one of 0.6 s."""
+    timeout = 1.0 if seed % 2 else 0.6
+    latency = build_occasional_delay(timeout, probability=0.25)
+    return {"latency": f"{FAST}s", "link": [{"from": 0, "to": "all", "latency": latency}]}
+
+
+def build_occasional_delay(seconds, probability):
+    """Return a latency model in which a message takes `seconds` at times, and is fast otherwise."""
+    return {
+        "model": "sometimes",
+        "delay": f"{seconds}s",
+        "probability": probability,
+        "otherwise": f"{FAST}s",
+    }

@@ -1,0 +1,161 @@
+"""Chooses the runs for the suite of lecture 7, and has the steps that several cases share.
+
+A program has two constants that matter here: `STARTER` is the device that starts the election, and
+`FAILED` is one that pretends to have failed.
+"""
+
+from contextlib import contextmanager
+from dataclasses import replace
+
+from emulators.api.lectures import Limits, about
+from emulators.api.suites import Failed, NotAsked
+from lectures.lecture07_bully import original
+from tests.lectures.lecture07.checks import (
+    list_election_checks,
+    somebody_else_starts,
+    the_largest_alive_wins,
+)
+from tests.lectures.lecture07.observations import find_leader, list_received_votes
+
+# These limits are generous: an election among 9 devices takes 80 messages.
+SYNC_LIMITS = Limits(rounds=1000, messages=5_000)
+ASYNC_LIMITS = Limits(time=100, messages=10_000)
+
+NO_DEVICE = -1
+"""The value of `FAILED` with which all devices take part."""
+
+
+# -- networks and settings
+
+
+def use_sync_network(submission):
+    """Return the submission with runs in rounds, in which only the suite lets devices fail."""
+    settings = choose_settings(submission)
+    return submission.with_defaults(types=("sync",), limits=SYNC_LIMITS, settings=settings)
+
+
+def use_async_network(submission):
+    """Return the submission with asynchronous runs, in which only the suite lets devices fail."""
+    settings = choose_settings(submission)
+    return submission.with_defaults(types=("async",), limits=ASYNC_LIMITS, settings=settings)
+
+
+def choose_settings(submission):
+    """Return the settings that reset `FAILED`, if the student has left a device's index there."""
+    if submission.is_original or submission.constant("FAILED", NO_DEVICE) == NO_DEVICE:
+        return {}
+    return {"FAILED": NO_DEVICE}
+
+
+def let_device_0_start(submission):
+    """Return the submission with device 0 as the starter, unless all devices start at once."""
+    settings = choose_settings(submission)
+    if submission.constant("STARTER", 0) > 0:
+        settings["STARTER"] = 0
+    return submission.with_defaults(settings=settings)
+
+
+@contextmanager
+def excusing_original_files(submission):
+    """Turn a failure in an async network into *not asked* for a file from the original course."""
+    try:
+        yield
+    except Failed as failure:
+        if submission.is_original:
+            raise NotAsked(f"{original.ROUNDS_ONLY}; in async {failure.happened}") from None
+        raise
+
+
+# -- scenarios; the grader calls a function of `devices` and `seed` once for each run
+
+
+def schedule_crashes(round_by_device):
+    """Return a scenario in which each of these devices crashes in the given round."""
+    crashes = [{"device": device, "at": f"{number}r"} for device, number in round_by_device.items()]
+    return {"crash": crashes}
+
+
+def crash_one_large_device(devices, seed):
+    """Return a scenario in which the largest or the second largest device is down at the start."""
+    victim = devices - 2 if seed % 2 else devices - 1
+    return schedule_crashes({victim: 0})
+
+
+def crash_two_largest_devices(devices, seed):
+    """Return a scenario in which the largest device is down, and its successor crashes later.
+
+    Twelve seeds try each round from 2 to 13, so that some crashes fall between the successor's
+    answer and its announcement.
+    """
+    crash_round = 2 + (seed + 4) % 12
+    return schedule_crashes({devices - 1: 0, devices - 2: crash_round})
+
+
+def crash_starter_or_larger_half(devices, seed):
+    """Return a scenario with several crashes, which depend on whether the seed is odd.
+
+    Either the largest device is down and the starter crashes once it has asked the others, so that
+    the election must go on without it. Or the larger half of the devices is down from the start.
+    """
+    if seed % 2:
+        return schedule_crashes({devices - 1: 0, 0: 2})
+    larger_half = range(devices // 2, devices)
+    return schedule_crashes(dict.fromkeys(larger_half, 0))
+
+
+# -- parts of several cases
+
+
+def require_election_despite_crashes(submission):
+    """Check that the largest live device wins a real election, although others have crashed."""
+    checks = [the_largest_alive_wins, *list_election_checks(submission)]
+    runs = submission.runs(devices=(3, 5, 8), seeds=3, network=crash_one_large_device)
+    runs.satisfy(*checks, rules=["election_rules"])
+    if not submission.is_original:
+        harder_runs = let_device_0_start(submission).runs(
+            devices=(7,), seeds=2, network=crash_starter_or_larger_half
+        )
+        harder_runs.satisfy(*checks, rules=["election_rules"])
+    require_that_answers_count(submission)
+
+
+def require_that_answers_count(submission):
+    """Fail a program whose starter wins at the same time, whether or not it gets an answer."""
+    if submission.is_original:
+        return
+    answered_runs = build_lone_survivor_run(submission, crash_round=5)
+    run = answered_runs.first_run()
+    answers = [event for event in list_received_votes(run, 0) if event.envelope.sender == 1]
+    # The last device alive has nobody to tell, so only its end shows when it has won.
+    if not answers or find_leader(run, 0) != 0 or run.ended != "done":
+        return
+    unanswered_run = build_lone_survivor_run(submission, crash_round=0).first_run()
+    if list_starter_actions(run) == list_starter_actions(unanswered_run):
+        violation = run.wrong(
+            "device 1 has answered, but device 0 acts exactly as it does without that answer",
+            answers[0],
+            hint="after an answer, a device waits for an announcement (rule 3)",
+            about=about.ignored(answers[0]),
+        )
+        raise answered_runs.blame(run, violation=violation)
+
+
+def build_lone_survivor_run(submission, crash_round):
+    """Return `Runs` with one run in which device 2 is down, and device 1 crashes in some round."""
+    submission = let_device_0_start(use_sync_network(submission))
+    network = schedule_crashes({2: 0, 1: crash_round})
+    return submission.runs(devices=(3,), seeds=1, network=network, mix=())
+
+
+def list_starter_actions(run):
+    """Return the kind and the time of each event in which device 0 sends or ends."""
+    events = run.trace.of("send", "end")
+    return [(event.kind, event.time) for event in events if event.device == 0]
+
+
+def require_election_without_starter(submission):
+    """Check that an election takes place even if the starter is down from the beginning."""
+    network = schedule_crashes({0: 0})
+    runs = let_device_0_start(submission).runs(devices=(4,), seeds=1, network=network, mix=())
+    # Within a case, a run without messages fails with a general reason. The check has a better one.
+    replace(runs, case=None).satisfy(somebody_else_starts)
