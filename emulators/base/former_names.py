@@ -789,11 +789,13 @@ MOVED = {
     "window.model.snapshot": "visualization.description visualization.narration.scene",
     "window.presenter_remote": "window.key_listener",
     "window.start.start_window": "window.start.run_view window.start.run_form",
+    "window.views.branch_tree_view": "window.views.branch_comparison",
     "window.views.footer": "window.views.timeline",
     "window.views.headline": "window.views.header",
     "window.views.network_view": "window.views.network_canvas",
     "window.views.state_view": "window.views.code_view window.views.paragraph_view "
     "window.views.rich_text",
+    "window.views.tables": "window.views.event_list",
     "window.widgets": "window.widgets.basic window.widgets.item_views",
     "window.widgets.basic": "window.widgets.item_views",
     "workers.cluster": "workers.pool",
@@ -3732,14 +3734,26 @@ RENAMED = {
         "PresenterRemote.listening": "is_listening",
         "why_unavailable": "find_unavailable_reason",
     },
+    "window.views.branch_comparison": {
+        "Pair": "EventPair",
+    },
+    "window.views.branch_tree_view": {
+        "miniature": "render_miniature",
+    },
     "window.views.condition_field": {
         "condition_field": "ConditionField",
     },
     "window.views.device_menu": {
         "device_menu": "build_device_menu",
     },
+    "window.views.event_list": {
+        "EventFilter.narrow": "set_criteria",
+    },
     "window.views.message_menu": {
         "message_menu": "build_message_menu",
+    },
+    "window.views.network_view": {
+        "NetworkView.tip_at": "format_tooltip",
     },
     "window.views.paragraph_view": {
         "Lines": "ParagraphView",
@@ -3748,8 +3762,38 @@ RENAMED = {
     "window.views.rich_text": {
         "monospaced": "make_monospace_font",
     },
+    "window.views.spacetime_canvas": {
+        "MOST_IN_VECTOR": "MAX_VECTOR_CLOCK_DEVICES",
+        "SpaceTimeCanvas.event_text": "describe_event",
+        "SpaceTimeCanvas.grid": "compute_grid",
+    },
+    "window.views.spacetime_view": {
+        "SpaceTimeView.tip_at": "format_tooltip",
+    },
     "window.views.state_view": {
         "Branch": "StatePath",
+    },
+    "window.views.strips": {
+        "FailureStrip.ground": "get_background",
+        "FailureStrip.spans": "build_spans",
+        "Strip.ground": "get_background",
+        "Strip.spans": "build_spans",
+    },
+    "window.views.tables": {
+        "DeviceTable.cells": "format_cells",
+        "DeviceTable.color": "get_color",
+        "EventTable.cells": "format_cells",
+        "EventTable.color": "get_color",
+        "EventTable.event_at": "get_event",
+        "TextTable.cells": "format_cells",
+        "TextTable.color": "get_color",
+        "TransitTable.cells": "format_cells",
+        "TransitTable.color": "get_color",
+        "Whole": "ROOT_INDEX",
+    },
+    "window.views.timeline": {
+        "Timeline.marks": "get_tick_colors",
+        "Timeline.x_of": "step_to_x",
     },
     "workers.cluster": {
         "PATIENCE": "NO_WORKER_TIMEOUT",

@@ -1,4 +1,4 @@
-"""Forms for actions that take values: a request to a device, and a partition."""
+"""Dialogs for the actions that need values: a request to a device, and a partition."""
 
 from __future__ import annotations
 
@@ -20,139 +20,181 @@ from emulators.visualization.description import RequestView
 from emulators.visualization.device_menu import build_request_offer
 from emulators.visualization.sentences import name_device
 from emulators.window.model.session import NO_SELECTION, Session
+from emulators.window.views.menu_items import escape_ampersands
 from emulators.window.widgets.basic import FlatButton, describe_widget
 
-_MOST_BUTTONS, _IN_A_ROW = 18, 3
-"""Devices that have a button each in the form of a partition."""
-_WIDTH = 22
-"""Least width of a form, in heights of a line."""
+_MIN_WIDTH_IN_LINE_HEIGHTS = 22
+_MAX_DEVICE_BUTTONS = 18
+"""With more devices than this, the form for a partition has no buttons for them."""
+_BUTTONS_PER_ROW = 3
 
 
 class ActionForm(QDialog):
-    """Base class of forms. The `fields` have suggestions, and Enter carries out the `line`.
+    """Base class for a form whose fields make up a typed command. Enter carries it out.
 
-    The form stays open, and says why, if the run refuses that.
+    If the run refuses the command, the form stays open and says why.
     """
 
     def __init__(
-        self, session: Session, title: str, fields: Mapping[str, str], verb: str, parent: QWidget
+        self,
+        session: Session,
+        title: str,
+        initial_values: Mapping[str, str],
+        confirm_label: str,
+        parent: QWidget,
     ) -> None:
+        """Create a form with a field for each name in `initial_values`."""
         super().__init__(parent)
         self.session = session
-        self._is_sent = False
+        self._is_request_pending = False
         self.setWindowTitle(title)
         self.setFont(parent.font())
         self.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        self.setMinimumWidth(_WIDTH * self.fontMetrics().height())
-        self.rows = QFormLayout(self)
-        self.fields = [QLineEdit(text, self) for text in fields.values()]
-        for name, field in zip(fields, self.fields, strict=True):
-            describe_widget(field, name, f"{title}: {name}")
-            self.rows.addRow(name, field)
-        self.problem = QLabel(self)
-        self.problem.setTextFormat(Qt.TextFormat.PlainText)
-        self.problem.setWordWrap(True)
-        self.problem.setStyleSheet(f"color: {session.theme.bad}")
+        self.setMinimumWidth(_MIN_WIDTH_IN_LINE_HEIGHTS * self.fontMetrics().height())
+
+        self._layout = QFormLayout(self)
+        self.fields = [self._add_field(name, value) for name, value in initial_values.items()]
+        self.problem = self._add_problem_label()
         self.problem.setFont(parent.font())
-        self.problem.hide()
-        buttons = QDialogButtonBox(QDialogButtonBox.StandardButton.Cancel, self)
-        buttons.addButton(verb.replace("&", "&&"), QDialogButtonBox.ButtonRole.AcceptRole)
-        buttons.accepted.connect(self.confirm)
-        buttons.rejected.connect(self.reject)
-        self.rows.addRow(self.problem)
-        self.rows.addRow(buttons)
+        self._add_buttons(confirm_label)
         self.fields[0].setFocus()
         self.fields[0].selectAll()
-        session.acted.connect(self._on_acted)
-        session.refused.connect(self._say)
-        session.failed.connect(self._say)
 
-    def line(self) -> str:
-        """Return the action as it is typed. Subclasses override this."""
+        session.acted.connect(self._on_acted)
+        session.refused.connect(self._show_problem)
+        session.failed.connect(self._show_problem)
+
+    def _add_field(self, name: str, value: str) -> QLineEdit:
+        field = QLineEdit(value, self)
+        describe_widget(field, name, f"{self.windowTitle()}: {name}")
+        self._layout.addRow(name, field)
+        return field
+
+    def _add_problem_label(self) -> QLabel:
+        """Add the label that says why a command was refused. It is hidden until then."""
+        label = QLabel(self)
+        label.setTextFormat(Qt.TextFormat.PlainText)
+        label.setWordWrap(True)
+        label.setStyleSheet(f"color: {self.session.theme.bad}")
+        label.hide()
+        self._layout.addRow(label)
+        return label
+
+    def _add_buttons(self, confirm_label: str) -> None:
+        buttons = QDialogButtonBox(QDialogButtonBox.StandardButton.Cancel, self)
+        buttons.addButton(escape_ampersands(confirm_label), QDialogButtonBox.ButtonRole.AcceptRole)
+        buttons.accepted.connect(self.confirm)
+        buttons.rejected.connect(self.reject)
+        self._layout.addRow(buttons)
+
+    def format_command(self) -> str:
+        """Return the command as a user would type it. Subclasses override this."""
         raise NotImplementedError
 
     def confirm(self) -> None:
-        """Let the run try the action."""
-        if empty := [field for field in self.fields if not field.text().strip()]:
-            self._say(f"{empty[0].accessibleName()} is empty")
-            empty[0].setFocus()
-        elif not self._is_sent:
-            self._is_sent = True
-            self.session.request("act_for_form", self.line())
+        """Send the command to the run, unless a field is empty or it has already been sent."""
+        for field in self.fields:
+            if not field.text().strip():
+                self._show_problem(f"{field.accessibleName()} is empty")
+                field.setFocus()
+                return
+        if not self._is_request_pending:
+            self._is_request_pending = True
+            self.session.request("act_for_form", self.format_command())
 
     def _on_acted(self, kind: str) -> None:
-        if self._is_sent:
+        """Close the form once the run has carried out its command."""
+        if self._is_request_pending:
             self.accept()
 
-    def _say(self, problem: str) -> None:
-        self._is_sent = False
+    def _show_problem(self, problem: str) -> None:
+        """Say why the command has failed, and allow another attempt."""
+        self._is_request_pending = False
         self.problem.setText(problem)
         self.problem.show()
         self.adjustSize()
 
 
-def verb_of(request: RequestView) -> str:
-    """Return the name of a request as it begins an entry of a menu."""
+def format_request_name(request: RequestView) -> str:
+    """Return the name of a request for a menu or a button, such as "Add item" for `add_item`."""
     return request.name.replace("_", " ").capitalize()
 
 
 class RequestForm(ActionForm):
-    """Form with the values of a request."""
+    """A form with a field for each value of a request to a device."""
 
     def __init__(self, session: Session, request: RequestView, parent: QWidget) -> None:
-        fields = dict(zip(request.fields, request.values, strict=True))
+        initial_values = dict(zip(request.fields, request.values, strict=True))
         title = f"Request to {name_device(request.device, session.names).text}"
-        super().__init__(session, title, fields, verb_of(request), parent)
+        super().__init__(session, title, initial_values, format_request_name(request), parent)
         self._request = request
 
-    def line(self) -> str:
-        """Return the request with the values of the fields."""
-        return build_request_offer(
-            self._request, [field.text().strip() for field in self.fields]
-        ).line
+    def format_command(self) -> str:
+        """Return the command that sends the request with the values of the fields."""
+        values = [field.text().strip() for field in self.fields]
+        return build_request_offer(self._request, values).line
 
 
 class PartitionForm(ActionForm):
-    """Form in which the devices of one side are clicked, or all groups are typed."""
+    """A form in which the user clicks the devices to cut off, or types all groups."""
 
     def __init__(self, session: Session, parent: QWidget) -> None:
-        count = 0 if session.snapshot is None else len(session.snapshot.devices)
-        first = "" if session.selected_device == NO_SELECTION else str(session.selected_device)
-        super().__init__(session, "Partition", {"Cut off": first}, "Partition", parent)
-        self.fields[0].setPlaceholderText("devices: 0 1, or groups: 0 | 1 | 2")
-        hint = QLabel("You can also drag a line between the devices, or a loop around some.")
-        hint.setWordWrap(True)
-        self.buttons = [*map(self._button, range(count if count <= _MOST_BUTTONS else 0))]
-        grid = QGridLayout()
-        for index, button in enumerate(self.buttons):
-            grid.addWidget(button, *divmod(index, _IN_A_ROW))
-        self.rows.insertRow(1, grid)
-        self.rows.insertRow(2, hint)
-        self.fields[0].textChanged.connect(self._light)
-        self._light(first)
+        selected_device = session.selected_device
+        initial_text = "" if selected_device == NO_SELECTION else str(selected_device)
+        super().__init__(session, "Partition", {"Cut off": initial_text}, "Partition", parent)
+        self._groups_field = self.fields[0]
+        self._groups_field.setPlaceholderText("devices: 0 1, or groups: 0 | 1 | 2")
 
-    def _button(self, index: int) -> FlatButton:
+        device_count = 0 if session.snapshot is None else len(session.snapshot.devices)
+        self.buttons: list[FlatButton] = []
+        if device_count <= _MAX_DEVICE_BUTTONS:
+            self.buttons = [self._create_device_button(index) for index in range(device_count)]
+        self._insert_buttons_and_hint()
+
+        self._groups_field.textChanged.connect(self._highlight_listed_devices)
+        self._highlight_listed_devices(initial_text)
+
+    def _create_device_button(self, index: int) -> FlatButton:
+        """Return the button for a device. Its label always has the index, as the field does."""
         name = name_device(index, self.session.names).text
-        text = name if str(index) in name.split() else f"{index}: {name}"
-        button = FlatButton(text, "Cut this device off, or leave it with the others", self)
+        label = name if str(index) in name.split() else f"{index}: {name}"
+        button = FlatButton(label, "Cut this device off, or leave it with the others", self)
         button.setAutoDefault(False)
-        button.clicked.connect(partial(self._switch, str(index)))
+        button.clicked.connect(partial(self._toggle_device, index))
         return button
 
-    def _switch(self, number: str, is_checked: bool) -> None:
-        words = _words(self.fields[0].text())
-        others = [word for word in words if word != number]
-        self.fields[0].setText(" ".join(others if number in words else [*words, number]))
-
-    def _light(self, text: str) -> None:
+    def _insert_buttons_and_hint(self) -> None:
+        """Put the grid of device buttons and a hint directly below the field."""
+        grid = QGridLayout()
         for index, button in enumerate(self.buttons):
-            button.is_lit = str(index) in _words(text)
+            row, column = divmod(index, _BUTTONS_PER_ROW)
+            grid.addWidget(button, row, column)
+        hint = QLabel("You can also drag a line between the devices, or a loop around some.")
+        hint.setWordWrap(True)
+        self._layout.insertRow(1, grid)
+        self._layout.insertRow(2, hint)
+
+    def _toggle_device(self, index: int, is_checked: bool) -> None:
+        """Add a device to the field, or remove it. Qt passes `is_checked`, which is not needed."""
+        tokens = _split_groups(self._groups_field.text())
+        if str(index) in tokens:
+            tokens = [token for token in tokens if token != str(index)]
+        else:
+            tokens.append(str(index))
+        self._groups_field.setText(" ".join(tokens))
+
+    def _highlight_listed_devices(self, groups_text: str) -> None:
+        tokens = _split_groups(groups_text)
+        for index, button in enumerate(self.buttons):
+            button.is_lit = str(index) in tokens
             button.update()
 
-    def line(self) -> str:
-        """Return the partition; a single group is cut off from all other devices."""
-        return " ".join(["partition", *_words(self.fields[0].text())])
+    def format_command(self) -> str:
+        """Return the command for the partition. A single group is cut off from all others."""
+        tokens = _split_groups(self._groups_field.text())
+        return " ".join(["partition", *tokens])
 
 
-def _words(text: str) -> list[str]:
+def _split_groups(text: str) -> list[str]:
+    """Split a text such as ``0,1|2`` into device numbers and the bars between their groups."""
     return text.replace(",", " ").replace("|", " | ").split()

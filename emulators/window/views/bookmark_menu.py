@@ -1,4 +1,4 @@
-"""Menu with all bookmarks of a run."""
+"""The menu that lists all bookmarks of a run."""
 
 from __future__ import annotations
 
@@ -8,12 +8,13 @@ from PyQt6.QtWidgets import QMenu
 
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.session import Session
-from emulators.window.views.open_questions import HIDDEN, has_pending_question
+from emulators.window.views.menu_items import add_note, escape_ampersands
+from emulators.window.views.open_questions import HIDDEN_TEXT, has_pending_question
 from emulators.window.widgets.theme import short
 
 
 class BookmarkMenu(QMenu):
-    """Lists the bookmarks of this branch, and then those of the others. A click goes there."""
+    """Lists the bookmarks of the current branch, and then all others. A click goes to one."""
 
     def __init__(self, session: Session) -> None:
         super().__init__("All bookmarks")
@@ -22,24 +23,25 @@ class BookmarkMenu(QMenu):
         self.fill()
 
     def fill(self) -> None:
-        """List the bookmarks that the run has now."""
+        """List the current bookmarks, but hide captions that might give away an answer."""
         self.clear()
         snapshot = self._session.snapshot
         if snapshot is not None and snapshot.bookmarks is not None:
-            keeps_secrets = has_pending_question(snapshot)
+            hides_future = has_pending_question(snapshot)
             for bookmark in snapshot.bookmarks.on_branch:
-                self._add(bookmark, "", keeps_secrets and bookmark.step > snapshot.position)
+                is_hidden = hides_future and bookmark.step > snapshot.position
+                self._add_bookmark(bookmark, f"Step {bookmark.step}", hides_caption=is_hidden)
             if snapshot.bookmarks.on_other_branches:
                 self.addSeparator()
             for bookmark in snapshot.bookmarks.on_other_branches:
-                self._add(bookmark, " on another branch", keeps_secrets)
-        if self.isEmpty() and (placeholder := self.addAction("No bookmarks yet")):
-            placeholder.setEnabled(False)
+                location = f"Step {bookmark.step} on another branch"
+                self._add_bookmark(bookmark, location, hides_caption=hides_future)
+        if self.isEmpty():
+            add_note(self, "No bookmarks yet")
 
-    def _add(self, bookmark: Bookmark, branch: str, is_hidden: bool) -> None:
-        caption = HIDDEN if is_hidden else short(bookmark.text)
-        text = f"Step {bookmark.step}{branch}"
-        if caption:
-            text += f": {caption}"
-        go_there = partial(self._session.request, "go_to_bookmark", bookmark)
-        self.addAction(text.replace("&", "&&"), go_there)
+    def _add_bookmark(self, bookmark: Bookmark, location: str, *, hides_caption: bool) -> None:
+        """Add an item that goes to a bookmark. `location` is a text such as "Step 7"."""
+        caption = HIDDEN_TEXT if hides_caption else short(bookmark.text)
+        text = f"{location}: {caption}" if caption else location
+        go_to_bookmark = partial(self._session.request, "go_to_bookmark", bookmark)
+        self.addAction(escape_ampersands(text), go_to_bookmark)

@@ -1,9 +1,10 @@
-"""Two branches of a run as space-time diagrams, one above the other."""
+"""Compares two branches of a run: as a list of paired events, and as two space-time diagrams."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import takewhile
+from difflib import SequenceMatcher
+from typing import NamedTuple
 
 from emulators.visualization.description import DeviceView, EventRow, Step
 from emulators.visualization.diagram.background import draw_strip
@@ -15,42 +16,139 @@ from emulators.visualization.drawing import Shape
 from emulators.visualization.history import EventIndex
 from emulators.visualization.sentences import format_event_row
 from emulators.visualization.shapes import Box
+from emulators.window.model.comparison import RunComparison
 
-_COLUMNS_BEFORE = 1
-_TITLE = 1.7
+EventPair = tuple[EventRow | None, EventRow | None]
+"""A line of a comparison. It has an event of each branch, or None for a branch that lacks it."""
+
+_MAX_ALIGNED_EVENTS = 2000
+"""How many events are aligned after the first difference. Aligning takes quadratic time."""
+_COLUMNS_BEFORE_DIFFERENCE = 1
+
+# These are in em.
+_TITLE_HEIGHT = 1.7
+_TITLE_MARGIN_X = 0.4
+_TITLE_MARGIN_TOP = 0.1
+_TITLE_TEXT_INSET = 1
+
+
+def align_events(left: Sequence[EventRow], right: Sequence[EventRow]) -> list[EventPair]:
+    """Pair up the matching events of two branches in order, as a side-by-side diff does.
+
+    Events match even if their times or the numbers of their messages differ.
+    """
+    left_keys = [_make_match_key(event) for event in left]
+    right_keys = [_make_match_key(event) for event in right]
+    # Branches usually begin with many equal events, which need no expensive search.
+    start = _count_common_prefix(left_keys, right_keys)
+    stop = start + _MAX_ALIGNED_EVENTS
+    pairs: list[EventPair] = list(zip(left[:start], right[:start], strict=True))
+
+    matcher = SequenceMatcher(None, left_keys[start:stop], right_keys[start:stop], autojunk=False)
+    for tag, left_start, left_stop, right_start, right_stop in matcher.get_opcodes():
+        left_events = left[start + left_start : start + left_stop]
+        right_events = right[start + right_start : start + right_stop]
+        if tag == "equal":
+            pairs.extend(zip(left_events, right_events, strict=True))
+        else:
+            pairs.extend(_list_unmatched(left_events, right_events))
+
+    pairs.extend(_list_unmatched(left[stop:], right[stop:]))
+    return pairs
+
+
+def _make_match_key(event: EventRow) -> tuple[str, int | None, str]:
+    """Return a key that is equal for events that differ only in time and message number."""
+    return event.kind, event.device, format_event_row(event)
+
+
+def _list_unmatched(left: Sequence[EventRow], right: Sequence[EventRow]) -> list[EventPair]:
+    """Return a pair without a partner for each event, first for those on the left."""
+    pairs: list[EventPair] = [(event, None) for event in left]
+    pairs.extend((None, event) for event in right)
+    return pairs
+
+
+def _count_common_prefix(first: Sequence[object], second: Sequence[object]) -> int:
+    """Return how many items at the start of two sequences are equal."""
+    for index, (first_item, second_item) in enumerate(zip(first, second, strict=False)):
+        if first_item != second_item:
+            return index
+    return min(len(first), len(second))
+
+
+class _ComparedBranch(NamedTuple):
+    title: str
+    history: EventIndex
+
+
+class ComparisonStrip(NamedTuple):
+    """A horizontal part of the drawing of a comparison, with its own origin at its top left."""
+
+    shapes: list[Shape]
+    height: float
 
 
 class BranchComparison:
-    """Branches, each a name and its events, drawn from shortly before they differ."""
+    """Draws two branches one above the other, from shortly before their first difference."""
 
-    def __init__(
-        self, branches: Sequence[tuple[str, Sequence[EventRow]]], devices: tuple[DeviceView, ...]
-    ) -> None:
+    def __init__(self, comparison: RunComparison, devices: tuple[DeviceView, ...]) -> None:
+        upper_title, lower_title, upper_rows, lower_rows = comparison
         self._devices = devices
-        self._branches = []
-        for name, rows in branches:
-            history = EventIndex(len(devices))
-            history.extend(rows)
-            self._branches.append((name, history))
-        pairs = zip(*(rows for _, rows in branches), strict=False)
-        self._shared = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
+        self._branches = [
+            _ComparedBranch(upper_title, self._index_events(upper_rows)),
+            _ComparedBranch(lower_title, self._index_events(lower_rows)),
+        ]
+        self._first_different_row = _count_common_prefix(upper_rows, lower_rows)
 
-    def drawings(self, width: float, height: float) -> Iterator[tuple[list[Shape], float]]:
-        """Return the title and the diagram of each branch from the top, each with its height."""
-        shared = self._shared
-        columns = (
-            position_to_column(history.columns.positions[min(shared, len(history) - 1)])
-            for _, history in self._branches
-            if len(history)
+    def _index_events(self, events: Sequence[EventRow]) -> EventIndex:
+        history = EventIndex(len(self._devices))
+        history.extend(events)
+        return history
+
+    def draw(self, width: float, height: float) -> Iterator[ComparisonStrip]:
+        """Yield the title and the diagram of each branch, from the top. The sizes are in em."""
+        diagram_height = height / len(self._branches) - _TITLE_HEIGHT
+        viewport = Viewport(width, diagram_height, self._find_first_column())
+        for branch in self._branches:
+            yield ComparisonStrip(self._draw_title(branch, width), _TITLE_HEIGHT)
+            yield ComparisonStrip(self._draw_diagram(branch.history, viewport), diagram_height)
+
+    def _find_focus_row(self, history: EventIndex) -> int:
+        """Return the row of a branch's first different event, or its last row if it ends before."""
+        return min(self._first_different_row, len(history) - 1)
+
+    def _find_first_column(self) -> int:
+        """Return the column at which both diagrams begin, which is just before they differ."""
+        columns = []
+        for _, history in self._branches:
+            if len(history) > 0:
+                position = history.columns.positions[self._find_focus_row(history)]
+                columns.append(position_to_column(position))
+        first_different_column = min(columns, default=0)
+        return max(0, first_different_column - _COLUMNS_BEFORE_DIFFERENCE)
+
+    def _draw_title(self, branch: _ComparedBranch, width: float) -> list[Shape]:
+        """Return a bar with the title of a branch and the first event in which it differs."""
+        if self._first_different_row < len(branch.history):
+            difference = format_event_row(branch.history.rows[self._first_different_row])
+        else:
+            difference = "ends here"
+        max_lines = 1
+        lines = wrap_lines(
+            f"{branch.title}: {difference}", width - 2 * _TITLE_TEXT_INSET, max_lines
         )
-        first = max(0, min(columns, default=0) - _COLUMNS_BEFORE)
-        viewport = Viewport(width, height / len(self._branches) - _TITLE, first)
-        for name, history in self._branches:
-            difference = (
-                format_event_row(history.rows[shared]) if shared < len(history) else "ends here"
-            )
-            title = wrap_lines(f"{name}: {difference}", width - 2, 1)
-            yield list(draw_strip(title, Box(0.4, 0.1, width - 0.8, _TITLE - 0.1))), _TITLE
-            step = Step(0, len(history), min(shared, len(history) - 1), devices=self._devices)
-            grid = build_grid(history, step, viewport)
-            yield Diagram(history, step, grid, DiagramChoices()).shapes, viewport.height
+        box = Box(
+            _TITLE_MARGIN_X,
+            _TITLE_MARGIN_TOP,
+            width - 2 * _TITLE_MARGIN_X,
+            _TITLE_HEIGHT - _TITLE_MARGIN_TOP,
+        )
+        return list(draw_strip(lines, box))
+
+    def _draw_diagram(self, history: EventIndex, viewport: Viewport) -> list[Shape]:
+        """Return the diagram of a whole branch, with its first different event highlighted."""
+        focus_row = self._find_focus_row(history)
+        step = Step(number=0, rows=len(history), event=focus_row, devices=self._devices)
+        grid = build_grid(history, step, viewport)
+        return Diagram(history, step, grid, DiagramChoices()).shapes

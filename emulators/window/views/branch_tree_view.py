@@ -1,10 +1,6 @@
-"""View of all branches of a run as a tree; a click moves to a step."""
+"""The History panel, which shows all branches of a run as a tree, and compares two of them."""
 
 from __future__ import annotations
-
-from collections.abc import Sequence
-from difflib import SequenceMatcher
-from itertools import takewhile
 
 from PyQt6.QtCore import QSize, Qt
 from PyQt6.QtGui import QColor, QFont, QPainter, QPixmap, QResizeEvent, QShowEvent
@@ -25,224 +21,251 @@ from emulators.visualization.network.layout import NetworkPicture
 from emulators.visualization.network.link_layout import Flight
 from emulators.visualization.network.pills import Pill
 from emulators.visualization.sentences import format_event_row
+from emulators.window.model.comparison import RunComparison
 from emulators.window.model.session import Session
-from emulators.window.model.snapshot import BranchView, Snapshot
+from emulators.window.model.snapshot import NO_BRANCH, BranchView, Snapshot
+from emulators.window.views.branch_comparison import align_events
 from emulators.window.views.network_canvas import paint_pieces
-from emulators.window.views.open_questions import HIDDEN, has_pending_question
+from emulators.window.views.open_questions import HIDDEN_TEXT, has_pending_question
 from emulators.window.widgets.basic import FlatButton, describe_widget
 from emulators.window.widgets.item_views import TallRows
 from emulators.window.widgets.theme import MARGIN, Theme
 
-_MINIATURE = QSize(260, 170)
-_WIDTH_FOR_MINIATURE = 700
-_ACROSS = 26
-"""The width of a miniature, in letters."""
-_ROLE = Qt.ItemDataRole.UserRole
-Pair = tuple[EventRow | None, EventRow | None]
-"""Line of a comparison: the event of each branch, or of only one."""
+_MINIATURE_SIZE = QSize(260, 170)
+_MINIATURE_WIDTH_IN_EM = 26
+_MIN_WIDTH_FOR_MINIATURE = 700
+_RIGHT_MARGIN = 4
+
+_TITLE_COLUMN = 0
+_STEPS_COLUMN = 1
+_LEFT_BRANCH_COLUMN = 0
+_RIGHT_BRANCH_COLUMN = 1
+_BRANCH_NUMBER_ROLE = Qt.ItemDataRole.UserRole
 
 
 class HistoryView(QWidget):
-    """Tree of all branches, with a small picture of one, and a comparison of two."""
+    """Shows the tree of branches, a miniature of one, and the events of two side by side.
+
+    A click on a branch goes to its end.
+    """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.session = session
-        self._shown: tuple[BranchView, ...] = ()
-        self._here = 0
-        self.tree = QTreeWidget(self)
-        describe_widget(self.tree, "History", "All branches; Shift+Return goes to the end of one")
-        self.tree.setHeaderLabels(["Branch", "Steps"])
-        self.tree.setSelectionMode(QTreeWidget.SelectionMode.ExtendedSelection)
-        self.tree.setMouseTracking(True)
-        self.tree.setFrameShape(QFrame.Shape.NoFrame)
-        self.tree.setUniformRowHeights(True)
-        self.tree.setItemDelegate(TallRows(self.tree))
-        self.miniature = QLabel(self)
-        self.miniature.setFixedWidth(_MINIATURE.width())
-        self.miniature.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Ignored)
-        self.miniature.setAlignment(Qt.AlignmentFlag.AlignCenter)
-        self.miniature.setAccessibleName("Miniature")
-        self.miniature.setAccessibleDescription("The last view of the branch under the pointer")
-        self.button = FlatButton("Compare", "Select two branches to put them side by side", self)
-        self.button.setEnabled(False)
-        self.pairs = QTreeWidget(self)
-        self.pairs.setAccessibleName("Comparison")
-        self.pairs.setAccessibleDescription(
-            "Two branches side by side; differences are highlighted"
+        self._branches: tuple[BranchView, ...] = ()
+        self._current_branch = NO_BRANCH
+        self._items_by_branch: dict[int, QTreeWidgetItem] = {}
+
+        self.tree = self._create_branch_tree()
+        self.miniature = self._create_miniature_label()
+        self.compare_button = FlatButton(
+            "Compare", "Select two branches to put them side by side", self
         )
-        self.pairs.setRootIsDecorated(False)
-        self.pairs.setUniformRowHeights(True)
-        self.pairs.setItemDelegate(TallRows(self.pairs))
-        header = self.pairs.header()
-        assert header is not None
-        header.setSectionResizeMode(QHeaderView.ResizeMode.Stretch)
-        self.pairs.setFrameShape(QFrame.Shape.NoFrame)
-        self.pairs.hide()
+        self.compare_button.setEnabled(False)
+        self.comparison_list = self._create_comparison_list()
         self.setFocusProxy(self.tree)
         self._lay_out()
-        self.tree.itemEntered.connect(lambda item, column: self.show_miniature(item.data(0, _ROLE)))
-        self.tree.itemClicked.connect(self._on_click)
-        self.tree.itemActivated.connect(lambda item, column: self._travel(item))
-        self.tree.currentItemChanged.connect(self._on_current)
-        self.tree.itemSelectionChanged.connect(self._enable_comparison)
-        self.button.clicked.connect(self.compare)
-        session.moved.connect(self._on_moved)
-        session.compared.connect(self._on_compared)
-        session.theme_changed.connect(lambda theme: self.show_miniature(self._here))
+        self._connect_signals()
+
+    def _create_tree_widget(self, name: str, description: str) -> QTreeWidget:
+        """Return a frameless tree with tall rows. The texts are for screen readers."""
+        tree = QTreeWidget(self)
+        describe_widget(tree, name, description)
+        tree.setFrameShape(QFrame.Shape.NoFrame)
+        tree.setUniformRowHeights(True)
+        tree.setItemDelegate(TallRows(tree))
+        return tree
+
+    def _create_branch_tree(self) -> QTreeWidget:
+        tree = self._create_tree_widget(
+            "History", "All branches; Shift+Return goes to the end of one"
+        )
+        tree.setHeaderLabels(["Branch", "Steps"])
+        tree.setSelectionMode(QTreeWidget.SelectionMode.ExtendedSelection)
+        tree.setMouseTracking(True)
+        return tree
+
+    def _create_miniature_label(self) -> QLabel:
+        label = QLabel(self)
+        describe_widget(label, "Miniature", "The last view of the branch under the pointer")
+        label.setFixedWidth(_MINIATURE_SIZE.width())
+        label.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Ignored)
+        label.setAlignment(Qt.AlignmentFlag.AlignCenter)
+        return label
+
+    def _create_comparison_list(self) -> QTreeWidget:
+        """Return the list for the events of two branches. It is hidden until they are compared."""
+        event_list = self._create_tree_widget(
+            "Comparison", "Two branches side by side; differences are highlighted"
+        )
+        event_list.setRootIsDecorated(False)
+        header = event_list.header()
+        assert header is not None
+        header.setSectionResizeMode(QHeaderView.ResizeMode.Stretch)
+        event_list.hide()
+        return event_list
 
     def _lay_out(self) -> None:
         layout = QHBoxLayout(self)
-        layout.setContentsMargins(0, 0, 4, 0)
-        layout.addWidget(self.tree, 2)
-        layout.addWidget(self.pairs, 3)
-        layout.addWidget(self.button, 0, Qt.AlignmentFlag.AlignTop)
+        layout.setContentsMargins(0, 0, _RIGHT_MARGIN, 0)
+        layout.addWidget(self.tree, stretch=2)
+        layout.addWidget(self.comparison_list, stretch=3)
+        layout.addWidget(self.compare_button, alignment=Qt.AlignmentFlag.AlignTop)
         layout.addWidget(self.miniature)
+
+    def _connect_signals(self) -> None:
+        self.tree.itemEntered.connect(lambda item, column: self._preview(item))
+        self.tree.currentItemChanged.connect(lambda item, previous_item: self._preview(item))
+        self.tree.itemClicked.connect(self._on_item_clicked)
+        self.tree.itemActivated.connect(lambda item, column: self._go_to_branch(item))
+        self.tree.itemSelectionChanged.connect(self._update_compare_button)
+        self.compare_button.clicked.connect(self.compare)
+        self.session.moved.connect(self._on_moved)
+        self.session.compared.connect(self._show_comparison)
+        self.session.theme_changed.connect(lambda theme: self.show_miniature(self._current_branch))
 
     # -- the tree
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        if tuple(one.number for one in snapshot.branches) != tuple(
-            one.number for one in self._shown
-        ):
-            self._build(snapshot)
-        self._shown, self._here = snapshot.branches, snapshot.branch
-        self._label(snapshot)
-        self._enable_comparison()
-        if has_pending_question(snapshot):
-            self.pairs.hide()
+        """Update the tree and the miniature. The items are kept while the branches are the same."""
+        old_numbers = [branch.number for branch in self._branches]
+        new_numbers = [branch.number for branch in snapshot.branches]
+        if new_numbers != old_numbers:
+            self._rebuild_tree(snapshot)
+        self._branches = snapshot.branches
+        self._current_branch = snapshot.branch
+        self._update_item_texts(snapshot)
+        self._update_compare_button()
+        if has_pending_question(snapshot):  # A comparison might give away the answer.
+            self.comparison_list.hide()
         if self.isVisible():
             self.show_miniature(snapshot.branch)
 
-    def _build(self, snapshot: Snapshot) -> None:
+    def _rebuild_tree(self, snapshot: Snapshot) -> None:
+        """Create an item without text for each branch, below the item of its parent."""
         self.tree.clear()
-        self._items: dict[int, QTreeWidgetItem] = {}
+        self._items_by_branch = {}
         for branch in snapshot.branches:
-            parent = self._items.get(branch.parent)
-            item = QTreeWidgetItem(self.tree if parent is None else parent)
-            item.setData(0, _ROLE, branch.number)
-            self._items[branch.number] = item
+            parent_item = self._items_by_branch.get(branch.parent)
+            item = QTreeWidgetItem(self.tree if parent_item is None else parent_item)
+            item.setData(_TITLE_COLUMN, _BRANCH_NUMBER_ROLE, branch.number)
+            self._items_by_branch[branch.number] = item
         self.tree.expandAll()
 
-    def _label(self, snapshot: Snapshot) -> None:
-        keeps_secrets = has_pending_question(snapshot)
+    def _update_item_texts(self, snapshot: Snapshot) -> None:
+        """Label each branch, and mark the current one. Hide titles that might spoil a question."""
+        hides_future = has_pending_question(snapshot)
         for branch in snapshot.branches:
-            item = self._items[branch.number]
-            is_later = branch.fork_step > snapshot.position
-            title = HIDDEN if keeps_secrets and is_later else branch.title
-            here = branch.number == snapshot.branch
-            item.setText(0, ("● " if here else "○ ") + title)
-            item.setText(1, f"{branch.fork_step} – {branch.steps}")
+            is_hidden = hides_future and branch.fork_step > snapshot.position
+            title = HIDDEN_TEXT if is_hidden else branch.title
+            is_current = branch.number == snapshot.branch
+            bullet = "●" if is_current else "○"
             font = QFont()
-            font.setBold(here)
-            item.setFont(0, font)
-        self.tree.setColumnWidth(0, self.tree.sizeHintForColumn(0) + 2 * MARGIN)
+            font.setBold(is_current)
 
-    def _on_click(self, item: QTreeWidgetItem, column: int) -> None:
+            item = self._items_by_branch[branch.number]
+            item.setText(_TITLE_COLUMN, f"{bullet} {title}")
+            item.setText(_STEPS_COLUMN, f"{branch.fork_step} – {branch.steps}")
+            item.setFont(_TITLE_COLUMN, font)
+        title_width = self.tree.sizeHintForColumn(_TITLE_COLUMN) + 2 * MARGIN
+        self.tree.setColumnWidth(_TITLE_COLUMN, title_width)
+
+    def _on_item_clicked(self, item: QTreeWidgetItem, column: int) -> None:
+        """Go to the branch, unless the user is selecting several in order to compare them."""
         if len(self.tree.selectedItems()) == 1:
-            self._travel(item)
+            self._go_to_branch(item)
+
+    def _go_to_branch(self, item: QTreeWidgetItem) -> None:
+        """Go to the end of an item's branch, unless the run is already on that branch."""
+        number = _get_branch_number(item)
+        if number == self._current_branch:
+            return
+        for branch in self._branches:
+            if branch.number == number:
+                self.session.request("go_to_branch", number, branch.steps)
+
+    # -- the miniature
 
     def showEvent(self, event: QShowEvent | None) -> None:  # noqa: N802
-        """Update the picture of the present branch when the view appears."""
-        self.show_miniature(self._here)
+        """Update the miniature, which is not kept up to date while the view is hidden."""
+        self.show_miniature(self._current_branch)
         super().showEvent(event)
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Fit the small picture into the new height, or leave a narrow view to the tree."""
+        """Fit the miniature to the new height, or hide it if the view is too narrow."""
         super().resizeEvent(event)
-        self.miniature.setVisible(self.width() >= _WIDTH_FOR_MINIATURE)
-        self.show_miniature(self._here)
+        self.miniature.setVisible(self.width() >= _MIN_WIDTH_FOR_MINIATURE)
+        self.show_miniature(self._current_branch)
 
-    def _on_current(self, item: QTreeWidgetItem | None, before: QTreeWidgetItem | None) -> None:
+    def _preview(self, item: QTreeWidgetItem | None) -> None:
         if item is not None:
-            self.show_miniature(item.data(0, _ROLE))
-
-    def _travel(self, item: QTreeWidgetItem) -> None:
-        number = item.data(0, _ROLE)
-        for branch in self._shown:
-            if branch.number == number and number != self._here:
-                self.session.request("go_to_branch", number, branch.steps)
+            self.show_miniature(_get_branch_number(item))
 
     def show_miniature(self, number: int) -> None:
-        """Show a small picture of the last known state of a branch."""
+        """Show a small picture of the last known state of the branch with this number."""
         snapshot = self.session.miniatures.get(number)
-        is_secret = number != self._here and has_pending_question(self.session.snapshot)
-        if snapshot is None or is_secret:
+        is_spoiler = number != self._current_branch and has_pending_question(self.session.snapshot)
+        if snapshot is None or is_spoiler:
             self.miniature.clear()
             return
-        size = _MINIATURE.scaled(
-            _MINIATURE.boundedTo(self.size()), Qt.AspectRatioMode.KeepAspectRatio
-        )
-        self.miniature.setPixmap(miniature(snapshot, self.session.theme, self.font(), size))
+        max_size = _MINIATURE_SIZE.boundedTo(self.size())
+        size = _MINIATURE_SIZE.scaled(max_size, Qt.AspectRatioMode.KeepAspectRatio)
+        self.miniature.setPixmap(render_miniature(snapshot, self.session.theme, self.font(), size))
 
-    # -- comparing
+    # -- the comparison
 
-    def _enable_comparison(self) -> None:
-        has_two = len(self.tree.selectedItems()) == 2
-        self.button.setEnabled(has_two and not has_pending_question(self.session.snapshot))
+    def _update_compare_button(self) -> None:
+        are_two_selected = len(self.tree.selectedItems()) == 2
+        is_spoiler = has_pending_question(self.session.snapshot)
+        self.compare_button.setEnabled(are_two_selected and not is_spoiler)
 
     def compare(self) -> None:
-        """Show the events of the two selected branches side by side."""
-        numbers = sorted(item.data(0, _ROLE) for item in self.tree.selectedItems())
+        """Ask the run for the events of the two selected branches, to show them side by side."""
+        numbers = sorted(_get_branch_number(item) for item in self.tree.selectedItems())
         if len(numbers) == 2:
             self.session.request("compare", *numbers)
 
-    def _on_compared(
-        self, found: tuple[str, str, tuple[EventRow, ...], tuple[EventRow, ...]]
-    ) -> None:
-        one, other, left, right = found
-        theme = self.session.theme
-        mark = QColor(theme.lit)
-        self.pairs.clear()
-        self.pairs.setHeaderLabels([one, other])
-        first = None
-        for pair in align_events(left, right):
-            item = QTreeWidgetItem(self.pairs, list(map(_words, pair)))
-            if None in pair:
-                first = first or item
-                item.setBackground(pair.index(None) ^ 1, mark)
-        self.pairs.show()
-        if first is not None:
-            self.pairs.scrollToItem(first)
+    def _show_comparison(self, comparison: RunComparison) -> None:
+        """List the events of two branches, and scroll to the first that only one of them has."""
+        highlight = QColor(self.session.theme.lit)
+        event_list = self.comparison_list
+        event_list.clear()
+        event_list.setHeaderLabels([comparison.upper_title, comparison.lower_title])
+        differing_items = []
+        for left, right in align_events(comparison.upper_rows, comparison.lower_rows):
+            item = QTreeWidgetItem(
+                event_list, [_format_event_cell(left), _format_event_cell(right)]
+            )
+            if left is None or right is None:
+                filled_column = _RIGHT_BRANCH_COLUMN if left is None else _LEFT_BRANCH_COLUMN
+                item.setBackground(filled_column, highlight)
+                differing_items.append(item)
+        event_list.show()
+        if differing_items:
+            event_list.scrollToItem(differing_items[0])
 
 
-def _words(event: EventRow | None) -> str:
+def _get_branch_number(item: QTreeWidgetItem) -> int:
+    return int(item.data(_TITLE_COLUMN, _BRANCH_NUMBER_ROLE))
+
+
+def _format_event_cell(event: EventRow | None) -> str:
     return "" if event is None else f"{event.row}  {format_event_row(event)}"
 
 
-def miniature(snapshot: Snapshot, theme: Theme, font: QFont, size: QSize = _MINIATURE) -> QPixmap:
-    """Return a small picture of the network for a snapshot."""
+def render_miniature(
+    snapshot: Snapshot, theme: Theme, font: QFont, size: QSize = _MINIATURE_SIZE
+) -> QPixmap:
+    """Return a small picture of the network at a snapshot. Its messages have no labels."""
+    em = size.width() / _MINIATURE_WIDTH_IN_EM
+    size_in_em = (_MINIATURE_WIDTH_IN_EM, size.height() / em)
+    no_events = ()
+    board = BoardBuilder().build(snapshot.step, no_events, len(snapshot.waiting))
+    flights = [Flight(message.source, message.destination, row=0) for message in snapshot.waiting]
+    picture = NetworkPicture(board, size_in_em, flights, lambda row: Pill())
+
     pixmap = QPixmap(size)
     pixmap.fill(QColor(theme.surface))
-    em = size.width() / _ACROSS
-    board = BoardBuilder().build(snapshot.step, (), len(snapshot.waiting))
-    flights = [Flight(message.source, message.destination, 0) for message in snapshot.waiting]
-    picture = NetworkPicture(board, (_ACROSS, size.height() / em), flights, lambda row: Pill())
     with QPainter(pixmap) as painter:
         paint_pieces(painter, picture.pieces, theme, font, em)
     return pixmap
-
-
-_MOST_ALIGNED = 2000
-
-
-def align_events(left: Sequence[EventRow], right: Sequence[EventRow]) -> list[Pair]:
-    """Pair the equal events of two branches, in order, to show them side by side.
-
-    Equal is all but the time and the number of the message.
-    """
-    a, b = (
-        [(row.kind, row.device, format_event_row(row)) for row in rows] for rows in (left, right)
-    )
-    same = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], zip(a, b, strict=False)))
-    until = same + _MOST_ALIGNED
-    pairs: list[Pair] = list(zip(left[:same], right, strict=False))
-    matcher = SequenceMatcher(None, a[same:until], b[same:until], autojunk=False)
-    for kind, start, end, other, last in matcher.get_opcodes():
-        one, two = left[same + start : same + end], right[same + other : same + last]
-        if kind == "equal":
-            pairs += zip(one, two, strict=True)
-        else:
-            pairs += [(row, None) for row in one] + [(None, row) for row in two]
-    rest = [(row, None) for row in left[until:]] + [(None, row) for row in right[until:]]
-    return pairs + rest

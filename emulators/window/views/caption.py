@@ -1,4 +1,4 @@
-"""The fields in which the caption of a step is typed."""
+"""The editor in which the user types the caption of a bookmark."""
 
 from __future__ import annotations
 
@@ -11,50 +11,47 @@ from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.headline_text import STAR
+from emulators.window.views.input_events import RETURN_KEYS
 from emulators.window.widgets.basic import FlatButton, LineEdit, claim_keys, describe_widget, signal
 from emulators.window.widgets.theme import MARGIN
 
-_KEYS_OF_A_FORM = (Qt.Key.Key_Space, Qt.Key.Key_Tab, Qt.Key.Key_Return, Qt.Key.Key_Enter)
+_FORM_KEYS = (Qt.Key.Key_Space, Qt.Key.Key_Tab, *RETURN_KEYS)
+"""Shortcuts of the window that must not move the run while the editor has the focus."""
 
 
 class CaptionEditor(QWidget):
-    """Fields for the caption of a bookmark and its answer.
+    """Edits the caption of the current step's bookmark, and its answer if it is a question.
 
-    What is typed is kept however they are left, but for Escape.
+    Escape discards what was typed. Leaving the editor in any other way keeps it.
     """
 
     toggled = signal(bool)
+    """Emitted when the editor opens or closes."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
-        self._edited: Bookmark | None = None
-        self._is_asked = self._is_sent = False
-        self.text = self._field("Caption", "Caption for this step")
-        self.answer = self._field("Answer", "Answer, if it is a question")
-        self.done = FlatButton("Done", "Save the bookmark and its caption\nReturn", self)
-        self.done.is_strong = True
-        self.done.clicked.connect(self.finish)
-        self.removal = FlatButton("Remove", "Remove the bookmark from this step", self)
-        self.removal.clicked.connect(self.remove)
-        for button in (self.done, self.removal):
-            button.installEventFilter(self)
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(MARGIN, 0, MARGIN, 0)
-        parts = (
-            (QLabel(STAR), 0),
-            (self.text, 3),
-            (self.answer, 2),
-            (self.done, 0),
-            (self.removal, 0),
-        )
-        for part, share in parts:
-            layout.addWidget(part, share)
-        self.hide()
-        session.moved.connect(self._on_moved)
-        session.busy.connect(self._on_busy)
+        self._bookmark: Bookmark | None = None
+        """The bookmark that is being edited, or None while the editor is closed."""
+        self._opens_after_pause = False
+        self._is_request_pending = False
 
-    def _field(self, name: str, hint: str) -> LineEdit:
+        self.caption_field = self._create_field("Caption", "Caption for this step")
+        self.answer_field = self._create_field("Answer", "Answer, if it is a question")
+        self.done_button = FlatButton("Done", "Save the bookmark and its caption\nReturn", self)
+        self.done_button.is_strong = True
+        self.done_button.clicked.connect(self.finish)
+        self.done_button.installEventFilter(self)
+        self.remove_button = FlatButton("Remove", "Remove the bookmark from this step", self)
+        self.remove_button.clicked.connect(self.remove)
+        self.remove_button.installEventFilter(self)
+        self._lay_out()
+        self.hide()
+
+        session.moved.connect(self._on_moved)
+        session.busy.connect(self._on_busy_changed)
+
+    def _create_field(self, name: str, hint: str) -> LineEdit:
         field = LineEdit(self)
         describe_widget(field, name, hint)
         field.setToolTip(f"{hint}. Return saves it; Escape cancels")
@@ -64,75 +61,106 @@ class CaptionEditor(QWidget):
         field.installEventFilter(self)
         return field
 
+    def _lay_out(self) -> None:
+        layout = QHBoxLayout(self)
+        layout.setContentsMargins(MARGIN, 0, MARGIN, 0)
+        layout.addWidget(QLabel(STAR))
+        layout.addWidget(self.caption_field, stretch=3)
+        layout.addWidget(self.answer_field, stretch=2)
+        layout.addWidget(self.done_button)
+        layout.addWidget(self.remove_button)
+
     @property
     def has_unsaved_changes(self) -> bool:
-        """Whether the run has a caption that is in no file, or one is on its way to it."""
+        """Whether the run has bookmarks that are not saved to a file, or is about to get one."""
+        if self._is_request_pending:
+            return True
         snapshot = self._session.snapshot
-        bookmarks = None if snapshot is None else snapshot.bookmarks
-        return self._is_sent or (bookmarks is not None and not bookmarks.are_saved)
+        if snapshot is None or snapshot.bookmarks is None:
+            return False
+        return not snapshot.bookmarks.are_saved
 
     def begin(self) -> None:
-        """Stop the run, and open the fields for the bookmark of its step."""
-        session = self._session
-        if session.is_running:  # at which step it stops is not known yet
-            self._is_asked = True
-            session.pause()
+        """Open the editor for the current step's bookmark. A run that plays is paused first."""
+        if self._session.is_running:
+            # We do not know yet at which step the run will stop.
+            self._opens_after_pause = True
+            self._session.pause()
             return
-        if self._edited is None:
-            if session.snapshot is None or session.snapshot.bookmarks is None:
+        if self._bookmark is None:
+            snapshot = self._session.snapshot
+            if snapshot is None or snapshot.bookmarks is None:
                 return
-            self._edited = session.snapshot.bookmarks.here
-            self.text.setText(self._edited.text)
-            self.answer.setText(self._edited.answer)
-            self.toggled.emit(True)
-            self.show()
-        self.text.setFocus()
+            self._open(snapshot.bookmarks.here)
+        self.caption_field.setFocus()
 
     def finish(self) -> None:
-        """Keep what is typed, and close the fields."""
-        if (bookmark := self._close()) is not None:
-            self._is_sent = True
-            self._session.request("put_bookmark", bookmark, self.text.text(), self.answer.text())
+        """If the editor is open, close it and store what was typed in the bookmark."""
+        bookmark = self._bookmark
+        if bookmark is None:
+            return
+        self._close()
+        self._is_request_pending = True
+        caption = self.caption_field.text()
+        answer = self.answer_field.text()
+        self._session.request("put_bookmark", bookmark, caption, answer)
 
     def remove(self) -> None:
-        """Remove the bookmark of the present step."""
+        """Close the editor, and remove the bookmark of the current step."""
         self._close()
         snapshot = self._session.snapshot
         if snapshot is not None and snapshot.bookmarks is not None:
             self._session.request("remove_bookmark", snapshot.bookmarks.here)
 
-    def _close(self) -> Bookmark | None:
-        edited, self._edited = self._edited, None
-        if edited is not None:
-            self.toggled.emit(False)
-            self.hide()
-        return edited
+    def _open(self, bookmark: Bookmark) -> None:
+        self._bookmark = bookmark
+        self.caption_field.setText(bookmark.text)
+        self.answer_field.setText(bookmark.answer)
+        self.toggled.emit(True)
+        self.show()
+
+    def _close(self) -> None:
+        """Close the editor without storing anything."""
+        if self._bookmark is None:
+            return
+        # This comes first, because the editor calls `finish` when it loses the focus.
+        self._bookmark = None
+        self.toggled.emit(False)
+        self.hide()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        edited, bookmarks = self._edited, snapshot.bookmarks
-        if (
-            edited is not None
-            and bookmarks is not None
-            and edited.without_caption != bookmarks.here.without_caption
-        ):
+        """Finish the edit if the run has left the step of the bookmark."""
+        if self._bookmark is None or snapshot.bookmarks is None:
+            return
+        if self._bookmark.without_caption != snapshot.bookmarks.here.without_caption:
             self.finish()
 
-    def _on_busy(self, on: bool) -> None:
-        self._is_sent = self._is_sent and on
-        if self._is_asked and not on:
-            self._is_asked = False
+    def _on_busy_changed(self, is_busy: bool) -> None:
+        """Once the run is at rest, open the editor if it has been waiting for that."""
+        if is_busy:
+            return
+        self._is_request_pending = False
+        if self._opens_after_pause:
+            self._opens_after_pause = False
             self.begin()
 
-    def eventFilter(self, field: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
-        """Close the fields with Escape, and keep their text when the keyboard goes elsewhere."""
-        if claim_keys(event, _KEYS_OF_A_FORM):  # even on a button, they must not move the run
+    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
+        """Cancel the edit on Escape, and finish it when the focus leaves the editor."""
+        if claim_keys(event, _FORM_KEYS):
             return True
-        is_key = isinstance(event, QKeyEvent) and event.type() == QEvent.Type.KeyPress
-        if is_key and isinstance(event, QKeyEvent) and event.key() == Qt.Key.Key_Escape:
+        if _is_escape_press(event):
             self._close()
             return True
         if event is not None and event.type() == QEvent.Type.FocusOut:
-            focus = QApplication.focusWidget()
-            if focus is not None and not self.isAncestorOf(focus):
+            focus_widget = QApplication.focusWidget()
+            if focus_widget is not None and not self.isAncestorOf(focus_widget):
                 self.finish()
         return False
+
+
+def _is_escape_press(event: QEvent | None) -> bool:
+    return (
+        isinstance(event, QKeyEvent)
+        and event.type() == QEvent.Type.KeyPress
+        and event.key() == Qt.Key.Key_Escape
+    )

@@ -1,4 +1,4 @@
-"""The lines of code around the one at which a device stands, or the note that they are hidden."""
+"""Shows the code around a device's current line, or a note that the code is hidden."""
 
 from __future__ import annotations
 
@@ -11,126 +11,158 @@ from PyQt6.QtWidgets import QLabel, QVBoxLayout, QWidget
 from emulators.inspection.source import cached_source_lines
 from emulators.window.model.session import Session
 from emulators.window.views.paragraph_view import ParagraphView
-from emulators.window.views.rich_text import format_paragraph, measure_longest_unbreakable
-from emulators.window.views.syntax_colors import code_as_html, find_spans
+from emulators.window.views.rich_text import (
+    NO_BREAK_SPACE,
+    format_colored,
+    format_paragraph,
+    measure_longest_unbreakable,
+)
+from emulators.window.views.syntax_colors import (
+    TAB_SIZE,
+    find_spans,
+    format_code_line,
+    measure_indent,
+)
 from emulators.window.widgets.basic import FlatButton, describe_widget
 from emulators.window.widgets.theme import Theme
 
 _MIN_CONTEXT_LINES = 3
-_COLUMNS_FOR_NUMBERS = 46
-"""The width of the view, in characters, from which on there is room for line numbers."""
+_MIN_COLUMNS_FOR_LINE_NUMBERS = 46
 _MAX_ROWS_OF_CURRENT_LINE = 12
-"""The number of rows up to which the view grows if the current line wraps."""
-_WRAP_INDENT = 2
-"""Columns by which the further rows of a wrapped line are indented."""
+"""If the current line wraps, the view grows to show up to this many rows of it."""
+_WRAP_INDENT_COLUMNS = 2
+_NOTE_MARGIN = 4
 
 
 class CodeView(ParagraphView):
-    """The line at which a device stands, whole and highlighted, with as many around it as fit."""
+    """Shows a device's current line in full and highlighted, with as many around it as fit."""
+
+    always_centers_marked = True
 
     def __init__(self) -> None:
         super().__init__("Code", "The device's current line, in context")
         self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        # If a name in the current line is wider than the view, it is scrolled to, not broken.
+        # A name in the current line that is wider than the view is scrolled to, and not broken.
         self.setWordWrapMode(QTextOption.WrapMode.WordWrap)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAsNeeded)
         self._source: Sequence[str] = ()
         self._lines: tuple[str, ...] = ()
+        """The lines of the source, without tabs and trailing spaces."""
 
     def show_code(self, path: str, here: int, theme: Theme) -> None:
-        """Show the line of a file that has the number `here`."""
+        """Show the line of a file that has the number `here`, and those around it."""
         self.show_source(cached_source_lines(path), here, theme)
 
-    def show_source(self, source: Sequence[str], current: int, theme: Theme) -> None:
-        """Show the line with a number among the lines of some code."""
+    def show_source(self, source: Sequence[str], current_number: int, theme: Theme) -> None:
+        """Show the line of `source` with `current_number`, counted from 1, and those around it."""
         if source is not self._source:
             self._source = source
-            self._lines = tuple(line.expandtabs(4).rstrip() for line in source)
-        line_height = self.fontMetrics().lineSpacing()
-        context = max(_MIN_CONTEXT_LINES, self.height() // line_height // 2 + 1)
-        numbers = self._line_numbers(current, context)
-        marked = [numbers.index(current)] if current in numbers else []
-        self.show_html("".join(self._rows(numbers, current, theme)), marked)
-        needed = max((self.get_paragraph_rect(row).height() for row in marked), default=0)
-        limit = _MAX_ROWS_OF_CURRENT_LINE * line_height
-        self.setMinimumHeight(round(min(needed, limit)) + line_height // 2)
+            self._lines = tuple(line.expandtabs(TAB_SIZE).rstrip() for line in source)
+        numbers = self._choose_line_numbers(current_number)
+        html = self._format_lines(numbers, current_number, theme)
+        if current_number in numbers:
+            paragraph_index = numbers.index(current_number)
+            self.show_html(html, marked=[paragraph_index])
+            self._reserve_height(self.get_paragraph_rect(paragraph_index).height())
+        else:
+            self.show_html(html)
+            self._reserve_height(0)
+
+    def _reserve_height(self, current_line_height: float) -> None:
+        """Keep the view high enough for the wrapped current line, within a limit."""
+        row_height = self.fontMetrics().lineSpacing()
+        height = min(current_line_height, _MAX_ROWS_OF_CURRENT_LINE * row_height)
+        self.setMinimumHeight(round(height) + row_height // 2)
 
     @property
-    def _columns(self) -> int:
-        """The number of characters that fit into a row."""
-        return self.width() // self.fontMetrics().horizontalAdvance("0") - 1
+    def _column_width(self) -> int:
+        """The width of a character in pixels. The font is monospaced."""
+        return self.fontMetrics().horizontalAdvance("0")
 
-    def _line_numbers(self, current: int, context: int) -> range:
-        """Return the lines to show. The context ends before a line with a name that cannot fit."""
+    @property
+    def _column_count(self) -> int:
+        """The number of characters that fit into a row, with one to spare for the margins."""
+        return self.width() // self._column_width - 1
 
-        def can_show(number: int) -> bool:
-            if abs(number - current) > context or not 1 <= number <= len(self._lines):
-                return False
-            return measure_longest_unbreakable(self._lines[number - 1]) < self._columns
+    def _choose_line_numbers(self, current_number: int) -> range:
+        """Return the numbers of the lines that fill the view around the current one.
 
-        first = last = current
-        while can_show(first - 1):
+        On either side, they end before a line with a name that is too wide for the view.
+        """
+        row_count = self.height() // self.fontMetrics().lineSpacing()
+        context = max(_MIN_CONTEXT_LINES, row_count // 2 + 1)
+        first = current_number
+        while first > current_number - context and self._can_show_line(first - 1):
             first -= 1
-        while can_show(last + 1):
+        last = current_number
+        while last < current_number + context and self._can_show_line(last + 1):
             last += 1
         return range(first, min(last, len(self._lines)) + 1)
 
-    def _rows(self, numbers: range, current: int, theme: Theme) -> list[str]:
-        """Return a paragraph for each line. Indentation is halved, to leave room for the words."""
-        metrics = self.fontMetrics()
-        column_width = metrics.horizontalAdvance("0")
-        columns = self._columns
-        digits = len(str(numbers.stop)) if columns >= _COLUMNS_FOR_NUMBERS else 0
+    def _can_show_line(self, number: int) -> bool:
+        """Return whether a line exists, and can be wrapped to the width of the view."""
+        if not 1 <= number <= len(self._lines):
+            return False
+        return measure_longest_unbreakable(self._lines[number - 1]) < self._column_count
+
+    def _format_lines(self, numbers: range, current_number: int, theme: Theme) -> str:
+        """Return HTML with a paragraph for each line. Indentation is halved to save width."""
         lines = [self._lines[number - 1] for number in numbers]
-        min_indent = min((_indent_of(line) for line in lines if line), default=0)
-        spans = find_spans(self._lines)
-        rows = []
+        common_indent = min((measure_indent(line) for line in lines if line), default=0)
+        has_line_numbers = self._column_count >= _MIN_COLUMNS_FOR_LINE_NUMBERS
+        number_width = len(str(numbers.stop))
+        spans_by_line = find_spans(self._lines)
+        row_style = f"line-height:{self.fontMetrics().lineSpacing()}px; -qt-line-height-type:fixed"
+
+        paragraphs = []
         for number, line in zip(numbers, lines, strict=True):
-            marker = "▸" if number == current else " "
-            gutter = f"{number:{digits}}{marker}" if digits else marker
-            # Where a long name needs the room, the indentation gives way.
-            spare = max(0, columns - len(gutter) - measure_longest_unbreakable(line))
-            indent = min(max(0, _indent_of(line) - min_indent) // 2, spare)
-            hanging = len(gutter) + min(indent + _WRAP_INDENT, spare)
-            gutter = (gutter + " " * indent).replace(" ", "\u00a0")
-            html = f"<span style='color:{theme.muted}'>{gutter}</span>"
-            html += code_as_html(line, spans[number - 1], theme)
-            style = f"line-height:{metrics.lineSpacing()}px; -qt-line-height-type:fixed"
-            if number == current:
-                style += f"; background:{theme.lit}"
-            rows.append(format_paragraph(html, 0, hanging * column_width, style))
-        return rows
+            is_current = number == current_number
+            marker = "▸" if is_current else " "
+            gutter = f"{number:{number_width}}{marker}" if has_line_numbers else marker
+            wanted_indent = max(0, measure_indent(line) - common_indent) // 2
+            prefix, hanging_indent = self._indent_line(line, gutter, wanted_indent)
+            html = format_colored(prefix, theme.muted)
+            html += format_code_line(line, spans_by_line[number - 1], theme)
+            style = f"{row_style}; background:{theme.lit}" if is_current else row_style
+            paragraphs.append(format_paragraph(html, hanging_indent=hanging_indent, style=style))
+        return "".join(paragraphs)
 
-    always_centers_marked = True
+    def _indent_line(self, line: str, gutter: str, wanted_indent: int) -> tuple[str, int]:
+        """Return the text before a line's code, and the indent of its wrapped rows in pixels.
+
+        The text is the gutter and `wanted_indent` spaces, or fewer if a long name needs the room.
+        """
+        spare_columns = max(0, self._column_count - len(gutter) - measure_longest_unbreakable(line))
+        indent = min(wanted_indent, spare_columns)
+        wrap_indent = min(indent + _WRAP_INDENT_COLUMNS, spare_columns)
+        prefix = (gutter + " " * indent).replace(" ", NO_BREAK_SPACE)
+        return prefix, (len(gutter) + wrap_indent) * self._column_width
 
 
-def _indent_of(line: str) -> int:
-    return len(line) - len(line.lstrip())
-
-
-def hidden_code_note(session: Session) -> str:
-    """Return the sentence that stands in place of hidden code."""
+def get_hidden_code_note(session: Session) -> str:
+    """Return the sentence that is shown in place of hidden code."""
     return "The solution's code is hidden." if session.is_reference else "The code is hidden."
 
 
-def show_code_button(session: Session) -> FlatButton:
-    """Return a button that shows the hidden code."""
+def create_show_code_button(session: Session) -> FlatButton:
+    """Return a button that reveals the hidden code."""
     button = FlatButton("Show the code", "Show the program's code to everyone who sees the window")
     button.clicked.connect(lambda: session.show_code(True))
     return button
 
 
 class HiddenCode(QWidget):
-    """Says that the code is hidden, and offers a button that shows it."""
+    """Says that the code is hidden, and offers a button that reveals it."""
 
     def __init__(self, session: Session) -> None:
         super().__init__()
         describe_widget(self, "Hidden code", "The code is shown only if you ask for it")
         self.note = QLabel()
         self.note.setWordWrap(True)
-        self.button = show_code_button(session)
+        self.button = create_show_code_button(session)
+
         layout = QVBoxLayout(self)
-        layout.setContentsMargins(4, 4, 4, 0)
+        layout.setContentsMargins(_NOTE_MARGIN, _NOTE_MARGIN, _NOTE_MARGIN, 0)
         layout.addWidget(self.note)
         layout.addWidget(self.button, alignment=Qt.AlignmentFlag.AlignLeft)
         layout.addStretch()

@@ -1,75 +1,65 @@
-"""Menu of a device: what the run offers for it, and what the window can tell of it."""
+"""The context menus of a device and of the whole network."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from functools import partial
 from itertools import groupby
 
 from PyQt6.QtCore import Qt
-from PyQt6.QtGui import QPalette
 from PyQt6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 
+from emulators.base.device_names import capitalize_first
 from emulators.properties import subjects
 from emulators.visualization.description import DeviceView, RequestView
 from emulators.visualization.device_menu import Offer, list_offers
 from emulators.visualization.sentences import name_device
 from emulators.visualization.why_questions.question_parser import make_mark_subject
 from emulators.window.model.session import Session
-from emulators.window.views.action_forms import PartitionForm, RequestForm, verb_of
-from emulators.window.widgets.theme import as_tooltip, short
+from emulators.window.views.action_forms import PartitionForm, RequestForm, format_request_name
+from emulators.window.views.menu_items import add_item, add_submenu, create_menu, format_menu_text
+from emulators.window.widgets.theme import short
 
-_MOST_LISTED = 24
-"""Devices in the menu of the network."""
+_MAX_LISTED_DEVICES = 24
 
 
 def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
-    """Return the menu of a device, headed by its name: requests, timeout, faults and questions."""
-    menu, index = QMenu(parent), view.index
-    menu.setFont(parent.font())
-    name = name_device(index, session.names).text
-    menu.setTitle(_plain(name))
-    menu.addAction(_heading(name[:1].upper() + name[1:], session.theme.device(index), menu))
+    """Return the menu of the device `view`: its name, the actions on it, and questions about it.
+
+    A story is read-only, so there the menu only offers to filter the steps.
+    """
+    menu = create_menu(parent)
+    name = name_device(view.index, session.names).text
+    menu.setTitle(format_menu_text(name))
+    _add_heading(menu, capitalize_first(name), session.theme.device(view.index))
+
     if session.story is None and session.snapshot is not None:
-        for _, group in groupby(
-            list_offers(session.snapshot.step, index), lambda offer: offer.group
-        ):
+        offers = list_offers(session.snapshot.step, view.index)
+        for _, group in groupby(offers, key=lambda offer: offer.group):
             for offer in group:
                 _add_offer(menu, session, offer, parent)
             menu.addSeparator()
-        why = QMenu("Why", menu)
-        why.setFont(parent.font())
-        menu.addMenu(why)
-        add_item(why, "Where is it waiting?", partial(session.ask, subjects.device(index)))
-        for mark in view.marks:
-            ask = partial(session.ask, make_mark_subject(index, mark.name))
-            add_item(why, f"Why “{mark.name}”?", ask)
-    only = session.step_filter._replace(device=index)
-    add_item(menu, "Stop only at its messages", partial(session.set_filter, only))
+        _add_why_menu(menu, session, view)
+
+    device_filter = session.step_filter._replace(device=view.index)
+    add_item(menu, "Stop only at its messages", partial(session.set_filter, device_filter))
     return menu
 
 
-def _add_offer(menu: QMenu, session: Session, offer: Offer, parent: QWidget) -> None:
-    """Add an offer, and for a request with values the item that asks for others."""
-    add_item(menu, offer.title, partial(session.request, "act_as_typed", offer.line), offer.refusal)
-    if offer.request is not None and offer.request.fields:
-        ask = partial(_ask, session, offer.request, parent)
-        add_item(menu, f"{verb_of(offer.request)}…", ask, offer.form_refusal)
-
-
-def network_menu(session: Session, parent: QWidget) -> QMenu:
-    """Return the menu of the whole network: the menu of each device, and a partition."""
-    menu, snapshot = QMenu(parent), session.snapshot
-    menu.setFont(parent.font())
-    if snapshot is None:
+def build_network_menu(session: Session, parent: QWidget) -> QMenu:
+    """Return a menu with a submenu for each device, and the items for partitions."""
+    menu = create_menu(parent)
+    if session.snapshot is None:
         return menu
-    for view in snapshot.devices[:_MOST_LISTED]:
-        inner = build_device_menu(session, view, parent)
-        inner.setParent(menu, inner.windowFlags())
-        if view.index < 10:  # its digit opens it
-            title, digit = inner.title(), str(view.index)
-            inner.setTitle(title.replace(digit, f"&{digit}", 1))
-        menu.addMenu(inner)
+
+    for device in session.snapshot.devices[:_MAX_LISTED_DEVICES]:
+        submenu = build_device_menu(session, device, parent)
+        # The submenu has to be deleted with the menu. Without its flags, it would be no popup.
+        submenu.setParent(menu, submenu.windowFlags())
+        number = str(device.index)
+        if len(number) == 1:  # The ampersand makes this digit the key that opens the submenu.
+            submenu.setTitle(submenu.title().replace(number, f"&{number}", 1))
+        menu.addMenu(submenu)
+
     if session.story is None:
         menu.addSeparator()
         open_form = partial(_open_partition_form, session, parent)
@@ -79,42 +69,43 @@ def network_menu(session: Session, parent: QWidget) -> QMenu:
     return menu
 
 
-def _open_partition_form(session: Session, parent: QWidget) -> None:
-    PartitionForm(session, parent).open()
-
-
-def _ask(session: Session, request: RequestView, parent: QWidget) -> None:
-    RequestForm(session, request, parent).open()
-
-
-def add_item(menu: QMenu, text: str, call: Callable[[], object], refusal: str = "") -> None:
-    """Add an item to a menu. With a `refusal` it is disabled, and shows that reason beside it."""
-    title = f"{_plain(text)}  ({_plain(refusal)})" if refusal else _plain(text)
-    action = menu.addAction(title, call)
-    assert action is not None
-    if refusal:
-        action.setEnabled(False)
-        action.setToolTip(as_tooltip(refusal))
-        menu.setToolTipsVisible(True)
-        # The reason is meant to be read, which the usual color of disabled text does not allow.
-        colors = menu.palette()
-        for role in (QPalette.ColorRole.Text, QPalette.ColorRole.WindowText):
-            colors.setColor(QPalette.ColorGroup.Disabled, role, colors.placeholderText().color())
-        menu.setPalette(colors)
-
-
-def _plain(text: str) -> str:
-    """Return a text as a menu has to get it to show it."""
-    return short(" ".join(text.split())).replace("&", "&&")
-
-
-def _heading(text: str, ink: str, menu: QMenu) -> QWidgetAction:
-    label, font = QLabel(short(text)), menu.font()
+def _add_heading(menu: QMenu, text: str, color: str) -> None:
+    """Add a bold, colored line that cannot be chosen."""
+    font = menu.font()
     font.setBold(True)
+    label = QLabel(short(text))
     label.setTextFormat(Qt.TextFormat.PlainText)
-    label.setStyleSheet(f"color: {ink}; padding: 4px 10px")
+    label.setStyleSheet(f"color: {color}; padding: 4px 10px")
     label.setFont(font)
     heading = QWidgetAction(menu)
     heading.setDefaultWidget(label)
     heading.setEnabled(False)
-    return heading
+    menu.addAction(heading)
+
+
+def _add_offer(menu: QMenu, session: Session, offer: Offer, form_parent: QWidget) -> None:
+    """Add the item for an action. A request with fields also gets one that opens its form."""
+    carry_out = partial(session.request, "act_as_typed", offer.line)
+    add_item(menu, offer.title, carry_out, offer.refusal)
+    request = offer.request
+    if request is not None and request.fields:
+        open_form = partial(_open_request_form, session, request, form_parent)
+        add_item(menu, f"{format_request_name(request)}…", open_form, offer.form_refusal)
+
+
+def _add_why_menu(menu: QMenu, session: Session, device: DeviceView) -> None:
+    """Add a submenu that asks where a device is waiting, or why it has one of its marks."""
+    why_menu = add_submenu(menu, "Why")
+    device_subject = subjects.device(device.index)
+    add_item(why_menu, "Where is it waiting?", partial(session.ask, device_subject))
+    for mark in device.marks:
+        mark_subject = make_mark_subject(device.index, mark.name)
+        add_item(why_menu, f"Why “{mark.name}”?", partial(session.ask, mark_subject))
+
+
+def _open_partition_form(session: Session, parent: QWidget) -> None:
+    PartitionForm(session, parent).open()
+
+
+def _open_request_form(session: Session, request: RequestView, parent: QWidget) -> None:
+    RequestForm(session, request, parent).open()

@@ -1,8 +1,9 @@
-"""Dialogs of the window: to type an action or a question, and to look up a key."""
+"""The dialogs in which the user types a command or a question, or looks up a key."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from html import escape
 
 from PyQt6.QtCore import Qt
@@ -22,7 +23,28 @@ from emulators.window.model.session import Session
 from emulators.window.model.typed_commands import TypedCommands
 from emulators.window.widgets.basic import describe_widget, fit_to_screen
 
-_KEYS_SIZE = (940, 640)
+_KEYS_DIALOG_WIDTH = 940
+_KEYS_DIALOG_HEIGHT = 640
+
+# The keys of these two tables are HTML-escaped when they are shown. Their values are HTML.
+_COMMAND_EXAMPLES = {
+    "goto 12": "go to step 12",
+    "until round 5": "run until a condition holds",
+    "request 1 submit X": "send device 1 a request of its lecture",
+    "crash 2 for 0.5": "crash device 2, and restart it after 0.5 virtual seconds",
+    "partition 0 1 | 2": "lose all messages between the groups",
+    "lose Vote from 0 to 1": "lose all future messages that match; <i>hold</i> keeps them back",
+    "change 5 term 3": "set a field of message 5",
+    "cue 0 submit 'A'": "make device 0 call one of its methods",
+    "help": "list all keys and actions",
+}
+_QUESTION_EXAMPLES = {
+    "1 table[5]": "why device 1 has this value, or why it shows the annotation with this name",
+    "message 7": "why message 7 was sent",
+    "not 7": "why message 7 had no effect",
+    "not 1 Vote": "why device 1 has not sent a Vote",
+    "1": "where device 1 is waiting",
+}
 
 
 class KeysDialog(QDialog):
@@ -36,82 +58,75 @@ class KeysDialog(QDialog):
         describe_widget(self.table, "Keys", "All actions and their keys")
         buttons = QDialogButtonBox(QDialogButtonBox.StandardButton.Close, self)
         buttons.rejected.connect(self.reject)
+
         layout = QVBoxLayout(self)
         layout.addWidget(self.table)
         layout.addWidget(buttons)
-        fit_to_screen(self, *_KEYS_SIZE)
-        session.theme_changed.connect(self._fill)
-        self._fill()
+        fit_to_screen(self, _KEYS_DIALOG_WIDTH, _KEYS_DIALOG_HEIGHT)
 
-    def _fill(self) -> None:
+        session.theme_changed.connect(self._fill_table)
+        self._fill_table()
+
+    def _fill_table(self) -> None:
+        """List the keys. Unless the run is a read-only story, also list the typed actions."""
         is_story = self._session.story is not None
         html = format_controls_html(self._session.theme, is_story)
         if not is_story:
-            html += f"<h3>Actions that you can type</h3>{commands_as_html()}"
+            html += f"<h3>Actions that you can type</h3>{_format_action_table()}"
         self.table.setHtml(html)
 
 
-def create_command_dialog(session: Session, parent: QWidget) -> QInputDialog:
-    """Return the dialog in which any command can be typed, with the most useful ones listed."""
-    dialog = QInputDialog(parent)
-    rows = "".join(
-        f"<tr><td><b>{escape(example)}</b>&nbsp;&nbsp;</td><td>{effect}</td></tr>"
-        for example, effect in _COMMAND_EXAMPLES
-    )
-    all_words = f"<p>All commands: {', '.join(sorted(TypedCommands(session).keywords))}.</p>"
-    dialog.setWindowTitle("Type a command")
-    dialog.setLabelText(f"<table>{rows}</table>{all_words}")
-    for label in dialog.findChildren(QLabel):
-        label.setWordWrap(True)
-    dialog.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-    dialog.textValueSelected.connect(lambda line: TypedCommands(session).execute(line))
-    return dialog
-
-
-_COMMAND_EXAMPLES = (
-    ("goto 12", "go to step 12"),
-    ("until round 5", "run until a condition holds"),
-    ("request 1 submit X", "send device 1 a request of its lecture"),
-    ("crash 2 for 0.5", "crash device 2, and restart it after 0.5 virtual seconds"),
-    ("partition 0 1 | 2", "lose all messages between the groups"),
-    ("lose Vote from 0 to 1", "lose all future messages that match; <i>hold</i> keeps them back"),
-    ("change 5 term 3", "set a field of message 5"),
-    ("cue 0 submit 'A'", "make device 0 call one of its methods"),
-    ("help", "list all keys and actions"),
-)
-
-
-def commands_as_html() -> str:
-    """Return a table of all actions that can be typed, with an example of each."""
+def _format_action_table() -> str:
+    """Return an HTML table of all actions that can be typed, with an example of each."""
     rows = "".join(
         f"<tr><td><b>{syntax.keyword} {syntax.usage}</b>&nbsp;&nbsp;</td>"
-        f"<td>{_as_html(syntax.description)}&nbsp;&nbsp;</td>"
+        f"<td>{_format_help_text(syntax.description)}&nbsp;&nbsp;</td>"
         f"<td><i>{escape(syntax.example)}</i></td></tr>"
         for syntax in ACTION_SYNTAX.values()
     )
     return f"<table>{rows}</table>"
 
 
-def _as_html(text: str) -> str:
-    """Return a help text as HTML, with the examples between backticks in italics."""
+def _format_help_text(text: str) -> str:
+    """Return a help text as HTML, with the parts between backticks in italics."""
     return re.sub("`([^`]*)`", r"<i>\1</i>", escape(text))
 
 
-def create_question_dialog(session: Session, parent: QWidget) -> QInputDialog:
-    """Return the dialog in which any question can be typed, with an example of each kind."""
-    dialog = QInputDialog(parent)
-    rows = (f"<tr><td><b>{text}</b>&nbsp;&nbsp;</td><td>{asks}</td></tr>" for text, asks in _ASKS)
-    dialog.setWindowTitle("Why …")
-    dialog.setLabelText(f"<table>{''.join(rows)}</table>")
-    dialog.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-    dialog.textValueSelected.connect(lambda line: session.ask(line.strip().removeprefix("why ")))
+def create_command_dialog(session: Session, parent: QWidget) -> QInputDialog:
+    """Return a dialog that executes a typed command. It shows examples of the most useful ones."""
+    keywords = ", ".join(sorted(TypedCommands(session).keywords))
+    help_html = f"{_format_examples(_COMMAND_EXAMPLES)}<p>All commands: {keywords}.</p>"
+    dialog = _create_input_dialog("Type a command", help_html, parent)
+    for label in dialog.findChildren(QLabel):  # The dialog has no other access to its label.
+        label.setWordWrap(True)
+    dialog.textValueSelected.connect(lambda line: TypedCommands(session).execute(line))
     return dialog
 
 
-_ASKS = (
-    ("1 table[5]", "why device 1 has this value, or why it shows the annotation with this name"),
-    ("message 7", "why message 7 was sent"),
-    ("not 7", "why message 7 had no effect"),
-    ("not 1 Vote", "why device 1 has not sent a Vote"),
-    ("1", "where device 1 is waiting"),
-)
+def create_question_dialog(session: Session, parent: QWidget) -> QInputDialog:
+    """Return a dialog that asks a typed "why" question. It shows an example of each kind."""
+
+    def ask(line: str) -> None:
+        session.ask(line.strip().removeprefix("why "))
+
+    dialog = _create_input_dialog("Why …", _format_examples(_QUESTION_EXAMPLES), parent)
+    dialog.textValueSelected.connect(ask)
+    return dialog
+
+
+def _create_input_dialog(title: str, help_html: str, parent: QWidget) -> QInputDialog:
+    """Return a dialog for one line of text, which deletes itself when it is closed."""
+    dialog = QInputDialog(parent)
+    dialog.setWindowTitle(title)
+    dialog.setLabelText(help_html)
+    dialog.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+    return dialog
+
+
+def _format_examples(examples: Mapping[str, str]) -> str:
+    """Return an HTML table with each example in bold, and its explanation beside it."""
+    rows = "".join(
+        f"<tr><td><b>{escape(example)}</b>&nbsp;&nbsp;</td><td>{explanation}</td></tr>"
+        for example, explanation in examples.items()
+    )
+    return f"<table>{rows}</table>"

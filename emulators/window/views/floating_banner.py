@@ -1,4 +1,4 @@
-"""A banner that floats over the window, so that nothing moves when it comes and goes."""
+"""A banner that floats over the window, so that nothing moves when it appears or disappears."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from emulators.window.widgets.basic import Banner
 from emulators.window.widgets.theme import Theme
 
 _WIDTH_SHARE = 0.52
-"""The share of the width of the pictures that the banner takes when it floats over them."""
-_INSET = 6
-_MOVES = (QEvent.Type.Resize, QEvent.Type.Move, QEvent.Type.Show, QEvent.Type.Hide)
+"""The share of the pictures' width that the banner takes when it floats over them."""
+_CORNER_INSET = QPoint(6, 6)
+_GEOMETRY_EVENTS = (QEvent.Type.Resize, QEvent.Type.Move, QEvent.Type.Show, QEvent.Type.Hide)
 
 
 class FloatingBanner(Banner):
-    """Covers the hint if its text fits there, and otherwise a corner of the pictures.
+    """Covers the footer's hint if its text fits there, and otherwise a corner of the pictures.
 
-    It leaves the lists and the buttons free.
+    Either way, the lists and the buttons stay visible.
     """
 
     ground_margins = QMargins()
@@ -33,29 +33,37 @@ class FloatingBanner(Banner):
                 widget.installEventFilter(self)
 
     def say(self, text: str, theme: Theme, bad: bool = True) -> None:
-        """Show a text, in as much height as it needs."""
+        """Show an error, or a note if `bad` is false, wherever there is room for it."""
         super().say(text, theme, bad)
-        self._place()
+        self._update_geometry()
 
     def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
-        """Follow the widgets that decide where the banner stands."""
-        if event is not None and event.type() in _MOVES and not self.isHidden():
-            self._place()
+        """Move the banner along with the widgets that it may cover."""
+        if event is not None and event.type() in _GEOMETRY_EVENTS and not self.isHidden():
+            self._update_geometry()
         return False
 
-    def _place(self) -> None:
-        hint = self._area_of(self._hint)
-        if self._hint.isVisible() and self.heightForWidth(hint.width()) <= hint.height():
-            self.setGeometry(hint)
+    def _update_geometry(self) -> None:
+        """Cover the hint if the text fits there, or else a corner of the pictures."""
+        hint_rect = self._map_widget_rect(self._hint)
+        if self._hint.isVisible() and self.heightForWidth(hint_rect.width()) <= hint_rect.height():
+            self.setGeometry(hint_rect)
         else:
-            # An enlarged answer hides the pictures, and has their place.
-            below = self._pictures if self._pictures.isVisible() else self._pictures.parentWidget()
-            area = self._area_of(below or self._pictures)
-            width = round(_WIDTH_SHARE * area.width())
-            height = min(self.heightForWidth(width), area.height())
-            corner = area.bottomRight() - QPoint(_INSET, _INSET)
-            self.setGeometry(corner.x() - width, corner.y() - height, width, height)
+            self.setGeometry(self._compute_corner_rect())
         self.raise_()
 
-    def _area_of(self, widget: QWidget) -> QRect:
-        return QRect(widget.mapTo(self.parentWidget(), QPoint()), widget.size())
+    def _compute_corner_rect(self) -> QRect:
+        """Return the rectangle for the banner in the bottom right corner of the pictures."""
+        backdrop = self._pictures
+        if not backdrop.isVisible():  # An enlarged answer has taken their place in the main area.
+            backdrop = backdrop.parentWidget() or backdrop
+        area = self._map_widget_rect(backdrop)
+        width = round(_WIDTH_SHARE * area.width())
+        height = min(self.heightForWidth(width), area.height())
+        corner = area.bottomRight() - _CORNER_INSET
+        return QRect(corner.x() - width, corner.y() - height, width, height)
+
+    def _map_widget_rect(self, widget: QWidget) -> QRect:
+        """Return the bounds of a widget in the coordinates of the banner's parent."""
+        top_left = widget.mapTo(self.parentWidget(), QPoint(0, 0))
+        return QRect(top_left, widget.size())

@@ -1,11 +1,11 @@
-"""The footer of the window: the slider, a few buttons, and a hint between them."""
+"""The footer of the window: the timeline, a few buttons, and a hint between them."""
 
 from __future__ import annotations
 
 from functools import partial
 
 from PyQt6.QtCore import QEvent, QObject, QPoint, Qt
-from PyQt6.QtGui import QPalette, QResizeEvent
+from PyQt6.QtGui import QAction, QPalette, QResizeEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QVBoxLayout, QWidget
 
 from emulators.window.action_states import find_avoidable_failure
@@ -14,48 +14,61 @@ from emulators.window.menus import add_menus
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.condition_field import ConditionField
-from emulators.window.views.open_questions import has_open_question, later_captions
+from emulators.window.views.open_questions import has_open_question, list_later_captions
 from emulators.window.views.step_menus import describe_filter
 from emulators.window.views.timeline import TimelineRow
 from emulators.window.widgets.basic import FlatButton
 from emulators.window.widgets.theme import MARGIN
 
+Wordings = tuple[str, ...]
+"""Several wordings of the same hint, the longest first."""
+
+# The label of each button, by the name of its action.
 _LEFT_BUTTONS = {"back": "◀ Back", "step": "Next ▶", "change": "Next change", "run": "Play"}
 _RIGHT_BUTTONS = {"why": "Why?", "undo": "Undo"}
-_ONLY_IN_FULL_VIEW = ("change", "why")
-_PAUSE = "Pause"
-_BUTTON_KEYS = ("Shift+Return presses the button; ← and → move on", "Shift+Return presses it")
-_GAP = 6
+_FULL_VIEW_BUTTONS = ("change", "why")
+_PAUSE_LABEL = "Pause"
+_BUTTON_KEYS_HINT = ("Shift+Return presses the button; ← and → move on", "Shift+Return presses it")
+
+# These are in pixels.
+_BUTTON_SPACING = 6
+_ROW_SPACING = 4
+_BOTTOM_MARGIN = 8
 
 
 class Hint(QLabel):
-    """One quiet line that shows the first of several wordings that fits, or else nothing."""
+    """A muted line that shows the longest wording of a hint that fits, or else nothing."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self._wordings: tuple[str, ...] = ()
+        self._wordings: Wordings = ()
         self.setAccessibleDescription("Hint")
         self.setTextFormat(Qt.TextFormat.PlainText)
         self.setAlignment(Qt.AlignmentFlag.AlignCenter)
         self.setForegroundRole(QPalette.ColorRole.PlaceholderText)
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
 
-    def offer(self, wordings: tuple[str, ...]) -> None:
-        """Show one of some wordings, of which the longest comes first."""
+    def set_wordings(self, wordings: Wordings) -> None:
+        """Show the first of these wordings that fits, and keep them for when the width changes."""
         self._wordings = wordings
-        metrics = self.fontMetrics()
-        fitting = (text for text in wordings if metrics.horizontalAdvance(text) < self.width())
-        self.setText(next(fitting, ""))
+        self.setText(self._choose_wording())
+
+    def _choose_wording(self) -> str:
+        """Return the first wording that fits into the label, or "" if none does."""
+        for wording in self._wordings:
+            if self.fontMetrics().horizontalAdvance(wording) < self.width():
+                return wording
+        return ""
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
         """Choose the wording for the new width."""
-        self.offer(self._wordings)
+        self.setText(self._choose_wording())
 
 
 class Footer(QWidget):
-    """The timeline, and below it the buttons. "More" has all the menus of the window.
+    """The timeline, and below it the buttons. The button "More" has all the menus of the window.
 
-    The field for "Run until" stands in place of the hint while a condition is typed.
+    While the user types a condition for "Run until", its field replaces the hint.
     """
 
     def __init__(self, session: Session, actions: Actions, parent: QWidget | None = None) -> None:
@@ -65,152 +78,185 @@ class Footer(QWidget):
         self._is_lecture_view = False
         self._busy_text = ""
         self._is_button_focused = False
+
         self.timeline = TimelineRow(session, self)
         self.slider = self.timeline.slider
         self.label = self.timeline.label
-        texts = _LEFT_BUTTONS | _RIGHT_BUTTONS
-        self.buttons = {name: self._create_button(name, text) for name, text in texts.items()}
-        self.buttons["step"].is_strong = True
-        self.buttons["run"].widest_text = _PAUSE
-        self.more = FlatButton("More ▾", "All other actions", self)
-        self.more.setAccessibleName("More")
+        self.buttons = self._create_action_buttons()
+        self.more_button = FlatButton("More ▾", "All other actions", self)
+        self.more_button.setAccessibleName("More")
         self.more_menu = QMenu("More", self)
-        self.more_menu.setAttribute(Qt.WidgetAttribute.WA_WindowPropagation)
+        self.more_menu.setAttribute(Qt.WidgetAttribute.WA_WindowPropagation)  # Inherit the font.
         add_menus(self.more_menu, session, actions)
         self.hint = Hint(self)
-        self.until = ConditionField("Run until", session)
-        self.listening = QLabel("● remote on", self)
-        self.listening.setToolTip("The presenter remote is listening to all keys; F9 stops it")
-        self.listening.setForegroundRole(QPalette.ColorRole.BrightText)
+        self.until_field = ConditionField("Run until", session)
+        self.remote_indicator = self._create_remote_indicator()
+
         self._lay_out()
-        self._connect()
+        self.until_field.hide()
+        self.remote_indicator.hide()
+        self._update_visible_buttons()
+        self._connect_signals()
+
+    def _create_action_buttons(self) -> dict[str, FlatButton]:
+        """Return the buttons by the names of their actions, which they trigger and mirror."""
+        buttons = {}
+        for name, label in (_LEFT_BUTTONS | _RIGHT_BUTTONS).items():
+            action = self._actions[name]
+            button = FlatButton(label, "", self)
+            button.clicked.connect(action.trigger)
+            action.changed.connect(partial(self._mirror_action, button, action))
+            self._mirror_action(button, action)
+            buttons[name] = button
+        buttons["step"].is_strong = True
+        buttons["run"].widest_text = _PAUSE_LABEL
+        return buttons
+
+    def _mirror_action(self, button: FlatButton, action: QAction) -> None:
+        """Give a button the enabled state, the tooltip and the accessible name of its action."""
+        button.setEnabled(action.isEnabled())
+        button.setToolTip(action.toolTip())
+        button.setAccessibleName(action.text().replace("&&", "&"))
+
+    def _create_remote_indicator(self) -> QLabel:
+        label = QLabel("● remote on", self)
+        label.setToolTip("The presenter remote is listening to all keys; F9 stops it")
+        label.setForegroundRole(QPalette.ColorRole.BrightText)
+        return label
+
+    def _lay_out(self) -> None:
+        button_row = QHBoxLayout()
+        button_row.setSpacing(_BUTTON_SPACING)
+        for name in _LEFT_BUTTONS:
+            button_row.addWidget(self.buttons[name])
+        button_row.addWidget(self.hint, stretch=1)
+        button_row.addWidget(self.until_field, stretch=1)
+        button_row.addWidget(self.remote_indicator)
+        for name in _RIGHT_BUTTONS:
+            button_row.addWidget(self.buttons[name])
+        button_row.addWidget(self.more_button)
+
+        layout = QVBoxLayout(self)
+        layout.setContentsMargins(MARGIN, 0, MARGIN, _BOTTOM_MARGIN)
+        layout.setSpacing(_ROW_SPACING)
+        layout.addWidget(self.timeline)
+        layout.addLayout(button_row)
+
+    def _connect_signals(self) -> None:
+        session = self.session
+        self.more_button.clicked.connect(self._open_more_menu)
+        self.until_field.returnPressed.connect(self.run_until)
+        self.until_field.installEventFilter(self)
+        session.moved.connect(self._update_hint)
+        session.filter_changed.connect(self._update_hint)
+        session.running.connect(self._update_play_button)
+        session.remote_changed.connect(self.remote_indicator.setVisible)
+        session.theme_changed.connect(self._update_visible_buttons)
 
     def show_lecture_view(self, on: bool) -> None:
         """Switch between the lecture view and the full view."""
         self._is_lecture_view = on
         self.timeline.show_lecture_view(on)
-        self._choose_buttons()
+        self._update_visible_buttons()
         self._update_hint()
 
+    # -- the buttons
+
+    def _update_visible_buttons(self) -> None:
+        """Show the buttons whose actions are available. An audience sees none for debugging."""
+        has_audience = self._is_lecture_view or self.session.is_presented
+        for name, button in self.buttons.items():
+            is_left_out = has_audience and name in _FULL_VIEW_BUTTONS
+            button.setVisible(self._actions[name].isVisible() and not is_left_out)
+
+    def _update_play_button(self, is_running: bool) -> None:
+        self.buttons["run"].setText(_PAUSE_LABEL if is_running else _LEFT_BUTTONS["run"])
+
+    def _open_more_menu(self) -> None:
+        """Open the menu above its button and flush with its right edge, within the window."""
+        menu_size = self.more_menu.sizeHint()
+        top_left = QPoint(self.more_button.width() - menu_size.width(), -menu_size.height())
+        self.more_menu.popup(self.more_button.mapToGlobal(top_left))
+
+    # -- "Run until"
+
+    def ask_until(self) -> None:
+        """Show the field for a condition in place of the hint, and give it the keyboard focus."""
+        self.hint.hide()
+        self.until_field.show()
+        self.until_field.setFocus()
+
+    def run_until(self) -> None:
+        """Close the field, and run until the condition that was typed in it holds."""
+        self.until_field.clearFocus()
+        self._close_until_field()
+        self.session.request("run_until", self.until_field.text())
+
+    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
+        """Close the field for a condition when the focus moves to another part of the window."""
+        if event is not None and event.type() == QEvent.Type.FocusOut:
+            window = self.window()
+            if window is not None and window.focusWidget() is not self.until_field:
+                self._close_until_field()
+        return False
+
+    def _close_until_field(self) -> None:
+        self.until_field.hide()
+        self.hint.show()
+
+    # -- the hint
+
     def show_busy(self, text: str) -> None:
-        """Say what the run is busy with, in place of the hint. An empty text ends that."""
+        """Say in place of the hint what the run is busy with. An empty text restores the hint."""
         self._busy_text = text
         self._update_hint()
 
     def explain_button_keys(self, on: bool) -> None:
-        """Say in place of the hint how the keyboard presses a button, or stop saying it."""
+        """Say in place of the hint how the keyboard presses a button, or restore the hint."""
         self._is_button_focused = on
         self._update_hint()
-
-    def ask_until(self) -> None:
-        """Show the field for a condition, and give it the keyboard."""
-        self.hint.hide()
-        self.until.show()
-        self.until.setFocus()
-
-    def run_until(self) -> None:
-        """Run until the typed condition is true, and give the keyboard back to the window."""
-        self.until.clearFocus()
-        self._close_until()
-        self.session.request("run_until", self.until.text())
-
-    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
-        """Put the field for a condition away when the keyboard goes to another part."""
-        if event is not None and event.type() == QEvent.Type.FocusOut:
-            window = self.window()
-            if window is not None and window.focusWidget() is not self.until:
-                self._close_until()
-        return False
-
-    def _close_until(self) -> None:
-        self.until.hide()
-        self.hint.show()
-
-    def _create_button(self, name: str, text: str) -> FlatButton:
-        button = FlatButton(text, "", self)
-        button.clicked.connect(self._actions[name].trigger)
-        self._actions[name].changed.connect(partial(self._follow_action, button, name))
-        self._follow_action(button, name)
-        return button
-
-    def _follow_action(self, button: FlatButton, name: str) -> None:
-        action = self._actions[name]
-        button.setEnabled(action.isEnabled())
-        button.setToolTip(action.toolTip())
-        button.setAccessibleName(action.text().replace("&&", "&"))
-
-    def _lay_out(self) -> None:
-        row = QHBoxLayout()
-        row.setSpacing(_GAP)
-        for name in _LEFT_BUTTONS:
-            row.addWidget(self.buttons[name])
-        row.addWidget(self.hint, 1)
-        row.addWidget(self.until, 1)
-        row.addWidget(self.listening)
-        for name in _RIGHT_BUTTONS:
-            row.addWidget(self.buttons[name])
-        row.addWidget(self.more)
-        layout = QVBoxLayout(self)
-        layout.setContentsMargins(MARGIN, 0, MARGIN, 8)
-        layout.setSpacing(4)
-        layout.addWidget(self.timeline)
-        layout.addLayout(row)
-        self.until.hide()
-        self.listening.hide()
-        self._choose_buttons()
-
-    def _connect(self) -> None:
-        session = self.session
-        self.more.clicked.connect(self._open_more)
-        self.until.returnPressed.connect(self.run_until)
-        self.until.installEventFilter(self)
-        session.moved.connect(self._update_hint)
-        session.filter_changed.connect(self._update_hint)
-        session.running.connect(self._on_running)
-        session.remote_changed.connect(self.listening.setVisible)
-        session.theme_changed.connect(self._choose_buttons)
-
-    def _choose_buttons(self) -> None:
-        has_class = self._is_lecture_view or self.session.is_presented
-        for name, button in self.buttons.items():
-            is_left_out = has_class and name in _ONLY_IN_FULL_VIEW
-            button.setVisible(self._actions[name].isVisible() and not is_left_out)
-
-    def _open_more(self) -> None:
-        """Open the menus above their button, where they stay within the window."""
-        size = self.more_menu.sizeHint()
-        corner = QPoint(self.more.width() - size.width(), -size.height())
-        self.more_menu.popup(self.more.mapToGlobal(corner))
-
-    def _on_running(self, on: bool) -> None:
-        self.buttons["run"].setText(_PAUSE if on else _LEFT_BUTTONS["run"])
 
     def _update_hint(self) -> None:
         snapshot = self.session.snapshot
         if self._busy_text:
-            self.hint.offer((self._busy_text, "Working …"))
+            self.hint.set_wordings((self._busy_text, "Working …"))
         elif self._is_button_focused:
-            self.hint.offer(_BUTTON_KEYS)
+            self.hint.set_wordings(_BUTTON_KEYS_HINT)
         elif snapshot is not None:
-            self.hint.offer(_hint_wordings(self.session, snapshot, self._is_lecture_view))
+            self.hint.set_wordings(self._choose_step_hint(snapshot))
+
+    def _choose_step_hint(self, snapshot: Snapshot) -> Wordings:
+        """Return the wordings of the hint that is most useful at a step."""
+        is_story = self.session.story is not None
+        if has_open_question(snapshot):
+            key = "Space" if is_story else "Page Down"
+            return f"{key} shows the answer", f"{key}: answer"
+        failure = "" if is_story else find_avoidable_failure(snapshot.step)
+        if failure:
+            return f"Press W to find a run without the {failure}", f"W: a run without the {failure}"
+        if filter_description := describe_filter(self.session):
+            return filter_description, "Some steps are skipped"
+        if is_story:
+            return _choose_story_hint(snapshot)
+        return self._choose_interaction_hint(snapshot)
+
+    def _choose_interaction_hint(self, snapshot: Snapshot) -> Wordings:
+        """Return the wordings of a hint on how to act on the run with the mouse."""
+        if self._is_lecture_view:
+            how_to_act = "Click a device to act"
+            how_to_ask = "a value to ask why"
+        else:
+            how_to_act = "Right-click a device to act"
+            how_to_ask = "click a value to ask why"
+        if snapshot.is_waiting:
+            return f"The run waits for you. {how_to_act}", how_to_act
+        return f"{how_to_act}, or {how_to_ask}", how_to_act
 
 
-def _hint_wordings(session: Session, snapshot: Snapshot, is_lecture_view: bool) -> tuple[str, ...]:
-    """Return the most useful hint for a step, in a long wording and in shorter ones."""
-    is_story = session.story is not None
-    if has_open_question(snapshot):
-        key = "Space" if is_story else "Page Down"
-        return f"{key} shows the answer", f"{key}: answer"
-    if not is_story and (failure := find_avoidable_failure(snapshot.step)):
-        return f"Press W to find a run without the {failure}", f"W: a run without the {failure}"
-    if step_filter := describe_filter(session):
-        return step_filter, "Some steps are skipped"
-    if is_story:
-        if later_captions(snapshot):
-            return "Space goes to the next caption", "Space: next caption"
-        return ("B goes back to the last caption",) if snapshot.captions else ()
-    act = "Click a device to act" if is_lecture_view else "Right-click a device to act"
-    ask = "a value" if is_lecture_view else "click a value"
-    if snapshot.is_waiting:
-        return f"The run waits for you. {act}", act
-    return f"{act}, or {ask} to ask why", act
+def _choose_story_hint(snapshot: Snapshot) -> Wordings:
+    """Return the wordings of a hint on how to reach a story's captions, if it has any."""
+    if list_later_captions(snapshot):
+        return "Space goes to the next caption", "Space: next caption"
+    if snapshot.captions:
+        return ("B goes back to the last caption",)
+    return ()

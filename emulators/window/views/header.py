@@ -1,4 +1,4 @@
-"""The quiet line at the top of the window: which run this is, and one indicator."""
+"""The line at the top of the window, with the name of the run and the status of its properties."""
 
 from __future__ import annotations
 
@@ -15,8 +15,9 @@ from emulators.base.outcomes import BAD, GOOD, NEUTRAL, OPEN, SIGNS
 from emulators.visualization.description import Light
 from emulators.visualization.failure.indicators import Label, classify_light, list_indicator_labels
 from emulators.window.model.session import Session
-from emulators.window.model.snapshot import Snapshot
+from emulators.window.model.snapshot import NO_STEP, Snapshot
 from emulators.window.views.open_questions import has_pending_question
+from emulators.window.views.rich_text import format_colored
 from emulators.window.widgets.basic import (
     FlatButton,
     changes_room,
@@ -25,16 +26,20 @@ from emulators.window.widgets.basic import (
 )
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, color, sized, text_width
 
+# These are in pixels.
+_TOP_MARGIN = 4
 _GAP = 24
-"""Pixels between the parts of the line."""
-_INDICATOR_PADDING = 6
-_LISTING_WIDTH = 60 * LEAST_TYPE
-_LISTED_TONES = (BAD, OPEN, GOOD, NEUTRAL)
-_SO_FAR = "✓ means not violated so far. Some properties can only be checked at the end."
+_INDICATOR_PADDING_X = 6
+_INDICATOR_PADDING_Y = 3
+_MAX_LISTING_WIDTH = 60 * LEAST_TYPE
+
+_LISTING_ORDER = (BAD, OPEN, GOOD, NEUTRAL)
+_PRELIMINARY_NOTE = "✓ means not violated so far. Some properties can only be checked at the end."
+_SEED_PATTERN = re.compile(r", seed -?\d+")
 
 
 class Indicator(FlatButton):
-    """Says in a few words what the properties have found. It looks like text, but is a button."""
+    """Says in a few words whether the properties hold. It looks like text, but is a button."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__("", "", parent)
@@ -42,24 +47,27 @@ class Indicator(FlatButton):
         self._color = ""
 
     def show_label(self, label: Label, theme: Theme) -> None:
-        """Show a label in the color of its tone."""
+        """Show a label in the color of its verdict, with a tooltip that says what a click does."""
         self.label = label
         self._color = theme.of_tone(label.tone) if label.tone else theme.muted
         self.setText(label.text)
         self.setAccessibleName(f"Properties: {label.text}")
-        self.setToolTip(f"Go to step {label.step}" if label.step >= 0 else "List all properties")
+        has_violation = label.step != NO_STEP
+        self.setToolTip(f"Go to step {label.step}" if has_violation else "List all properties")
         self.update()
 
-    def width_for(self, label: Label) -> int:
-        """Return the width that a label needs."""
-        return text_width(self.font(), label.text, label.tone == BAD) + 2 * _INDICATOR_PADDING
+    def measure_label(self, label: Label) -> int:
+        """Return the width that the indicator would need for a label."""
+        width = text_width(self.font(), label.text, bold=label.tone == BAD)
+        return width + 2 * _INDICATOR_PADDING_X
 
     def sizeHint(self) -> QSize:  # noqa: N802
         """Return the size of the text, with room for the focus mark."""
-        return QSize(self.width_for(self.label), self.fontMetrics().height() + 6)
+        height = self.fontMetrics().height() + 2 * _INDICATOR_PADDING_Y
+        return QSize(self.measure_label(self.label), height)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the text without a frame."""
+        """Paint the text without a frame, and in bold for a violation."""
         font = self.font()
         font.setBold(self.label.tone == BAD)
         with QPainter(self) as painter:
@@ -71,32 +79,38 @@ class Indicator(FlatButton):
 
 
 class PropertyListing(QTextBrowser):
-    """Popup with every property of the run, and what is known of it."""
+    """A popup that lists every property of the run with its status."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self.setWindowFlag(Qt.WindowType.Popup)
         describe_widget(self, "All properties", "Each property, and what it has found so far")
 
-    def pop_up(self, html: str, below: QWidget) -> None:
-        """Show a table below the right end of a widget, and within the window of that."""
-        window = below.window()
-        document = self.document()
+    def pop_up(self, html: str, anchor: QWidget) -> None:
+        """Show a text below the right end of the widget `anchor`, and within that one's window."""
+        window = anchor.window()
         assert window is not None
-        assert document is not None
-        self.setFont(sized(below.font(), LEAST_TYPE))
+        self.setFont(sized(anchor.font(), LEAST_TYPE))
         self.setHtml(html)
-        width = min(below.width() - 2 * MARGIN, _LISTING_WIDTH)
-        document.setDocumentMargin(MARGIN / 2)
-        document.setTextWidth(width - MARGIN)
-        max_height = window.height() - below.mapTo(window, QPoint(0, below.height())).y() - MARGIN
-        self.resize(width, min(ceil(document.size().height()) + 2 * self.frameWidth(), max_height))
-        self.move(below.mapToGlobal(QPoint(below.width() - MARGIN - width, below.height())))
+
+        width = min(anchor.width() - 2 * MARGIN, _MAX_LISTING_WIDTH)
+        top_left = QPoint(anchor.width() - MARGIN - width, anchor.height())
+        max_height = window.height() - anchor.mapTo(window, top_left).y() - MARGIN
+        self.resize(width, min(self._wrap_to_width(width), max_height))
+        self.move(anchor.mapToGlobal(top_left))
         self.show()
         self.setFocus()
 
+    def _wrap_to_width(self, width: int) -> int:
+        """Wrap the text for a popup of this width, and return the height that it then needs."""
+        document = self.document()
+        assert document is not None
+        document.setDocumentMargin(MARGIN / 2)
+        document.setTextWidth(width - MARGIN)
+        return ceil(document.size().height()) + 2 * self.frameWidth()
+
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Scroll with the arrow keys, and close with Escape or with the key that opened it."""
+        """Close the popup on Escape, or on I, which is the key that opens it."""
         if event is not None and event.key() in (Qt.Key.Key_Escape, Qt.Key.Key_I):
             self.close()
         else:
@@ -104,29 +118,37 @@ class PropertyListing(QTextBrowser):
 
 
 class Header(QWidget):
-    """Names the run, and has the `indicator` of its properties, which opens their `listing`.
+    """Shows the `title` of the run, and an `indicator` that opens the `listing` of its properties.
 
-    A class is told neither the seed, nor that the run is known to fail later.
+    An audience sees neither the seed, nor that the run is known to fail later.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
         self._is_lecture_view = False
-        self._shown: object = None
+        self._content_key: object = None
+        """The inputs of the last refresh, which is skipped while they stay the same."""
+
         self.title = QLabel(self)
         self.title.setTextFormat(Qt.TextFormat.RichText)
         self.indicator = Indicator(self)
-        self.indicator.clicked.connect(self._on_click)
+        self.indicator.clicked.connect(self._on_indicator_clicked)
         self.indicator.hide()
         self.listing = PropertyListing(self)
+
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
         layout = QHBoxLayout(self)
-        layout.setContentsMargins(MARGIN, 4, MARGIN - _INDICATOR_PADDING, 0)
-        layout.addWidget(self.title, 1)
+        layout.setContentsMargins(MARGIN, _TOP_MARGIN, MARGIN - _INDICATOR_PADDING_X, 0)
+        layout.addWidget(self.title, stretch=1)
         layout.addWidget(self.indicator)
+
         session.moved.connect(self.refresh)
         session.theme_changed.connect(self.refresh)
+
+    @property
+    def _has_audience(self) -> bool:
+        return self._is_lecture_view or self._session.is_presented
 
     def show_lecture_view(self, on: bool) -> None:
         """Switch between the lecture view and the full view."""
@@ -134,78 +156,91 @@ class Header(QWidget):
         self.refresh()
 
     def open_listing(self) -> None:
-        """Show all properties with what they mean, below the indicator."""
+        """Show the status of all properties in a popup, if the run has any."""
         snapshot = self._session.snapshot
         if snapshot is not None and snapshot.lights:
-            html = _listing_html(snapshot.lights, snapshot.ended, self._session.theme)
-            self.listing.pop_up(html, self)
+            html = _format_listing(snapshot.lights, snapshot.ended, self._session.theme)
+            self.listing.pop_up(html, anchor=self)
 
     def event(self, event: QEvent | None) -> bool:
-        """Show as much as there is room for, when the width or the font changes."""
+        """Fit the texts again when the width or the font changes."""
         if changes_room(event):
             self.refresh()
         return super().event(event)
 
     def refresh(self) -> None:
-        """Show the run and its verdict so far. The indicator gets its room first."""
+        """Show the title, the indicator, and as much of the subtitle as fits between them."""
         snapshot = self._session.snapshot
-        theme = self._session.theme
         if snapshot is None:
             return
-        wordings = self._wordings(snapshot)
-        about = re.sub(r", seed -?\d+", "", snapshot.about) if self._has_class else snapshot.about
-        state = (snapshot.title, about, wordings, theme, self.width(), self.font())
-        if state == self._shown:
+        labels = self._list_indicator_labels(snapshot)
+        subtitle = _SEED_PATTERN.sub("", snapshot.about) if self._has_audience else snapshot.about
+        key = (snapshot.title, subtitle, labels, self._session.theme, self.width(), self.font())
+        if key == self._content_key:
             return
-        self._shown = state
+        self._content_key = key
 
-        room = self.width() - 2 * MARGIN - text_width(self.font(), snapshot.title, True) - _GAP
-        self.indicator.setVisible(bool(wordings))
-        if wordings:
-            fitting = (label for label in wordings if self.indicator.width_for(label) <= room)
-            self.indicator.show_label(next(fitting, wordings[-1]), theme)
-            room -= self.indicator.sizeHint().width()
-        while about and text_width(self.font(), about) + _GAP > room:
-            about = about[: max(0, about.rfind(" · "), about.rfind(", "))]
-        self.title.setText(
-            f"<b>{escape(snapshot.title)}</b>&nbsp;&nbsp;"
-            f"<span style='color:{theme.muted}'>{escape(about)}</span>"
-        )
+        title_width = text_width(self.font(), snapshot.title, bold=True)
+        free_width = self.width() - 2 * MARGIN - title_width - _GAP
+        self.indicator.setVisible(bool(labels))
+        if labels:
+            self.indicator.show_label(self._choose_label(labels, free_width), self._session.theme)
+            free_width -= self.indicator.sizeHint().width()
+        self._show_title(snapshot, self._shorten_subtitle(subtitle, free_width - _GAP))
+
+    def _list_indicator_labels(self, snapshot: Snapshot) -> list[Label]:
+        """Return the wordings that the indicator can choose from, the longest first."""
+        hides_future = self._has_audience or has_pending_question(snapshot)
+        if snapshot.fails_later and not hides_future:
+            step = snapshot.failure_step
+            location = "the end" if step == snapshot.end else f"step {step}"
+            return [Label(f"{SIGNS[BAD]} this run fails at {location}", BAD, step)]
+        return list_indicator_labels(snapshot.lights, snapshot.ended, snapshot.step.failure)
+
+    def _choose_label(self, labels: Sequence[Label], max_width: int) -> Label:
+        """Return the first label that fits into a width, or else the last and shortest one."""
+        for label in labels:
+            if self.indicator.measure_label(label) <= max_width:
+                return label
+        return labels[-1]
+
+    def _shorten_subtitle(self, subtitle: str, max_width: int) -> str:
+        """Drop parts from the end of a subtitle, at its dots and commas, until it fits."""
+        while subtitle and text_width(self.font(), subtitle) > max_width:
+            last_separator = max(subtitle.rfind(" · "), subtitle.rfind(", "))
+            if last_separator < 0:
+                return ""
+            subtitle = subtitle[:last_separator]
+        return subtitle
+
+    def _show_title(self, snapshot: Snapshot, subtitle: str) -> None:
+        """Show the title with a shortened subtitle. The tooltip has the whole one."""
+        subtitle_html = format_colored(subtitle, self._session.theme.muted)
+        self.title.setText(f"<b>{escape(snapshot.title)}</b>&nbsp;&nbsp;{subtitle_html}")
         self.title.setToolTip(escape(snapshot.about))
         self.title.setAccessibleName(f"{snapshot.title}: {snapshot.about}")
 
-    @property
-    def _has_class(self) -> bool:
-        return self._is_lecture_view or self._session.is_presented
-
-    def _wordings(self, snapshot: Snapshot) -> list[Label]:
-        """Return what the indicator may say, the longest first."""
-        is_secret = self._has_class or has_pending_question(snapshot)
-        if snapshot.fails_later and not is_secret:
-            step = snapshot.failure_step
-            where = "the end" if step == snapshot.end else f"step {step}"
-            return [Label(f"{SIGNS[BAD]} this run fails at {where}", BAD, step)]
-        return list_indicator_labels(snapshot.lights, snapshot.ended, snapshot.step.failure)
-
-    def _on_click(self) -> None:
-        """Go to the step of a violation. From there, or without one, list the properties."""
+    def _on_indicator_clicked(self) -> None:
+        """Go to the step of a violation. If the run is there or has none, list the properties."""
         snapshot = self._session.snapshot
-        step = self.indicator.label.step
-        if snapshot is not None and step not in (-1, snapshot.position):
-            self._session.request("go_to", step)
+        violation_step = self.indicator.label.step
+        if snapshot is not None and violation_step not in (NO_STEP, snapshot.position):
+            self._session.request("go_to", violation_step)
         else:
             self.open_listing()
 
 
-def _listing_html(lights: Sequence[Light], has_ended: bool, theme: Theme) -> str:
-    """Return a table with the name of each property and what is known of it, violations first."""
+def _format_listing(lights: Sequence[Light], has_ended: bool, theme: Theme) -> str:
+    """Return an HTML table with the name and the status of each property, violations first."""
+
+    def rank(light: Light) -> int:
+        return _LISTING_ORDER.index(classify_light(light, has_ended))
+
     rows = []
-    for light in sorted(
-        lights, key=lambda light: _LISTED_TONES.index(classify_light(light, has_ended))
-    ):
-        tone = classify_light(light, has_ended)
-        name = escape(f"{SIGNS[tone]} {light.title}")
-        style = f"color:{theme.of_tone(tone)}; white-space:nowrap; padding-right:16px"
+    for light in sorted(lights, key=rank):
+        status = classify_light(light, has_ended)
+        name = escape(f"{SIGNS[status]} {light.title}")
+        style = f"color:{theme.of_tone(status)}; white-space:nowrap; padding-right:16px"
         rows.append(f"<tr><td style='{style}'>{name}<td>{escape(light.text)}")
-    note = "" if has_ended else f"<p><b>{_SO_FAR}</b></p>"
+    note = "" if has_ended else f"<p><b>{_PRELIMINARY_NOTE}</b></p>"
     return f"{note}<table cellspacing='0' cellpadding='4'>{''.join(rows)}</table>"

@@ -1,13 +1,13 @@
-"""The headline of the window: one large sentence, one small line, and the last key moment.
+"""The headline of the window: one large sentence, one small note, and the last key moment.
 
 The three share a height that stays the same from step to step, so that the pictures below do not
-jump. A long sentence gets smaller type or a second line, and the notes of the small line give way.
-Only what cannot be read otherwise, such as a long error message, makes the headline higher.
+jump. A long sentence gets a smaller font or a second line, and the note makes room for it. Only a
+text that could not be read otherwise, such as a long error message, makes the headline higher.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from math import ceil
 from typing import NamedTuple
@@ -23,7 +23,14 @@ from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.story import Caption
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.views import headline_text
+from emulators.window.views.headline_text import (
+    STAR,
+    list_notes,
+    style_caption,
+    style_key_moment,
+    style_notes,
+    style_output,
+)
 from emulators.window.widgets.basic import changes_room, signal
 from emulators.window.widgets.text_block import (
     Span,
@@ -35,26 +42,38 @@ from emulators.window.widgets.text_block import (
 )
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, as_tooltip, blend
 
-_LOADING = Step(0, 0, sentence=(Part("Loading …"),))
-_NO_RUN = Step(
-    0, 0, sentence=(Part("The run cannot start"),), detail="Fix it and press Space", tone=BAD
+_LOADING_STEP = Step(number=0, rows=0, sentence=(Part("Loading …"),))
+_FAILED_TO_START_STEP = Step(
+    number=0,
+    rows=0,
+    sentence=(Part("The run cannot start"),),
+    detail="Fix it and press Space",
+    tone=BAD,
 )
-_MAX_SIZE = 64.0
-_FULL_VIEW_SCALE = 0.84
-"""The full view has smaller type, which leaves more room for its panes."""
-_NOTE_SCALE, _KEY_MOMENT_SCALE = 0.56, 0.6
+
+# The font size of the lead grows with the window's font and with its width, up to a limit.
+_LEAD_SIZE_PER_FONT_SIZE = 1.5
+_LEAD_SIZE_PER_WIDTH = 0.029
+_MAX_LEAD_SIZE = 64.0
 _MIN_LEAD_SIZE = 20
-"""Pixels below which a sentence no longer looks like a headline."""
-_ONE_LINE_SCALE = 0.75
-"""A text stays in one line as long as it can keep this share of its size."""
+"""Below this many pixels, a sentence no longer looks like a headline."""
+_FULL_VIEW_SCALE = 0.84
+"""The full view has a smaller font, which leaves more room for its panes."""
+_NOTE_SCALE = 0.56
+_KEY_MOMENT_SCALE = 0.6
+_MIN_ONE_LINE_SCALE = 0.75
+"""The lead stays on one line as long as it can keep this share of its size."""
+
 _PADDING = 3
+_ROUNDING_SLACK = 0.5
+_HIGHLIGHT_STRENGTH = 0.7
 
-Styled = Callable[[float], list[Span]]
-"""A text that can be set in any size."""
+ScalableText = Callable[[float], list[Span]]
+"""A function that returns a styled text for any font size in pixels."""
 
 
-class _Sizes(NamedTuple):
-    """The sizes of the letters in pixels, if there is room for them."""
+class _FontSizes(NamedTuple):
+    """The font sizes, in pixels, that the lines of the headline have if there is room."""
 
     lead: float
     note: float
@@ -62,11 +81,11 @@ class _Sizes(NamedTuple):
 
 
 class Headline(QWidget):
-    """Says what happens at the present step.
+    """Says what happens at the current step.
 
-    The `lead` is the step's sentence, and the `note` its caption or its reason. In a presentation
-    and on a slide, a caption leads and the sentence is the note. Below them stand the last
-    `key_moment`, and the program's last `output` before a failure.
+    The `lead` is the step's sentence, and the `note` is its caption or its reason. In a
+    presentation and on a slide, a caption is the lead and the sentence is the note. Below them are
+    the last `key_moment`, and the program's last `output` before a failure.
     """
 
     double_clicked = signal()
@@ -74,19 +93,22 @@ class Headline(QWidget):
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
-        self._step = _LOADING
+        self._step = _LOADING_STEP
         self._is_lecture_view = False
         self._editor_height = 0
-        self._measured_for: object = None
-        self._usual_height = 0.0
-        steps = session.story.steps if session.story else ()
-        self._key_moments = {step.key_moment for step in steps if step.key_moment}
+        self._steady_height = 0.0
+        self._steady_height_key: object = None
+        """The inputs for which `_steady_height` was measured."""
+        story_steps = session.story.steps if session.story else ()
+        self._known_key_moments = {step.key_moment for step in story_steps if step.key_moment}
+
         self.lead = TextRow(self)
         self.note = TextRow(self)
         self.key_moment = TextRow(self)
         self.output = TextRow(self)
         self.setAccessibleName("Current step")
         self.key_moment.setAccessibleDescription("The last key moment")
+
         session.moved.connect(self._on_moved)
         session.failed.connect(self._on_failed)
         session.theme_changed.connect(self._lay_out)
@@ -98,10 +120,12 @@ class Headline(QWidget):
 
     @property
     def caption(self) -> str:
-        """The caption, question or answer that is shown, or an empty text."""
-        styled = self._styled_caption()
-        spans = styled(LEAST_TYPE) if styled else []
-        return "".join(span.text for span in spans).removeprefix(headline_text.STAR).strip()
+        """The caption, question or answer that is shown, or "" if there is none."""
+        scalable_caption = self._get_current_caption()
+        if scalable_caption is None:
+            return ""
+        text = "".join(span.text for span in scalable_caption(LEAST_TYPE))
+        return text.removeprefix(STAR).strip()
 
     @property
     def spoken_text(self) -> str:
@@ -115,192 +139,241 @@ class Headline(QWidget):
         self._lay_out()
 
     def add_editor(self, editor: QWidget) -> None:
-        """Take the fields in which a caption is typed. They stand in place of the small lines."""
+        """Put the caption editor at the bottom. While it is open, it replaces the small lines."""
         layout = QVBoxLayout(self)
         layout.setContentsMargins(0, 0, 0, _PADDING)
         layout.setSizeConstraint(QVBoxLayout.SizeConstraint.SetNoConstraint)
-        layout.addWidget(editor, 0, Qt.AlignmentFlag.AlignBottom)
+        layout.addWidget(editor, alignment=Qt.AlignmentFlag.AlignBottom)
 
     def make_room_for_editor(self, height: int) -> None:
-        """Leave the bottom free for the fields of a caption. A height of 0 takes it back."""
+        """Keep this many pixels at the bottom free for the caption editor, or 0 once it closes."""
         self._editor_height = height
         self._lay_out()
 
     def show_step(self, step: Step) -> None:
-        """Show the sentences of a step."""
+        """Show the sentence and the notes of a step."""
         self._step = step
         self._lay_out()
 
     def event(self, event: QEvent | None) -> bool:
-        """Adapt the letters to another width or font."""
+        """Lay out the texts again when the width or the font changes."""
         if changes_room(event):
             self._lay_out()
         return super().event(event)
 
     def mouseDoubleClickEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Ask for the fields in which the caption is changed."""
+        """Report a double click if a caption is shown, so that the window can open its editor."""
         if self.caption:
             self.double_clicked.emit()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         self.show_step(promote_failure_to_headline(snapshot.step, self._session.events))
 
-    def _on_failed(self, text: str) -> None:
-        """Say that there is no run yet, if the exercise file could not be loaded."""
+    def _on_failed(self, message: str) -> None:
+        """Say that the run cannot start, if the error came before its first step."""
         if self._session.snapshot is None:
-            self.show_step(_NO_RUN)
+            self.show_step(_FAILED_TO_START_STEP)
 
     # -- the texts
 
     @property
-    def _sentence(self) -> Sentence:
-        broadcast = self._session.step_filter.broadcasts and self._step.broadcast
-        return (broadcast or self._step).sentence
-
-    def _styled_sentence(self, size: float, bold: bool = True) -> list[Span]:
-        theme = self._session.theme
-        return spans_of(self._sentence, theme, size, theme.of_tone(self._step.tone), bold)
-
-    def _styled_caption(self) -> Styled | None:
-        snapshot = self._session.snapshot
-        if snapshot is None or snapshot.caption is None or self._editor_height:
-            return None
-        return self._style_caption(snapshot.caption, snapshot.is_answered)
-
-    def _style_caption(self, caption: Caption, is_answered: bool) -> Styled:
-        theme = self._session.theme
-        leads = self._session.is_presented
-        return partial(headline_text.caption_spans, caption, is_answered, theme, leads)
-
-    # -- fitting them in
-
-    @property
-    def _width(self) -> float:
-        return self.width() - 2.0 * MARGIN
-
-    @property
-    def _sizes(self) -> _Sizes:
-        lead = min(_MAX_SIZE, max(1.5 * self.fontInfo().pixelSize(), 0.029 * self.width()))
-        if not (self._is_lecture_view or self._session.is_presented):
-            lead *= _FULL_VIEW_SCALE
-        return _Sizes(
-            lead, max(LEAST_TYPE, _NOTE_SCALE * lead), max(LEAST_TYPE, _KEY_MOMENT_SCALE * lead)
-        )
-
-    def _fit_line(self, styled: Styled, size: float) -> TextBlock:
-        """Return a text in one line, or in as many as it needs in the smallest type."""
-        return fitted(styled, size, self.font(), self._width)
-
-    def _fit_lead(self, styled: Styled, height: float) -> TextBlock:
-        """Return the large sentence in one line if it stays large there, or else in a height."""
-        size = self._sizes.lead
-        size *= min(1.0, (height + 0.5) / line_height(self.font(), size))
-        block = self._fit_line(styled, size)
-        if block.lines > 1 or block.size < _ONE_LINE_SCALE * self._sizes.lead:
-            block = fitted(styled, size, self.font(), self._width, height)
-        return block
-
-    def _fit_key_moment(self, moment: KeyMoment) -> TextBlock:
-        styled = partial(headline_text.key_moment_spans, moment, self._session.theme)
-        return self._fit_line(styled, self._sizes.key_moment)
-
-    def _fit_notes(self, notes: list[Sentence], keeps_all: bool) -> TextBlock | None:
-        """Return as many of the last notes as fit into one line, but at least one."""
-        block = None
-        for first in range(len(notes)):
-            styled = partial(headline_text.note_spans, notes[first:], self._session.theme)
-            block = self._fit_line(styled, self._sizes.note)
-            if block.lines == 1 or keeps_all:
-                break
-        return block
-
-    def _height_for_all_steps(self) -> float:
-        """Return a height that has room for every caption and key moment that is known."""
-        snapshot = self._session.snapshot
-        sizes = self._sizes
-        font = self.font()
-        captions = snapshot.captions if snapshot else ()
-        state = (captions, self.width(), sizes, font, self._session.is_presented)
-        if state != self._measured_for:
-            self._measured_for = state
-            note_heights = [
-                self._fit_line(self._style_caption(caption, is_answered), sizes.note).height
-                for caption in captions
-                for is_answered in (False, True)
-            ]
-            key_heights = [self._fit_key_moment(moment).height for moment in self._key_moments]
-            self._usual_height = (
-                line_height(font, sizes.lead)
-                + max([line_height(font, sizes.note), *note_heights])
-                + max([line_height(font, sizes.key_moment), *key_heights])
-                + 2 * _PADDING
-            )
-        return self._usual_height
-
-    def _fit_lead_and_note(self, height: float) -> tuple[TextBlock, TextBlock | None]:
-        """Divide a height between the large sentence and the small line."""
-        step = self._step
-        caption = self._styled_caption()
-        styled_lead: Styled = self._styled_sentence
-        note_must_stay = step.is_end or is_failure_step(step)
-        if self._editor_height:
-            note = None
-        elif caption is None:
-            note = self._fit_notes(headline_text.notes_of(step), note_must_stay)
-        elif self._session.is_presented:
-            styled_lead = caption
-            note = self._fit_line(partial(self._styled_sentence, bold=False), self._sizes.note)
-        else:
-            note_must_stay = True
-            note = self._fit_line(caption, self._sizes.note)
-
-        room = height - (note.height if note else 0)
-        lead = self._fit_lead(styled_lead, room)
-        if (lead.size < _MIN_LEAD_SIZE or lead.height > room) and not note_must_stay:
-            return self._fit_lead(styled_lead, height), None
-        return lead, note
-
-    def _lay_out(self) -> None:
-        step = self._step
-        usual_height = self._height_for_all_steps()
-        room = usual_height - self._editor_height
-        key_moment = None
-        if step.key_moment is not None and not self._is_key_step and not self._editor_height:
-            key_moment = self._fit_key_moment(step.key_moment)
-            room -= key_moment.height + 2 * _PADDING
-        printed = headline_text.output_spans(step, self._session.theme, LEAST_TYPE)
-        output = TextBlock(printed, self.font(), self._width) if printed else None
-
-        bottom = self._place_lead_and_note(room)
-        bottom = self.key_moment.place(key_moment, max(bottom, room) + _PADDING, self._highlight)
-        bottom = self.output.place(output, bottom)
-        self.setFixedHeight(ceil(max(usual_height + _PADDING, bottom + self._editor_height)))
-
-        self.setAccessibleDescription(self.spoken_text)
-        self.setToolTip(as_tooltip("\n".join(map(to_plain_text, headline_text.notes_of(step)))))
-
-    def _place_lead_and_note(self, room: float) -> float:
-        """Center the large sentence and the small line in a height, and return where they end."""
-        lead, note = self._fit_lead_and_note(room)
-        # An ordinary sentence stands at the same place, whatever its size and with or without note.
-        lead_slot = max(lead.height, line_height(self.font(), self._sizes.lead))
-        note_slot = note.height if note else line_height(self.font(), self._sizes.note)
-        top = max(0.0, (room - lead_slot - note_slot) / 2)
-        if note is not None:
-            lead_slot = max(lead.height, min(lead_slot, room - note.height))
-        caption_leads = self._session.is_presented and bool(self.caption)
-        is_key_moment = self._is_key_step and not caption_leads and not is_failure_step(self._step)
-        highlight = self._highlight if is_key_moment else ""
-        self.lead.place(lead, top + (lead_slot - lead.height) / 2, highlight)
-        return self.note.place(note, top + lead_slot)
+    def _is_editing(self) -> bool:
+        """Whether the caption editor is open."""
+        return self._editor_height > 0
 
     @property
     def _is_key_step(self) -> bool:
-        """Whether the sentence of the step is itself the key moment."""
-        moment = self._step.key_moment
-        return moment is not None and moment.step == self._step.number
+        """Whether the current step is itself the last key moment."""
+        key_moment = self._step.key_moment
+        return key_moment is not None and key_moment.step == self._step.number
 
     @property
-    def _highlight(self) -> str:
+    def _sentence(self) -> Sentence:
+        """The sentence of the step, or of its whole broadcast if that counts as one step."""
+        broadcast = self._step.broadcast
+        if broadcast is not None and self._session.step_filter.broadcasts:
+            return broadcast.sentence
+        return self._step.sentence
+
+    def _style_sentence(self, size: float, bold: bool = True) -> list[Span]:
+        """Return the sentence of the step in a font size, and in the color of its verdict."""
         theme = self._session.theme
-        return blend(theme.window, theme.lit, 0.7)
+        return spans_of(self._sentence, theme, size, theme.of_tone(self._step.tone), bold)
+
+    def _get_current_caption(self) -> ScalableText | None:
+        """Return the caption of the step, or None if it has none or that is being edited."""
+        snapshot = self._session.snapshot
+        if snapshot is None or snapshot.caption is None or self._is_editing:
+            return None
+        return self._make_scalable_caption(snapshot.caption, is_answered=snapshot.is_answered)
+
+    def _make_scalable_caption(self, caption: Caption, *, is_answered: bool) -> ScalableText:
+        """Return a caption for any font size. In a presentation it is the lead, and so bold."""
+        session = self._session
+        return partial(
+            style_caption,
+            caption,
+            session.theme,
+            is_answered=is_answered,
+            bold=session.is_presented,
+        )
+
+    @property
+    def _highlight_color(self) -> str:
+        """The background of a key moment."""
+        theme = self._session.theme
+        return blend(theme.window, theme.lit, _HIGHLIGHT_STRENGTH)
+
+    # -- fitting the texts
+
+    @property
+    def _text_width(self) -> float:
+        return self.width() - 2.0 * MARGIN
+
+    @property
+    def _font_sizes(self) -> _FontSizes:
+        """The preferred font sizes for the current width and view."""
+        size_by_font = _LEAD_SIZE_PER_FONT_SIZE * self.fontInfo().pixelSize()
+        size_by_width = _LEAD_SIZE_PER_WIDTH * self.width()
+        lead_size = min(_MAX_LEAD_SIZE, max(size_by_font, size_by_width))
+        if not (self._is_lecture_view or self._session.is_presented):
+            lead_size *= _FULL_VIEW_SCALE
+        return _FontSizes(
+            lead=lead_size,
+            note=max(LEAST_TYPE, _NOTE_SCALE * lead_size),
+            key_moment=max(LEAST_TYPE, _KEY_MOMENT_SCALE * lead_size),
+        )
+
+    def _fit_on_one_line(self, text: ScalableText, max_size: float) -> TextBlock:
+        """Shrink a text until it fits on one line. In the smallest font, it wraps instead."""
+        return fitted(text, max_size, self.font(), self._text_width)
+
+    def _fit_lead(self, text: ScalableText, height: float) -> TextBlock:
+        """Fit the lead on one line if it stays large there, or else wrap it within `height`."""
+        preferred_size = self._font_sizes.lead
+        height_ratio = (height + _ROUNDING_SLACK) / line_height(self.font(), preferred_size)
+        max_size = preferred_size * min(1.0, height_ratio)
+        block = self._fit_on_one_line(text, max_size)
+        if block.lines > 1 or block.size < _MIN_ONE_LINE_SCALE * preferred_size:
+            return fitted(text, max_size, self.font(), self._text_width, height)
+        return block
+
+    def _fit_key_moment(self, key_moment: KeyMoment) -> TextBlock:
+        text = partial(style_key_moment, key_moment, self._session.theme)
+        return self._fit_on_one_line(text, self._font_sizes.key_moment)
+
+    def _fit_notes(self, notes: Sequence[Sentence], *, keeps_all: bool) -> TextBlock | None:
+        """Return the notes as one block, or None if there are none.
+
+        Unless it `keeps_all`, drop the first ones until the rest fit on a line or only one is left.
+        """
+        block = None
+        for dropped_count in range(len(notes)):
+            text = partial(style_notes, notes[dropped_count:], self._session.theme)
+            block = self._fit_on_one_line(text, self._font_sizes.note)
+            if keeps_all or block.lines == 1:
+                break
+        return block
+
+    def _fit_lead_and_note(self, height: float) -> tuple[TextBlock, TextBlock | None]:
+        """Fit the lead and the note into a height. A note is dropped if the lead needs its room."""
+        caption = self._get_current_caption()
+        note_size = self._font_sizes.note
+        lead_text: ScalableText = self._style_sentence
+        is_note_essential = self._step.is_end or is_failure_step(self._step)
+        if self._is_editing:
+            note = None
+        elif caption is None:
+            note = self._fit_notes(list_notes(self._step), keeps_all=is_note_essential)
+        elif self._session.is_presented:
+            lead_text = caption
+            note = self._fit_on_one_line(partial(self._style_sentence, bold=False), note_size)
+        else:
+            is_note_essential = True
+            note = self._fit_on_one_line(caption, note_size)
+
+        height_for_lead = height if note is None else height - note.height
+        lead = self._fit_lead(lead_text, height_for_lead)
+        is_lead_squeezed = lead.size < _MIN_LEAD_SIZE or lead.height > height_for_lead
+        if is_lead_squeezed and not is_note_essential:
+            return self._fit_lead(lead_text, height), None
+        return lead, note
+
+    # -- placing the texts
+
+    def _get_steady_height(self) -> float:
+        """Return the height that the headline keeps at all steps. It is measured only if needed."""
+        session = self._session
+        captions = () if session.snapshot is None else session.snapshot.captions
+        key = (captions, self.width(), self._font_sizes, self.font(), session.is_presented)
+        if key != self._steady_height_key:
+            self._steady_height_key = key
+            self._steady_height = self._measure_steady_height(captions)
+        return self._steady_height
+
+    def _measure_steady_height(self, captions: Sequence[Caption]) -> float:
+        """Return the height of a lead, the highest caption and the highest known key moment."""
+        sizes = self._font_sizes
+        note_height = line_height(self.font(), sizes.note)
+        for caption in captions:
+            for is_answered in (False, True):
+                text = self._make_scalable_caption(caption, is_answered=is_answered)
+                note_height = max(note_height, self._fit_on_one_line(text, sizes.note).height)
+
+        key_moment_height = line_height(self.font(), sizes.key_moment)
+        for key_moment in self._known_key_moments:
+            key_moment_height = max(key_moment_height, self._fit_key_moment(key_moment).height)
+
+        lead_height = line_height(self.font(), sizes.lead)
+        return lead_height + note_height + key_moment_height + 2 * _PADDING
+
+    def _lay_out(self) -> None:
+        """Fit and place all lines for the current step, and set the height of the headline."""
+        step = self._step
+        steady_height = self._get_steady_height()
+        upper_height = steady_height - self._editor_height  # This is for the lead and the note.
+        key_moment_block = None
+        if step.key_moment is not None and not self._is_key_step and not self._is_editing:
+            key_moment_block = self._fit_key_moment(step.key_moment)
+            upper_height -= key_moment_block.height + 2 * _PADDING
+
+        note_bottom = self._place_lead_and_note(upper_height)
+        key_moment_top = max(note_bottom, upper_height) + _PADDING
+        output_top = self.key_moment.place(key_moment_block, key_moment_top, self._highlight_color)
+        bottom = self.output.place(self._build_output_block(), output_top)
+        self.setFixedHeight(ceil(max(steady_height + _PADDING, bottom + self._editor_height)))
+        self._update_descriptions()
+
+    def _build_output_block(self) -> TextBlock | None:
+        """Return the program's last output before a failure, or None if the step has none."""
+        spans = style_output(self._step, self._session.theme, LEAST_TYPE)
+        return TextBlock(spans, self.font(), self._text_width) if spans else None
+
+    def _place_lead_and_note(self, height: float) -> float:
+        """Center the lead and the note within a height, and return the y at which they end."""
+        lead, note = self._fit_lead_and_note(height)
+        # Each gets a slot of at least its usual height, so that the lead does not jump when its
+        # font shrinks or the note is missing.
+        sizes = self._font_sizes
+        lead_slot = max(lead.height, line_height(self.font(), sizes.lead))
+        note_slot = line_height(self.font(), sizes.note) if note is None else note.height
+        top = max(0.0, (height - lead_slot - note_slot) / 2)
+        if note is not None:  # A high note takes what the lead does not use of its slot.
+            lead_slot = max(lead.height, min(lead_slot, height - note.height))
+
+        lead_top = top + (lead_slot - lead.height) / 2
+        background = self._highlight_color if self._is_lead_highlighted else ""
+        self.lead.place(lead, lead_top, background)
+        return self.note.place(note, top + lead_slot)
+
+    @property
+    def _is_lead_highlighted(self) -> bool:
+        """Whether the lead is the sentence of a key moment, other than a failure."""
+        is_lead_a_caption = self._session.is_presented and bool(self.caption)
+        return self._is_key_step and not is_lead_a_caption and not is_failure_step(self._step)
+
+    def _update_descriptions(self) -> None:
+        """Update the text for screen readers, and the tooltip, which has even the dropped notes."""
+        self.setAccessibleDescription(self.spoken_text)
+        notes = [to_plain_text(note) for note in list_notes(self._step)]
+        self.setToolTip(as_tooltip("\n".join(notes)))

@@ -1,7 +1,8 @@
-"""The wording and styling of the lines of the headline, for any size of type."""
+"""Words and styles the lines of the headline. Each `size` is a font size in pixels."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import groupby
 
 from emulators.visualization.description import KeyMoment, Part, Sentence, Step
@@ -12,63 +13,86 @@ from emulators.window.widgets.text_block import Span, spans_of
 from emulators.window.widgets.theme import Theme
 
 STAR = "★"
+"""The symbol of a bookmark."""
 _MAX_CLOCK_LENGTH = 16
 """A step's detail of up to this many characters, such as its round, fits beside the slider."""
+_OUTPUT_GAP = " " * 5
 
 
-def clock_of(step: Step) -> str:
-    """Return the short detail of an ordinary step: its round or its time."""
+def get_clock_text(step: Step) -> str:
+    """Return a step's round or time for the label beside the slider, or "" if it has neither.
+
+    That is the step's detail, unless this is too long or belongs to a verdict.
+    """
     is_verdict = step.is_end or is_failure_step(step)
-    return "" if is_verdict or len(step.detail) > _MAX_CLOCK_LENGTH else step.detail
+    if is_verdict or len(step.detail) > _MAX_CLOCK_LENGTH:
+        return ""
+    return step.detail
 
 
-def notes_of(step: Step) -> list[Sentence]:
-    """Return the notes that go with the headline of a step. The last is the most important."""
-    groups = groupby(step.above, lambda part: part == NOTE_SEPARATOR)
+def list_notes(step: Step) -> list[Sentence]:
+    """Return the notes that go below the sentence of a step. The last is the most important."""
+    groups = groupby(step.above, key=lambda part: part == NOTE_SEPARATOR)
     notes = [tuple(parts) for is_separator, parts in groups if not is_separator]
     if notes:
-        # A reason ends with a colon, which leads nowhere below the headline.
-        *first_parts, last = notes[-1]
-        notes[-1] = (*first_parts, Part(last.text.removesuffix(":"), last.device, last.is_message))
-    if step.detail and not clock_of(step):
+        # The last note is worded to lead up to the sentence, but here it comes after it.
+        notes[-1] = _remove_final_colon(notes[-1])
+    if step.detail and not get_clock_text(step):
         notes.append((Part(step.detail),))
     return notes
 
 
-def note_spans(notes: list[Sentence], theme: Theme, size: float) -> list[Span]:
-    """Return notes in one quiet line. A message has its sender's color, but no colored ground."""
+def _remove_final_colon(sentence: Sentence) -> Sentence:
+    *first_parts, last_part = sentence
+    text = last_part.text.removesuffix(":")
+    return (*first_parts, Part(text, last_part.device, last_part.is_message))
+
+
+def _remove_message_tints(sentence: Sentence) -> list[Part]:
+    """Return a sentence whose messages keep their senders' colors, but get no background."""
+    return [Part(part.text, part.device) for part in sentence]
+
+
+def style_notes(notes: Sequence[Sentence], theme: Theme, size: float) -> list[Span]:
+    """Return some notes as one muted line, with separators between them."""
     parts: list[Part] = []
     for note in notes:
         if parts:
             parts.append(NOTE_SEPARATOR)
-        parts += [Part(part.text, part.device) for part in note]
+        parts.extend(_remove_message_tints(note))
     return spans_of(parts, theme, size, theme.muted)
 
 
-def caption_spans(
-    caption: Caption, is_answered: bool, theme: Theme, bold: bool, size: float
+def style_caption(
+    caption: Caption, theme: Theme, size: float, *, is_answered: bool, bold: bool
 ) -> list[Span]:
-    """Return a caption, a question or its answer."""
-    title = ""
-    if caption.answer:
-        title = "Answer: " if is_answered else "Guess first: "
-    text = caption.answer if caption.answer and is_answered else caption.text
+    """Return a caption after a star. For a question, return either it or its answer."""
+    if not caption.answer:
+        title = ""
+        text = caption.text
+    elif is_answered:
+        title = "Answer: "
+        text = caption.answer
+    else:
+        title = "Guess first: "
+        text = caption.text
     return [
         Span(f"{STAR} {title}", size, theme.inside, bold=True),
-        Span(text, size, theme.text, bold),
+        Span(text, size, theme.text, bold=bold),
     ]
 
 
-def key_moment_spans(moment: KeyMoment, theme: Theme, size: float) -> list[Span]:
-    """Return an earlier key moment, after the number of its step."""
-    parts = [Part(part.text, part.device) for part in moment.sentence]
-    step = Span(f"Step {moment.step}: ", size, theme.text, bold=True)
-    return [step, *spans_of(parts, theme, size, theme.text)]
+def style_key_moment(key_moment: KeyMoment, theme: Theme, size: float) -> list[Span]:
+    """Return the sentence of an earlier key moment, after the number of its step."""
+    heading = Span(f"Step {key_moment.step}: ", size, theme.text, bold=True)
+    sentence = spans_of(_remove_message_tints(key_moment.sentence), theme, size, theme.text)
+    return [heading, *sentence]
 
 
-def output_spans(step: Step, theme: Theme, size: float) -> list[Span]:
-    """Return what the program has printed last before a failure, side by side."""
+def style_output(step: Step, theme: Theme, size: float) -> list[Span]:
+    """Return the last lines that the program has printed before a failure, side by side."""
     parts: list[Part] = []
     for label, text in label_printed_lines(step):
-        parts += [label, Part(f"{text}     ")]
+        parts.append(label)
+        parts.append(Part(text + _OUTPUT_GAP))
     return spans_of(parts, theme, size, theme.text)

@@ -1,10 +1,13 @@
-"""Details below the diagrams: state, messages and code of a device."""
+"""The side pane with the details of one device: its state, its messages and its code."""
 
 from __future__ import annotations
 
-import html
+from collections.abc import Sequence
+from enum import Enum, auto
+from html import escape
+from typing import NamedTuple
 
-from PyQt6.QtCore import QEvent, QSignalBlocker
+from PyQt6.QtCore import QEvent, QSignalBlocker, QUrl
 from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 
 from emulators.base.device_names import capitalize_first, device_name
@@ -13,27 +16,48 @@ from emulators.visualization.failure.wording import find_raising_device
 from emulators.visualization.sentences import name_device
 from emulators.visualization.story import Story
 from emulators.window.model.session import NO_SELECTION, Session
-from emulators.window.views.code_view import CodeView, HiddenCode, hidden_code_note
+from emulators.window.views.code_view import CodeView, HiddenCode, get_hidden_code_note
 from emulators.window.views.paragraph_view import ParagraphView
 from emulators.window.views.rich_text import format_link, make_monospace_font
 from emulators.window.views.state_view import StateView
 from emulators.window.widgets.basic import TextTabs, changes_room, describe_widget
 
-_MOST_MESSAGES = 200
-_WIDTH_FOR_BOTH = 38
-"""The width, in sizes of the letters, that has room for the state beside the code."""
-_WIDTH_FOR_BOTH_AT_ERROR = 50
-_RESULTS = "Results\n"
+_MAX_LISTED_MESSAGES = 200
+_RESULTS_HEADING = "Results\n"
+_FIRST_TAB = 0
+_SIDE_MARGIN = 4
+_SPACING = 8
+
+# The width, in em, from which the code is beside the state. The line of an error needs more.
+_MIN_SIDE_BY_SIDE_WIDTH = 38
+_MIN_SIDE_BY_SIDE_WIDTH_AT_ERROR = 50
+
+# The ratio in which the state and the code share the width.
 _STATE_SHARE = 9
 _CODE_SHARE = 11
 _HIDDEN_CODE_SHARE = 5
 
 
+class _CodeTabReason(Enum):
+    """Why the tab of the code was brought to the front."""
+
+    CODE_SHOWN = auto()
+    ERROR = auto()
+
+
+class _ListedMessage(NamedTuple):
+    """A message in a device's list. `peer` is the device at its other end."""
+
+    serial: int
+    text: str
+    peer: int | None
+
+
 class Inspector(QWidget):
-    """Panel with details of the selected device, or of the last one that sent or received.
+    """Shows the details of the selected device, or else of the one that has acted last.
 
     At the end of the run it shows the results, until a device is selected. At an exception it
-    shows the line that has raised it. In a narrow panel, the code is a tab beside the state.
+    shows the line that has raised it. If the pane is narrow, the code is a tab beside the state.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
@@ -45,163 +69,218 @@ class Inspector(QWidget):
         self.messages = ParagraphView(
             "Messages", "Messages in transit to the device, received by it and sent by it"
         )
-        self.state.asked.connect(session.ask)
-        self.messages.anchorClicked.connect(lambda target: session.ask(int(target.toString())))
         self.messages.describe_link = lambda target: "Click to ask why"
-        self._code_page = QWidget()
-        page_layout = QVBoxLayout(self._code_page)
-        page_layout.setContentsMargins(0, 0, 0, 0)
-        page_layout.addWidget(self.code)
-        page_layout.addWidget(self.hidden_code)
+        self._code_page = self._create_code_page()
+        self._code_tab_reason: _CodeTabReason | None = None
+
         self.tabs = TextTabs()
-        self.code_tab = TextTabs()
         describe_widget(self.tabs, "Details of the device", "Its state, its messages and its code")
-        describe_widget(self.code_tab, "Current line", "The file and the line of the device")
         self.tabs.addTab(self.state, "State")
         self.tabs.addTab(self.messages, "Messages")
+        self.code_tab = TextTabs()
+        describe_widget(self.code_tab, "Current line", "The file and the line of the device")
         self.code_tab.addTab(self._code_page, "Code")
-        self._layout = QHBoxLayout(self)
-        self._layout.setContentsMargins(4, 0, 4, 0)
-        self._layout.setSpacing(8)
+
+        self._layout = self._create_layout()
+        self._connect_signals()
+
+    def _create_code_page(self) -> QWidget:
+        """Return a page with both the code and the note that replaces it while it is hidden."""
+        page = QWidget()
+        layout = QVBoxLayout(page)
+        layout.setContentsMargins(0, 0, 0, 0)
+        layout.addWidget(self.code)
+        layout.addWidget(self.hidden_code)
+        return page
+
+    def _create_layout(self) -> QHBoxLayout:
+        layout = QHBoxLayout(self)
+        layout.setContentsMargins(_SIDE_MARGIN, 0, _SIDE_MARGIN, 0)
+        layout.setSpacing(_SPACING)
         for tabs, share in ((self.tabs, _STATE_SHARE), (self.code_tab, _CODE_SHARE)):
             tabs.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-            self._layout.addWidget(tabs, share)
-        self._code_reason = ""  # why the tab of the code was last brought to the front
+            layout.addWidget(tabs, stretch=share)
+        return layout
+
+    def _connect_signals(self) -> None:
+        session = self.session
+        self.state.asked.connect(session.ask)
+        self.messages.anchorClicked.connect(self._ask_about_message)
         self.tabs.currentChanged.connect(lambda index: self.refresh())
         session.code_toggled.connect(self._on_code_toggled)
-        for signal in (session.moved, session.device_selected, session.theme_changed):
-            signal.connect(lambda value: self.refresh())
+        session.moved.connect(lambda snapshot: self.refresh())
+        session.device_selected.connect(lambda index: self.refresh())
+        session.theme_changed.connect(lambda theme: self.refresh())
 
     @property
     def index(self) -> int:
-        """Index of the device that is shown: the selected, the failed or the last acting one."""
+        """The device to show: the selected one, else one that has raised, else the last to act."""
         session = self.session
         if session.selected_device != NO_SELECTION:
             return session.selected_device
-        if (
-            session.snapshot is not None
-            and (raiser := find_raising_device(session.snapshot.step)) != NOBODY
-        ):
-            return raiser
-        if session.snapshot is not None and session.snapshot.step.actor != NOBODY:
-            return session.snapshot.step.actor
-        return next((row.device for row in reversed(session.events) if row.device is not None), 0)
+        if session.snapshot is not None:
+            step = session.snapshot.step
+            raising_device = find_raising_device(step)
+            if raising_device != NOBODY:
+                return raising_device
+            if step.actor != NOBODY:
+                return step.actor
+        for event in reversed(session.events):
+            if event.device is not None:
+                return event.device
+        return 0
 
     def event(self, event: QEvent | None) -> bool:
-        """Adapt the texts to another size of the panel or of its type."""
-        result = super().event(event)
+        """Lay out the texts again when the size or the font of the pane changes."""
+        is_handled = super().event(event)
         if changes_room(event):
             self.refresh()
-        return result
+        return is_handled
 
     def refresh(self) -> None:
-        """Show the present state of the device."""
-        session, theme = self.session, self.session.theme
-        snapshot, device = session.snapshot, session.get_device(self.index)
+        """Show the current details of the device, or the results of a run that has ended."""
+        session = self.session
+        snapshot = session.snapshot
+        device = session.get_device(self.index)
         if device is None or snapshot is None or not self.isVisible():
             return
         is_error = device.index == find_raising_device(snapshot.step)
-        has_results = (
-            snapshot.ended
-            and session.selected_device == NO_SELECTION
-            and _RESULTS in snapshot.output
-        )
-        shows_results = has_results and not is_error
-        place = None if shows_results else device.place
-        self._arrange_code(has_code=place is not None, is_error=is_error)
-        self.tabs.setTabText(0, "Results" if shows_results else self._state_title(device.index))
-        if self.tabs.currentWidget() is self.messages:
-            self.messages.show_html(self._messages_as_html(device.index))
-        elif shows_results:
-            text = html.escape(snapshot.output.rpartition(_RESULTS)[2])
-            self.state.show_html(f"<pre style='white-space:pre-wrap'>{text}</pre>")
-        else:
-            self.state.show_state(device, theme, session.names)
-        self._show_code(place)
+        results = None if is_error else self._find_results()
+        location = device.place if results is None else None
+        self._arrange_code(has_code=location is not None, is_error=is_error)
+        title = self._format_state_title(device.index) if results is None else "Results"
+        self.tabs.setTabText(_FIRST_TAB, title)
 
-    def _on_code_toggled(self, on: bool) -> None:
-        if not on:
-            self.code.show_html("")  # even if the panel is not visible now
+        if self.tabs.currentWidget() is self.messages:
+            self.messages.show_html(self._format_messages(device.index))
+        elif results is not None:
+            self.state.show_html(f"<pre style='white-space:pre-wrap'>{escape(results)}</pre>")
+        else:
+            self.state.show_state(device, session.theme, session.names)
+        self._show_code(location)
+
+    def _find_results(self) -> str | None:
+        """Return the results that an ended run has printed, unless a device is selected."""
+        snapshot = self.session.snapshot
+        if snapshot is None or not snapshot.ended or self.session.selected_device != NO_SELECTION:
+            return None
+        _, heading, results = snapshot.output.rpartition(_RESULTS_HEADING)
+        return results if heading else None
+
+    def _format_state_title(self, device_index: int) -> str:
+        """Return "State of server 0", or just "Server 0" if the tabs have no room for more."""
+        name = device_name(device_index, self.session.names)
+        long_title = f"State of {name}"
+        other_titles = [self.tabs.tabText(tab) for tab in range(_FIRST_TAB + 1, self.tabs.count())]
+        metrics = self.tabs.fontMetrics()
+        padding = metrics.height()
+        needed_width = sum(
+            metrics.horizontalAdvance(title) + padding for title in [long_title, *other_titles]
+        )
+        return long_title if needed_width <= self.tabs.width() else capitalize_first(name)
+
+    # -- the code
+
+    def _on_code_toggled(self, shows_code: bool) -> None:
+        if not shows_code:
+            self.code.show_html("")  # `refresh` does nothing while the pane is hidden.
         self.refresh()
 
-    def _arrange_code(self, has_code: bool, is_error: bool) -> None:
-        """Put the code beside the state if there is room, or else into a tab of its own."""
+    def _arrange_code(self, *, has_code: bool, is_error: bool) -> None:
+        """Put the code beside the state if there is room, or else into a tab next to it."""
         shows_code = self.session.shows_code
-        needed = _WIDTH_FOR_BOTH_AT_ERROR if is_error and shows_code else _WIDTH_FOR_BOTH
-        is_narrow = self.width() < needed * self.fontInfo().pixelSize()
-        owner = self.tabs if is_narrow else self.code_tab
-        wants_front = is_narrow and shows_code and has_code
-        with QSignalBlocker(self.tabs):
-            if owner.indexOf(self._code_page) < 0:
-                owner.addTab(self._code_page, "Code")  # this takes it away from the other tabs
-            # The user's choice of a tab stays until there is a new reason to show the code.
-            reason = ("error" if is_error else "asked") if wants_front else self._code_reason
-            if wants_front and reason != self._code_reason:
-                self.tabs.setCurrentWidget(self._code_page)
-        self._code_reason = reason if is_narrow and shows_code else ""
+        if is_error and shows_code:
+            min_width_in_em = _MIN_SIDE_BY_SIDE_WIDTH_AT_ERROR
+        else:
+            min_width_in_em = _MIN_SIDE_BY_SIDE_WIDTH
+        is_narrow = self.width() < min_width_in_em * self.fontInfo().pixelSize()
+
+        code_owner = self.tabs if is_narrow else self.code_tab
+        with QSignalBlocker(self.tabs):  # A change of tab would call `refresh` again.
+            if code_owner.indexOf(self._code_page) < 0:
+                code_owner.addTab(self._code_page, "Code")  # This removes it from the other tabs.
+            if not (is_narrow and shows_code):
+                self._code_tab_reason = None
+            elif has_code:
+                self._raise_code_tab(
+                    _CodeTabReason.ERROR if is_error else _CodeTabReason.CODE_SHOWN
+                )
+
         self.code_tab.setVisible(has_code and not is_narrow)
-        self._layout.setStretch(1, _CODE_SHARE if shows_code else _HIDDEN_CODE_SHARE)
-        self._layout.activate()  # the title and the code depend on their widths
+        code_share = _CODE_SHARE if shows_code else _HIDDEN_CODE_SHARE
+        self._layout.setStretchFactor(self.code_tab, code_share)
+        self._layout.activate()  # The title and the code that follow depend on their widths.
 
-    def _state_title(self, index: int) -> str:
-        """Return "State of server 0", or only "Server 0" if the tabs have no room for more."""
-        name = device_name(index, self.session.names)
-        title = f"State of {name}"
-        metrics = self.tabs.fontMetrics()
-        others = [self.tabs.tabText(tab) for tab in range(1, self.tabs.count())]
-        needed = sum(
-            metrics.horizontalAdvance(text) + metrics.height() for text in [title, *others]
-        )
-        return title if needed <= self.tabs.width() else capitalize_first(name)
+    def _raise_code_tab(self, reason: _CodeTabReason) -> None:
+        """Switch to the code, but only for a new reason, so the user can choose another tab."""
+        if reason != self._code_tab_reason:
+            self._code_tab_reason = reason
+            self.tabs.setCurrentWidget(self._code_page)
 
-    def _show_code(self, place: Place | None) -> None:
+    def _show_code(self, location: Place | None) -> None:
+        """Show the code around a location, or the note that code is hidden."""
         session = self.session
-        self.hidden_code.note.setText(hidden_code_note(session))
+        self.hidden_code.note.setText(get_hidden_code_note(session))
         self.hidden_code.setVisible(not session.shows_code)
         self.code.setVisible(session.shows_code)
-        if place is None or not session.shows_code:
-            self.code_tab.setTabText(0, "Code")
+        if location is None or not session.shows_code:
+            self.code_tab.setTabText(_FIRST_TAB, "Code")
             self.code.show_html("")
             return
-        self.code_tab.setTabText(0, f"{place.file}, line {place.line}")
+
+        self.code_tab.setTabText(_FIRST_TAB, f"{location.file}, line {location.line}")
         self.code.setFont(make_monospace_font(self.font()))
         if session.story is not None:
-            self.code.show_source(_excerpt_of(session.story, place.file), place.line, session.theme)
+            source = _get_stored_source(session.story, location.file)
+            self.code.show_source(source, location.line, session.theme)
         elif session.snapshot is not None:
-            self.code.show_code(session.snapshot.files[place.file], place.line, session.theme)
+            path = session.snapshot.files[location.file]
+            self.code.show_code(path, location.line, session.theme)
 
-    def _messages_as_html(self, index: int) -> str:
-        events, names, ink = self.session.events, self.session.names, self.session.theme.text
-        own = [row for row in events if row.device == index]
-        found: dict[str, list[tuple[int, str, str, int | None]]] = {
-            "In transit to it": [
-                (message.serial, message.text, "from", message.source)
-                for message in self.session.waiting
-                if message.destination == index
-            ],
-            "Received": [
-                (row.message, row.text, "from", row.source) for row in own if row.kind == "receive"
-            ],
-            "Sent": [
-                (row.message, row.text, "to", row.destination) for row in own if row.kind == "send"
-            ],
-        }
-        return "".join(
-            f"<p><b>{title} ({len(messages)})</b>"
-            + "".join(
-                "<br>"
-                + format_link(
-                    str(serial), html.escape(f"{text} {way} {name_device(other, names).text}"), ink
-                )
-                for serial, text, way, other in messages[: -_MOST_MESSAGES - 1 : -1]
-            )
-            for title, messages in found.items()
+    # -- the messages
+
+    def _format_messages(self, device_index: int) -> str:
+        """Return HTML that lists a device's messages: in transit to it, received, and sent."""
+        in_transit = [
+            _ListedMessage(message.serial, message.text, message.source)
+            for message in self.session.waiting
+            if message.destination == device_index
+        ]
+        received = []
+        sent = []
+        for event in self.session.events:
+            if event.device != device_index:
+                continue
+            if event.kind == "receive":
+                received.append(_ListedMessage(event.message, event.text, event.source))
+            elif event.kind == "send":
+                sent.append(_ListedMessage(event.message, event.text, event.destination))
+        return (
+            self._format_message_list("In transit to it", in_transit, preposition="from")
+            + self._format_message_list("Received", received, preposition="from")
+            + self._format_message_list("Sent", sent, preposition="to")
         )
 
+    def _format_message_list(
+        self, title: str, messages: Sequence[_ListedMessage], preposition: str
+    ) -> str:
+        """Return a paragraph with a title and links to the last messages, the newest first."""
+        lines = [f"<p><b>{title} ({len(messages)})</b>"]
+        for message in reversed(messages[-_MAX_LISTED_MESSAGES:]):
+            peer_name = name_device(message.peer, self.session.names).text
+            html = escape(f"{message.text} {preposition} {peer_name}")
+            lines.append(format_link(str(message.serial), html, self.session.theme.text))
+        return "<br>".join(lines)
 
-def _excerpt_of(story: Story, file: str) -> list[str]:
-    """Return the lines that a story has of a file, after empty ones for those that it lacks."""
+    def _ask_about_message(self, link: QUrl) -> None:
+        serial = int(link.toString())
+        self.session.ask(serial)
+
+
+def _get_stored_source(story: Story, file: str) -> list[str]:
+    """Return a story's excerpt of a file, after blank lines that keep its line numbers right."""
     for excerpt in story.sources:
         if excerpt.file == file:
-            return [""] * (excerpt.first - 1) + list(excerpt.lines)
+            blank_lines = [""] * (excerpt.first - 1)
+            return blank_lines + list(excerpt.lines)
     return []

@@ -1,6 +1,13 @@
-"""Main area of the window: divides its room among diagrams, state and code, answer and lists."""
+"""The main area of the window, which divides its space among the pictures and three panes.
+
+The panes are the *side* pane with a device's state and code, the *answer* to a "why" question, and
+the *lists*. Heights in this module that are given in lines count multiples of the smallest font.
+"""
 
 from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from enum import Enum, auto
 
 from PyQt6.QtCore import QEvent, QObject, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
@@ -15,44 +22,54 @@ from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.pictures import (
     DEFAULT_WIDTHS,
+    DIAGRAM_HEIGHT_SHARE,
     EQUAL_WIDTHS,
+    PANE_HEIGHT_SHARE,
     WIDE_NETWORK_WIDTHS,
     Pictures,
-    divide,
+    WidthShares,
+    fill_splitter,
+    set_splitter_shares,
 )
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets.basic import Card
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN
 
-_MOST_FOR_ANSWER = 0.45
-"""Share of the height below the headline that an answer takes by itself."""
+# The shares of the area's height with which the panes open.
 _SIDE_SHARE = 0.36
 _LISTS_SHARE = 0.33
-"""Shares of that height with which state and code, and the lists, open."""
-_LEAST_NETWORK = 14.5
-"""Lines that the network keeps above other panes: enough for six devices in a table."""
-_CARD_EDGES = 0.5
-_LEAST_USEFUL_PANE = 7.5
-"""Lines that are left for a pane below the pictures, unless the area is too low for one."""
-_COLUMN_SHARES = (13, 7)
-"""Shares of the height for the diagram, and for state and code below it."""
-_USUALLY, _NO_ROOM, _AT_ERROR = "usually", "without room", "at an error"
-_LEAST_PART = 6
-"""Lines to which diagrams, answer and lists shrink, so that a window stays within its screen."""
-_SHOWN_OR_HIDDEN = (QEvent.Type.ShowToParent, QEvent.Type.HideToParent)
-_NARROW = 70
-"""Width, in sizes of the letters, of which a half is too little for a crowded network."""
-_ROOMY = 56
-"""Height of a window, in lines, that has room for an answer beside state and code."""
+_MAX_ANSWER_SHARE = 0.45
+
+_MIN_NETWORK_LINES = 14.5
+"""The height that the network keeps above the panes. It is enough for a table of six devices."""
+_CARD_PADDING_LINES = 0.5
+_MIN_USEFUL_PANE_LINES = 7.5
+"""The area counts as low if less than this is left for a pane below the pictures."""
+_MIN_PANE_SIZE = 6 * LEAST_TYPE
+"""The pixels to which pictures and panes can shrink, so that the window fits on its screen."""
+_NARROW_WIDTH = 70 * LEAST_TYPE
+"""Below this many pixels, half of the width is too little for a crowded network."""
+_TALL_WINDOW_HEIGHT = 56 * LEAST_TYPE
+"""From this many pixels on, a window has room for the side pane and another one."""
+_TOP_MARGIN = 2
+_VISIBILITY_EVENTS = (QEvent.Type.ShowToParent, QEvent.Type.HideToParent)
+
+
+class _SideContext(Enum):
+    """A situation that has its own default for the side pane, and remembers the user's choice."""
+
+    NORMAL = auto()
+    SHORT_OF_SPACE = auto()
+    AT_EXCEPTION = auto()
 
 
 class MainArea(QSplitter):
-    """The `pictures` above the `answer` to a question and the `lists`.
+    """Arranges the `pictures`, and the panes `side`, `answer` and `lists`.
 
-    State and code are the `side`. They stand below the `diagram`, or below both pictures if these
-    can become one card. Where the area is too low for a pane below the pictures, the answer and
-    the lists take the place of the diagram, so that they and the devices stay readable.
+    The answer and the lists are below the pictures. The side pane is below the diagram, or below
+    both pictures if those can be joined. If the area is too low for a pane below the pictures, the
+    answer and the lists take the place of the diagram, so that they and the devices stay readable.
     """
 
     def __init__(
@@ -68,214 +85,302 @@ class MainArea(QSplitter):
         panels: QWidget,
     ) -> None:
         super().__init__(Qt.Orientation.Vertical)
-        self._session, self._questions, self._actions = session, questions, actions
-        self._network, self._spacetime, self._why = network, spacetime, why
+        self._session = session
+        self._questions = questions
+        self._actions = actions
+        self._network = network
+        self._spacetime = spacetime
+        self._why = why
+
         self.is_lecture_view = False
-        self._side_wishes: dict[str, bool] = {}
-        self._is_crowded = False
-        self._is_low = self._side_spans_both = False
-        self._open_panes: list[QWidget] = []
+        self._side_choices: dict[_SideContext, bool] = {}
+        self._is_network_crowded = False
+        self._is_low = False
+        """Whether the area is too low for a pane below the pictures."""
+        self._is_side_full_width = False
+        self._sized_panes: list[QWidget] = []
+        """The panes that were open below the pictures when the height was last divided."""
+
         self.pictures = Pictures(session, network, spacetime)
         self.diagram = self.pictures.diagram
         self.side = Card(inspector)
-        self.answer, self.lists = Card(why), Card(panels)
-        divide(self, [self.pictures, self.answer, self.lists], [2, 1, 1])
-        divide(self.pictures.column, [self.diagram, self.side], _COLUMN_SHARES)
+        self.answer = Card(why)
+        self.lists = Card(panels)
+        self._lay_out()
+
+        # The height that a pane needs is known only once it has its width.
+        self._height_timer = self._create_deferred_call(self._divide_height)
+        # A splitter crashes if a pane is taken from it while it resizes its children.
+        self._placement_timer = self._create_deferred_call(self._place_panes)
+        self._connect_signals()
+
+    def _lay_out(self) -> None:
+        """Put the pictures and the panes into their initial places."""
+        fill_splitter(self, {self.pictures: 2, self.answer: 1, self.lists: 1})
+        fill_splitter(
+            self.pictures.column, {self.diagram: DIAGRAM_HEIGHT_SHARE, self.side: PANE_HEIGHT_SHARE}
+        )
         self.answer.hide()
         self.lists.hide()
-        for part in (self.pictures, self.side, self.answer, self.lists):
-            part.setMinimumHeight(_LEAST_PART * LEAST_TYPE)
+        for widget in (self.pictures, self.side, self.answer, self.lists):
+            widget.setMinimumHeight(_MIN_PANE_SIZE)
         for pane in (self.answer, self.lists):  # Beside a table, they must not widen the window.
-            pane.setMinimumWidth(_LEAST_PART * LEAST_TYPE)
+            pane.setMinimumWidth(_MIN_PANE_SIZE)
+        self.setContentsMargins(MARGIN, _TOP_MARGIN, MARGIN, 0)
+
+    def _create_deferred_call(self, callback: Callable[[], None]) -> QTimer:
+        """Return a timer whose `start` makes the event loop call `callback` once, later on."""
+        timer = QTimer(self)
+        timer.setSingleShot(True)
+        timer.timeout.connect(callback)
+        return timer
+
+    def _connect_signals(self) -> None:
         self.lists.installEventFilter(self)
-        self.setContentsMargins(MARGIN, 2, MARGIN, 0)
-        self._fitting = QTimer(self)  # waits until the pane has its width
-        self._fitting.setSingleShot(True)
-        self._fitting.timeout.connect(self._share_height)
-        # A splitter crashes if a pane is taken from it while it resizes its children.
-        self._placing = QTimer(self)
-        self._placing.setSingleShot(True)
-        self._placing.timeout.connect(self._place_panes)
-        session.compared.connect(lambda found: self.make_room())
-        network.crowded.connect(self._on_crowded, Qt.ConnectionType.QueuedConnection)
-        questions.changed.connect(self._on_answer)
-        session.code_toggled.connect(self._on_code_toggled)
-        network.laid_out.connect(self._placing.start)
-        why.more.toggled.connect(self._on_answer_enlarged)
-        why.laid_out.connect(self._fitting.start)
+        self._session.compared.connect(lambda comparison: self.make_room())
+        self._session.code_toggled.connect(self._on_code_toggled)
+        self._questions.changed.connect(self._on_answer_changed)
+        # This is queued because the network emits it in the middle of its layout.
+        self._network.crowded.connect(self._on_network_crowded, Qt.ConnectionType.QueuedConnection)
+        self._network.laid_out.connect(self._placement_timer.start)
+        self._why.enlarge_button.toggled.connect(self._on_answer_enlarged)
+        self._why.laid_out.connect(self._height_timer.start)
 
     def show_lecture_view(self, on: bool) -> None:
-        """Switch between the lecture view and the usual one.
-
-        In the lecture view the pictures have the whole area, until `show_side` asks for more.
-        Only a student's own program opens with its code.
-        """
+        """Switch between the lecture view and the full view, and reset the side pane's choices."""
         self.is_lecture_view = on
-        self._side_wishes.clear()
+        self._side_choices.clear()
         self.pictures.show_lecture_view(on)
         self.make_room()
 
     def show_side(self, on: bool) -> None:
-        """Show or hide state and code; the wish is kept for moments like this."""
+        """Show or hide the side pane, and remember that choice for situations like this one."""
         if on != self._wants_side:
-            self._side_wishes[self._occasion] = on
+            self._side_choices[self._side_context] = on
         self.make_room()
 
     def forget_crowding(self) -> None:
-        """Forget that the network was crowded, as another run is opened."""
-        self._is_crowded = False
+        """Forget that the network was crowded. Call this when another run is opened."""
+        self._is_network_crowded = False
+
+    # -- events
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
         """Move the panes to where they have room."""
         super().resizeEvent(event)
-        self._placing.start()
+        self._placement_timer.start()
 
     def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
-        """Share the height anew when the lists are opened or closed."""
-        if event is not None and event.type() in _SHOWN_OR_HIDDEN:
+        """Divide the space again when the lists are opened or closed."""
+        if event is not None and event.type() in _VISIBILITY_EVENTS:
             self.make_room()
         return False
 
-    @property
-    def _wants_side(self) -> bool:
-        """Whether state and code are to be shown now."""
-        occasion = self._occasion
-        session = self._session
-        if occasion in self._side_wishes:
-            return self._side_wishes[occasion]
-        if occasion == _USUALLY:
-            return session.story is None and not (self.is_lecture_view and session.is_reference)
-        return occasion == _AT_ERROR
-
-    @property
-    def _needs_room(self) -> bool:
-        """Whether the diagram shows a failure or two branches, is shown to a hall, or has to share
-        a low window with an answer, or in the lecture view with the lists.
-        """
-        snapshot, is_presented = self._session.snapshot, self._actions["present"].isChecked()
-        is_focused = snapshot is not None and snapshot.step.is_focused
-        height = (self.window() or self).height()
-        has_lists = (self.is_lecture_view or self._is_low) and not self.lists.isHidden()
-        is_shared = self._questions.answer is not None or has_lists
-        is_tight = is_shared and height < _ROOMY * LEAST_TYPE
-        return is_focused or self._spacetime.is_comparing or is_presented or is_tight
-
-    @property
-    def _occasion(self) -> str:
-        """What decides whether state and code are shown. The line of an exception is, unless an
-        answer has it.
-        """
-        snapshot, answer = self._session.snapshot, self._questions.answer
-        is_error = snapshot is not None and find_raising_device(snapshot.step) != NOBODY
-        is_answered = answer is not None and any(line.is_marked for line in answer.why.lines)
-        if is_error and not is_answered and not self._spacetime.is_comparing:
-            return _AT_ERROR
-        return _NO_ROOM if self._needs_room else _USUALLY
-
-    def make_room(self) -> None:
-        """Fold state and code away while the diagram needs their room. In a presentation, above
-        an answer, or in a narrow lecture view, a crowded network takes width from the diagram.
-        """
-        is_wanted = self._wants_side
-        self._actions["side"].setChecked(is_wanted)
-        is_enlarged = self._why.more.isChecked()
-        has_answer = self._questions.answer is not None
-        has_pane = has_answer or not self.lists.isHidden()
-        gives_way = self._is_low and has_pane and not self._spacetime.is_comparing
-        self.side.setVisible(is_wanted and not is_enlarged)
-        self.pictures.setHidden(is_enlarged and not self._is_low)
-        self.pictures.devices.setHidden(is_enlarged and self._is_low)
-        self.pictures.show_diagram(not gives_way)
-        self.pictures.share_column(is_wanted and self._is_low)
-
-        is_tight = self._actions["present"].isChecked() or has_answer
-        is_narrow = self.is_lecture_view and self.width() < _NARROW * LEAST_TYPE
-        if self._is_crowded and (is_tight or is_narrow) and not (is_wanted or gives_way):
-            self.pictures.share_width(WIDE_NETWORK_WIDTHS)
-        else:
-            self.pictures.share_width(EQUAL_WIDTHS if self.is_lecture_view else DEFAULT_WIDTHS)
-        if self._panes() != self._open_panes:
-            self._fitting.start()
-
-    def _place_panes(self) -> None:
-        """Put each pane below both pictures, or into the column of the diagram."""
-        spare_lines = self.height() / LEAST_TYPE - self._least_picture_lines()
-        is_low = self.isVisible() and spare_lines < _LEAST_USEFUL_PANE
-        spans_both = self._network.lane_board is not None and not is_low
-        if (is_low, spans_both) == (self._is_low, self._side_spans_both):
-            return
-        self._is_low = is_low
-        self._side_spans_both = spans_both
-        focused = self.focusWidget()
-        column = self.pictures.column
-        (self if spans_both else column).insertWidget(1, self.side)
-        for pane in (self.answer, self.lists):
-            (column if is_low else self).addWidget(pane)
-        if focused is not None and focused.isVisible():
-            focused.setFocus()
-        diagram_share, pane_share = _COLUMN_SHARES
-        shares = [diagram_share] + [pane_share] * (column.count() - 1)
-        column.setSizes([1000 * share for share in shares])
-        self.make_room()
-
-    def _on_code_toggled(self, on: bool) -> None:
-        if on:
+    def _on_code_toggled(self, shows_code: bool) -> None:
+        if shows_code:
             self.show_side(True)
         else:
             self.make_room()
 
-    def _on_answer_enlarged(self, on: bool) -> None:
-        if on:  # The pictures are about to go, and may have the keyboard.
+    def _on_answer_enlarged(self, is_enlarged: bool) -> None:
+        if is_enlarged:  # The pictures are about to be hidden, and may have the focus.
             self._why.steps.setFocus()
         self.make_room()
 
-    def _on_crowded(self) -> None:
-        if not self._is_crowded:
-            self._is_crowded = True
+    def _on_network_crowded(self) -> None:
+        if not self._is_network_crowded:
+            self._is_network_crowded = True
             self.make_room()
 
-    def _on_answer(self) -> None:
-        """Show the pane of an answer, or hide it."""
-        is_shown = self._questions.answer is not None
-        if not is_shown and self.answer.isAncestorOf(self.focusWidget()):
+    def _on_answer_changed(self) -> None:
+        """Show or hide the answer pane. If it is hidden, pass its focus on to the network."""
+        if not self._has_answer and self.answer.isAncestorOf(self.focusWidget()):
             self._network.setFocus()
         self.make_room()
-        self.answer.setVisible(is_shown)
+        self.answer.setVisible(self._has_answer)
 
-    def _panes(self) -> list[QWidget]:
-        """Return the panes that are open below the pictures."""
+    # -- what is shown
+
+    @property
+    def _has_answer(self) -> bool:
+        return self._questions.answer is not None
+
+    @property
+    def _is_presenting(self) -> bool:
+        return self._actions["present"].isChecked()
+
+    @property
+    def _wants_side(self) -> bool:
+        """Whether the side pane should be shown now, by the user's choice or else by default."""
+        context = self._side_context
+        if context in self._side_choices:
+            return self._side_choices[context]
+        if context is _SideContext.AT_EXCEPTION:
+            return True
+        if context is _SideContext.SHORT_OF_SPACE or self._session.story is not None:
+            return False
+        # In the lecture view, only a student's own program opens with its code.
+        return not (self.is_lecture_view and self._session.is_reference)
+
+    @property
+    def _side_context(self) -> _SideContext:
+        """The current situation, as far as it matters for showing the side pane."""
+        if self._has_unexplained_exception and not self._spacetime.is_comparing:
+            return _SideContext.AT_EXCEPTION
+        if self._is_short_of_space:
+            return _SideContext.SHORT_OF_SPACE
+        return _SideContext.NORMAL
+
+    @property
+    def _has_unexplained_exception(self) -> bool:
+        """Whether a device has raised an exception at this step, and no answer shows the line."""
+        snapshot = self._session.snapshot
+        if snapshot is None or find_raising_device(snapshot.step) == NOBODY:
+            return False
+        answer = self._questions.answer
+        return answer is None or not any(line.is_marked for line in answer.why.lines)
+
+    @property
+    def _is_short_of_space(self) -> bool:
+        """Whether the diagram needs the space that the side pane would take."""
+        snapshot = self._session.snapshot
+        shows_failure = snapshot is not None and snapshot.step.is_focused
+        if shows_failure or self._spacetime.is_comparing or self._is_presenting:
+            return True
+        window = self.window()
+        assert window is not None
+        if window.height() >= _TALL_WINDOW_HEIGHT:
+            return False
+        lists_compete = not self.lists.isHidden() and (self.is_lecture_view or self._is_low)
+        return self._has_answer or lists_compete
+
+    def make_room(self) -> None:
+        """Show or hide the side pane and the pictures as the situation requires, and size them."""
+        wants_side = self._wants_side
+        self._actions["side"].setChecked(wants_side)
+        is_answer_enlarged = self._why.enlarge_button.isChecked()
+        has_open_pane = self._has_answer or not self.lists.isHidden()
+        pane_replaces_diagram = self._is_low and has_open_pane and not self._spacetime.is_comparing
+
+        self.side.setVisible(wants_side and not is_answer_enlarged)
+        # In a low area the answer is inside the pictures, so only the devices can be hidden.
+        self.pictures.setHidden(is_answer_enlarged and not self._is_low)
+        self.pictures.devices.setHidden(is_answer_enlarged and self._is_low)
+        self.pictures.show_diagram(not pane_replaces_diagram)
+        self.pictures.set_column_shared(wants_side and self._is_low)
+
+        column_has_text = wants_side or pane_replaces_diagram
+        self.pictures.share_width(self._choose_width_shares(column_has_text))
+        if self._list_bottom_panes() != self._sized_panes:
+            self._height_timer.start()
+
+    def _choose_width_shares(self, column_has_text: bool) -> WidthShares:
+        """Return the ratio of the pictures' widths.
+
+        Where space is tight, a crowded network takes width from the diagram's column, unless a
+        pane of text in that column needs it.
+        """
+        is_narrow = self.is_lecture_view and self.width() < _NARROW_WIDTH
+        is_tight = self._is_presenting or self._has_answer or is_narrow
+        if self._is_network_crowded and is_tight and not column_has_text:
+            return WIDE_NETWORK_WIDTHS
+        return EQUAL_WIDTHS if self.is_lecture_view else DEFAULT_WIDTHS
+
+    # -- where the panes are
+
+    @property
+    def _min_picture_lines(self) -> float:
+        """The height, in lines, that the pictures need in order to stay readable."""
+        table = self._network.lane_board
+        lines = _MIN_NETWORK_LINES if table is None else measure_comfortable_height(table)
+        return _CARD_PADDING_LINES + lines
+
+    def _place_panes(self) -> None:
+        """Decide for each pane whether it goes below both pictures or into the diagram's column."""
+        spare_lines = self.height() / LEAST_TYPE - self._min_picture_lines
+        is_low = self.isVisible() and spare_lines < _MIN_USEFUL_PANE_LINES
+        is_side_full_width = self._network.lane_board is not None and not is_low
+        if is_low != self._is_low or is_side_full_width != self._is_side_full_width:
+            self._is_low = is_low
+            self._is_side_full_width = is_side_full_width
+            self._move_panes()
+            self.make_room()
+
+    def _move_panes(self) -> None:
+        """Move each pane into the splitter that was chosen for it, and keep the keyboard focus."""
+        focus_widget = self.focusWidget()
+        column = self.pictures.column
+        side_splitter = self if self._is_side_full_width else column
+        side_splitter.insertWidget(1, self.side)  # This is directly below the picture.
+        pane_splitter = column if self._is_low else self
+        pane_splitter.addWidget(self.answer)
+        pane_splitter.addWidget(self.lists)
+        if focus_widget is not None and focus_widget.isVisible():
+            focus_widget.setFocus()
+
+        pane_count = column.count() - 1
+        set_splitter_shares(column, [DIAGRAM_HEIGHT_SHARE] + [PANE_HEIGHT_SHARE] * pane_count)
+
+    def _list_bottom_panes(self) -> list[QWidget]:
+        """Return the panes that are open below both pictures."""
         panes = (self.side, self.answer, self.lists)
         return [pane for pane in panes if pane.parentWidget() is self and not pane.isHidden()]
 
-    def _share_height(self) -> None:
-        """Give the panes below the pictures their height, as far as the pictures stay readable.
+    # -- how high the panes are
 
-        An answer gets what it needs. Other panes that were open before keep their height.
-        """
-        panes = self._panes()
+    def _divide_height(self) -> None:
+        """Give the bottom panes the heights they want, as far as the pictures stay readable."""
+        panes = self._list_bottom_panes()
         if self._is_low:
-            self._why.more.setVisible(True)
+            self._why.enlarge_button.setVisible(True)
         if self.pictures.isHidden() or not self.isVisible():
             return
-        total = sum(self.sizes())
-        wishes: dict[QWidget | None, float] = {}
-        for pane, share in ((self.side, _SIDE_SHARE), (self.lists, _LISTS_SHARE)):
+        total_height = sum(self.sizes())
+        answer_padding = self.answer.height() - self._why.height()
+        full_answer_height = self._why.needed_height + answer_padding
+        wanted_heights = self._compute_wanted_heights(panes, total_height, full_answer_height)
+        self._sized_panes = panes
+
+        heights = self._fit_heights(wanted_heights, total_height)
+        self._set_heights(heights)
+        if self.answer in panes:
+            is_answer_cut = full_answer_height > heights[self.answer]
+            self._why.enlarge_button.setVisible(is_answer_cut)
+
+    def _compute_wanted_heights(
+        self, panes: Sequence[QWidget], total_height: int, full_answer_height: int
+    ) -> dict[QWidget, float]:
+        """Return the height in pixels that each of the open `panes` would like to have.
+
+        The answer wants enough for its text. Another pane that was open before keeps its height.
+        """
+        heights: dict[QWidget, float] = {}
+        for pane, initial_share in ((self.side, _SIDE_SHARE), (self.lists, _LISTS_SHARE)):
             if pane in panes:
-                wishes[pane] = pane.height() if pane in self._open_panes else share * total
-        needed = self._why.needed_height + self.answer.height() - self._why.height()
+                was_open = pane in self._sized_panes
+                heights[pane] = pane.height() if was_open else initial_share * total_height
         if self.answer in panes:
-            wishes[self.answer] = min(needed, _MOST_FOR_ANSWER * (total - sum(wishes.values())))
-        self._open_panes = panes
+            remaining_height = total_height - sum(heights.values())
+            heights[self.answer] = min(full_answer_height, _MAX_ANSWER_SHARE * remaining_height)
+        return heights
 
-        spare = max(0.0, total - self._least_picture_lines() * LEAST_TYPE)
-        scale = min(1.0, spare / max(1.0, sum(wishes.values())))
-        least = _LEAST_PART * LEAST_TYPE
-        heights = {pane: max(least, round(scale * wish)) for pane, wish in wishes.items()}
-        heights[self.pictures] = total - sum(heights.values())
-        self.setSizes([heights.get(self.widget(index), 0) for index in range(self.count())])
-        if self.answer in panes:
-            self._why.more.setVisible(needed > heights[self.answer])
+    def _fit_heights(
+        self, wanted_heights: dict[QWidget, float], total_height: int
+    ) -> dict[QWidget, int]:
+        """Shrink the panes evenly until the pictures are readable, and give those the rest."""
+        available_height = max(0.0, total_height - self._min_picture_lines * LEAST_TYPE)
+        wanted_total = sum(wanted_heights.values())
+        scale = min(1.0, available_height / max(1.0, wanted_total))
+        heights = {
+            pane: max(_MIN_PANE_SIZE, round(scale * height))
+            for pane, height in wanted_heights.items()
+        }
+        heights[self.pictures] = total_height - sum(heights.values())
+        return heights
 
-    def _least_picture_lines(self) -> float:
-        board = self._network.lane_board
-        return _CARD_EDGES + (measure_comfortable_height(board) if board else _LEAST_NETWORK)
+    def _set_heights(self, heights: dict[QWidget, int]) -> None:
+        """Resize the children of the splitter. Those that are not in `heights` are hidden ones."""
+        sizes = [0] * self.count()
+        for widget, height in heights.items():
+            sizes[self.indexOf(widget)] = height
+        self.setSizes(sizes)

@@ -1,23 +1,23 @@
-"""Canvas of the network: lays the picture of a step out, animates it, and zooms.
+"""The canvas of the network: it lays out the picture of a step, paints, animates and zooms it.
 
-Where things are is decided in emulators/visualization/network.
+`emulators.visualization.network` decides where things are, and `network_view` adds the handling of
+mouse and keys.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from itertools import takewhile
+from collections.abc import Sequence
 
 from msgspec.structs import replace
-from PyQt6.QtCore import QEasingCurve, QPointF, Qt, QVariantAnimation
-from PyQt6.QtGui import QFont, QPainter, QPaintEvent, QTransform, QWheelEvent
+from PyQt6.QtCore import QEasingCurve, QPointF, QSize, QVariantAnimation
+from PyQt6.QtGui import QFont, QPainter, QPaintEvent, QResizeEvent, QTransform, QWheelEvent
 from PyQt6.QtWidgets import QApplication, QStyle, QWidget
 
 from emulators.base.time_units import ROUND
-from emulators.visualization.description import Step
+from emulators.visualization.description import EventRow, Step
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import find_lane_order
-from emulators.visualization.network.board import BoardBuilder
+from emulators.visualization.network.board import Board, BoardBuilder
 from emulators.visualization.network.device_picture import DevicePicture
 from emulators.visualization.network.font_size import FontSizeChooser
 from emulators.visualization.network.lane_board import LaneBoard, LaneBoardBuilder
@@ -26,261 +26,347 @@ from emulators.visualization.network.layout import LAYOUTS, NetworkPicture, comp
 from emulators.visualization.network.layout_canvas import Piece
 from emulators.visualization.network.link_layout import Flight
 from emulators.visualization.network.links import get_endpoints
-from emulators.visualization.network.pills import build_pill
+from emulators.visualization.network.pills import Pill, build_pill
 from emulators.visualization.network.traffic import Journey, Traffic
 from emulators.visualization.shapes import Box, Point
 from emulators.window.model.session import Session
-from emulators.window.model.snapshot import Snapshot
+from emulators.window.model.snapshot import NO_STEP, Snapshot
+from emulators.window.views.input_events import compute_wheel_zoom, is_control_held
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.painting import paint
 from emulators.window.widgets.theme import LEAST_TYPE, Theme, color, qpoint
 
-_DURATION = 450
-"""Milliseconds that a message is seen moving."""
+MIN_NETWORK_SIZE = QSize(160, 120)
+_DEFAULT_LAYOUT = LAYOUTS[0]
+_ANIMATION_MILLISECONDS = 450
+_MAX_ZOOM = 8.0
 
 
 class NetworkCanvas(QWidget):
-    """Picture of the network at a step, or at a moment of Play in simulated time.
+    """Paints the network at a step, or at a point in simulated time while Play follows the clock.
 
-    It is `crowded` when it could use more width. Where a table is offered and the run has a
-    `lane_board`, the picture is a `LaneTable` if that fits. `laid_out` follows each new picture.
+    In the lecture view, the picture is a `LaneTable` with a row for each device if the run suits
+    that and the table fits. Otherwise it is a `NetworkPicture`.
     """
 
     crowded = signal()
+    """Emitted when the picture would be easier to read with more width."""
     laid_out = signal()
-    is_crowded = False
+    """Emitted after each new layout."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
-        self.layout_name = LAYOUTS[0]
-        self._moved: dict[int, Point] = {}
-        self._zoom = 1.0
-        self._corner = QPointF()
-        self._boards, self._type = BoardBuilder(), FontSizeChooser(LEAST_TYPE)
-        self._lane_boards = LaneBoardBuilder(session.story.steps if session.story else ())
-        self._card_width: int | None = None
-        self.lane_board: LaneBoard | None = None
+        self.layout_name = _DEFAULT_LAYOUT
         self.picture: DevicePicture | None = None
-        self._traffic: Traffic | None = None
+        self.lane_board: LaneBoard | None = None
+        """The contents of the table, if one is allowed and the run suits it. It may not fit."""
         self.em = float(LEAST_TYPE)
+        """The font size in pixels, which is the unit of the picture's coordinates."""
+        self.is_crowded = False
+
+        self._board_builder = BoardBuilder()
+        self._lane_board_builder = LaneBoardBuilder(session.story.steps if session.story else ())
+        self._font_size_chooser = FontSizeChooser(LEAST_TYPE)
+        self._table_card_width: int | None = None
+        self._dragged_positions: dict[int, Point] = {}
+        """Where the user has dragged devices to, as fractions of the width and the height."""
+        self._zoom = 1.0
+        self._origin = QPointF()
+        """The pixel at which the top left corner of the zoomed picture lies."""
+
         self.is_animated = False
-        self.motion = QVariantAnimation(self)
-        self.motion.setStartValue(0.0)
-        self.motion.setEndValue(1.0)
-        self.motion.setDuration(_DURATION)
-        self.motion.setEasingCurve(QEasingCurve.Type.OutCubic)
-        self.motion.valueChanged.connect(lambda share: self.update())
-        self._last_position = -1
-        self.setMinimumSize(160, 120)
+        self.motion = self._create_animation()
+        self._traffic: Traffic | None = None
+        """The moving messages, while Play follows the clock."""
+        self._previous_position = NO_STEP
+
+        self.setMinimumSize(MIN_NETWORK_SIZE)
+        self._connect_session()
+
+    def _create_animation(self) -> QVariantAnimation:
+        """Return the animation that moves a step's message. Its value goes from 0 to 1."""
+        animation = QVariantAnimation(self)
+        animation.setStartValue(0.0)
+        animation.setEndValue(1.0)
+        animation.setDuration(_ANIMATION_MILLISECONDS)
+        animation.setEasingCurve(QEasingCurve.Type.OutCubic)
+        animation.valueChanged.connect(lambda progress: self.update())
+        return animation
+
+    def _connect_session(self) -> None:
+        session = self._session
         session.playback.ticked.connect(self.update)
         session.moved.connect(self._on_moved)
         session.opened.connect(lambda config: self._forget_run())
         session.device_selected.connect(lambda index: self.refresh())
         session.message_selected.connect(lambda serial: self.refresh())
-        session.filter_changed.connect(lambda stops: self.refresh())
+        session.filter_changed.connect(lambda step_filter: self.refresh())
         session.theme_changed.connect(lambda theme: self.refresh())
-
-    def animate(self, on: bool) -> None:
-        """Switch the animation of messages on or off."""
-        self.is_animated = on
-
-    def offer_table(self, card_width: int | None) -> None:
-        """Allow a table in a card of so many pixels, which it shares with the diagram; or none."""
-        if card_width != self._card_width:
-            self._card_width = card_width
-            self.refresh()
-
-    def _forget_run(self) -> None:
-        self._boards = BoardBuilder()
-        self._lane_boards = LaneBoardBuilder()
-
-    def _on_moved(self, snapshot: Snapshot) -> None:
-        self.motion.stop()
-        forwards = snapshot.position == self._last_position + 1
-        self._last_position = snapshot.position
-        self.refresh()
-        slow = self.is_animated and not self._session.is_too_fast_to_animate and _desktop_animates()
-        has_message = self._session.last_message and not self.shows_table
-        if slow and forwards and has_message and self._traffic is None:
-            self.motion.start()
-
-    def refresh(self) -> None:
-        """Compute the layout again, and repaint."""
-        snapshot = self._session.snapshot
-        if snapshot is None:
-            return
-        lanes = find_lane_order(self._session.history.partitions, snapshot.step.rows - 1)
-        allows_table = self._card_width is not None and self.layout_name == LAYOUTS[0]
-        self.lane_board = self._lane_boards.build(snapshot.step, lanes) if allows_table else None
-        self._traffic = None
-        self.is_crowded = False
-        if not self._lay_out_table(snapshot.step):
-            self._lay_out_network(snapshot, lanes)
-        self.update()
-        self.laid_out.emit()
-
-    def _lay_out_table(self, step: Step) -> bool:
-        """Make the picture a table, and return whether that is possible."""
-        board = self.lane_board
-        session = self._session
-        if board is None or self._card_width is None:
-            return False
-        wanted = round(LEAST_TYPE * session.theme.font_scale)
-        fit = fit_table(board, self._card_width, self.height(), wanted, LEAST_TYPE)
-        if fit is None:
-            return False
-        self.em, table = fit
-        self._zoom, self._corner = 1.0, QPointF()
-        self.picture = LaneTable(
-            board,
-            table,
-            self.height() / self.em,
-            selected=session.selected_device,
-            timers=step.timers,
-            time=step.time,
-            can_heal=session.story is None,
-        )
-        return True
 
     @property
     def shows_table(self) -> bool:
         """Whether the picture is the table of the lecture view."""
         return isinstance(self.picture, LaneTable)
 
-    def _lay_out_network(self, snapshot: Snapshot, lanes: Sequence[int]) -> None:
-        session = self._session
-        step = snapshot.step
-        rows = session.events
-        flying = session.history.list_sends_in_transit()
-        count = len(step.devices)
-        if self.layout_name != LAYOUTS[0]:
-            places = compute_positions(count, self.layout_name)
-            step = replace(step, network=replace(step.network, places=places, ring=()))
-        board = self._boards.build(step, rows, len(flying), lanes)
-        if is_in_time := session.playback.time is not None:  # the traffic has all messages
-            board, flying = replace(board, messages=(), together=(), acting=(), front=()), []
+    @property
+    def frame(self) -> Box:
+        """The bounds of the whole picture, in em."""
+        return Box(0, 0, self.width() / self.em, self.height() / self.em)
 
-        def lay_out(em: float) -> NetworkPicture:
+    def animate(self, on: bool) -> None:
+        """Switch the animation of messages on or off."""
+        self.is_animated = on
+
+    def arrange(self, layout: str) -> None:
+        """Arrange the devices in a circle, line, star or grid, and undo any dragging.
+
+        If the network has a topology of its own, that takes the place of the circle.
+        """
+        self.layout_name = layout
+        self._dragged_positions.clear()
+        self.refresh()
+
+    def allow_table(self, card_width: int | None) -> None:
+        """Allow a table that shares `card_width` pixels with the diagram. None forbids a table."""
+        if card_width != self._table_card_width:
+            self._table_card_width = card_width
+            self.refresh()
+
+    def _forget_run(self) -> None:
+        """Discard what the builders have learned about the previous run."""
+        self._board_builder = BoardBuilder()
+        self._lane_board_builder = LaneBoardBuilder()
+
+    def _on_moved(self, snapshot: Snapshot) -> None:
+        """Show the new step, and animate its message if the run has gone one step forward."""
+        self.motion.stop()
+        is_next_step = snapshot.position == self._previous_position + 1
+        self._previous_position = snapshot.position
+        self.refresh()
+        if is_next_step and self._can_animate_step():
+            self.motion.start()
+
+    def _can_animate_step(self) -> bool:
+        """Return whether the current step has a message to move, and animations are wanted."""
+        if not self.is_animated or self._session.is_too_fast_to_animate:
+            return False
+        if self.shows_table or self._traffic is not None:
+            return False
+        return self._session.last_message is not None and _desktop_allows_animations()
+
+    # -- layout
+
+    def refresh(self) -> None:
+        """Compute the layout again, and repaint."""
+        snapshot = self._session.snapshot
+        if snapshot is None:
+            return
+        last_row = snapshot.step.rows - 1
+        lane_order = find_lane_order(self._session.history.partitions, last_row)
+        if self._table_card_width is not None and self.layout_name == _DEFAULT_LAYOUT:
+            self.lane_board = self._lane_board_builder.build(snapshot.step, lane_order)
+        else:
+            self.lane_board = None
+        self._traffic = None
+        self.is_crowded = False
+        if not self._try_table_layout(snapshot.step):
+            self._lay_out_network(snapshot, lane_order)
+        self.update()
+        self.laid_out.emit()
+
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Compute the layout for the new size."""
+        self.refresh()
+
+    @property
+    def _preferred_font_size(self) -> float:
+        return LEAST_TYPE * self._session.theme.font_scale
+
+    def _try_table_layout(self, step: Step) -> bool:
+        """Make the picture a table if one is allowed and fits, and return whether it does."""
+        if self.lane_board is None or self._table_card_width is None:
+            return False
+        font_size = round(self._preferred_font_size)
+        fit = fit_table(
+            self.lane_board, self._table_card_width, self.height(), font_size, LEAST_TYPE
+        )
+        if fit is None:
+            return False
+        self.em, table = fit
+        self._zoom = 1.0
+        self._origin = QPointF()
+        self.picture = LaneTable(
+            self.lane_board,
+            table,
+            self.height() / self.em,
+            selected=self._session.selected_device,
+            timers=step.timers,
+            time=step.time,
+            can_heal=self._session.story is None,
+        )
+        return True
+
+    def _lay_out_network(self, snapshot: Snapshot, lane_order: Sequence[int]) -> None:
+        """Make the picture a network of devices and messages, and report if it is crowded."""
+        step = self._apply_chosen_layout(snapshot.step)
+        sends = self._session.history.list_sends_in_transit()
+        board = self._board_builder.build(step, self._session.events, len(sends), lane_order)
+        follows_clock = self._session.playback.time is not None
+        if follows_clock:
+            # The traffic draws all messages then, so the picture itself must not.
+            board = replace(board, messages=(), together=(), acting=(), front=())
+            sends = []
+
+        self.em, picture = self._fit_network(board, step, sends)
+        self.picture = picture
+        has_small_font = self.em < self._preferred_font_size - 1
+        self.is_crowded = picture.is_cramped or bool(picture.folded) or has_small_font
+        if self.is_crowded:
+            self.crowded.emit()
+        if follows_clock:
+            journeys = self._list_journeys_in_transit(snapshot) + self._list_lost_journeys(step)
+            self._traffic = Traffic(journeys, picture)
+
+    def _apply_chosen_layout(self, step: Step) -> Step:
+        """Return the step with its devices at the positions of the layout that the user chose."""
+        if self.layout_name == _DEFAULT_LAYOUT:
+            return step
+        positions = compute_positions(len(step.devices), self.layout_name)
+        network = replace(step.network, places=positions, ring=())
+        return replace(step, network=network)
+
+    def _fit_network(
+        self, board: Board, step: Step, sends: Sequence[EventRow]
+    ) -> tuple[float, NetworkPicture]:
+        """Return the font size that suits the widget, and the picture laid out in that size.
+
+        `sends` are the events that have sent the messages in transit.
+        """
+        session = self._session
+        events = session.events
+        flights = [Flight(*get_endpoints(send), send.row) for send in sends]
+
+        def build_message_pill(row: int) -> Pill:
+            return build_pill(events[row].text, events[row].marks, len(step.devices))
+
+        def build_picture(em: float) -> NetworkPicture:
             return NetworkPicture(
                 board,
                 (self.width() / em, self.height() / em),
-                [Flight(*get_endpoints(row), row.row) for row in flying],
-                lambda row: build_pill(rows[row].text, rows[row].marks, count),
+                flights,
+                build_message_pill,
                 rows=step.rows,
                 selected=session.selected_device,
                 together=session.step_filter.broadcasts,
-                moved=self._moved,
+                moved=self._dragged_positions,
                 timers=step.timers,
                 time=step.time,
                 can_heal=session.story is None,
             )
 
-        wanted = LEAST_TYPE * session.theme.font_scale
-        self.em, picture = self._type.choose(self.width(), self.height(), wanted, lay_out)
-        self.picture = picture
-        self.is_crowded = picture.is_cramped or bool(picture.folded) or self.em < wanted - 1
-        if self.is_crowded:
-            self.crowded.emit()
-        if is_in_time:
-            self._traffic = Traffic(list(self._journeys(snapshot)), picture)
+        return self._font_size_chooser.choose(
+            self.width(), self.height(), self._preferred_font_size, build_picture
+        )
 
-    def arrange(self, layout: str) -> None:
-        """Arrange the devices in a circle, line, star or grid.
+    def _list_journeys_in_transit(self, snapshot: Snapshot) -> list[Journey]:
+        """Return each message in transit, with the times at which it leaves and arrives."""
+        messages_by_serial = {message.serial: message for message in snapshot.waiting}
+        journeys = []
+        for send in self._session.history.list_sends_in_transit():
+            message = messages_by_serial.get(send.message)
+            if message is not None:
+                journeys.append(Journey(send, message.sent, message.arrives))
+        return journeys
 
-        In place of a circle they stand as the topology of the network has them, if there is one.
-        """
-        self.layout_name = layout
-        self._moved.clear()
-        self.refresh()
-
-    @property
-    def frame(self) -> Box:
-        """The whole picture, in em."""
-        return Box(0, 0, self.width() / self.em, self.height() / self.em)
-
-    def _journeys(self, snapshot: Snapshot) -> Iterator[Journey]:
-        """Return the messages in transit, and those that have just been lost."""
+    def _list_lost_journeys(self, step: Step) -> list[Journey]:
+        """Return the messages that were lost at most one round before a step, the latest first."""
         history = self._session.history
-        waiting = {message.serial: message for message in snapshot.waiting}
-        for row in history.list_sends_in_transit():
-            if message := waiting.get(row.message):
-                yield Journey(row, message.sent, message.arrives)
-        since = snapshot.step.time - ROUND
-        for row in takewhile(lambda row: row.time >= since, reversed(history.rows)):
-            if row.kind == "lose" and (origin := history.find_send_row(row)) is not None:
-                send = history.rows[origin]
-                yield Journey(send, send.time, send.time + ROUND, is_lost=True)
+        journeys = []
+        for event in reversed(history.rows):
+            if event.time < step.time - ROUND:
+                break
+            if event.kind != "lose":
+                continue
+            send_row = history.find_send_row(event)
+            if send_row is not None:
+                send = history.rows[send_row]
+                journeys.append(Journey(send, send.time, send.time + ROUND, is_lost=True))
+        return journeys
 
     # -- painting
 
-    def pieces(self) -> list[Piece]:
-        """Return the pieces of the picture as it is shown, from the back to the front."""
-        time = self._session.playback.time
+    def list_pieces(self) -> list[Piece]:
+        """Return the pieces of the picture as it is shown now, from the back to the front."""
         if self.picture is None:
             return []
+        time = self._session.playback.time
         if time is None:
             return self.picture.pieces
         if self._traffic is None:
             return self.picture.at_time(time)
-        ways, messages = self._traffic.at_time(time)
-        return ways + self.picture.at_time(time) + messages
+        paths, messages = self._traffic.at_time(time)
+        return paths + self.picture.at_time(time) + messages
 
-    def _overlay(self, pieces: Sequence[Piece]) -> Sequence[Shape]:
-        """Return what is drawn over some pieces. Subclasses override this."""
+    def _draw_overlay(self, pieces: Sequence[Piece]) -> Sequence[Shape]:
+        """Return the shapes to paint over the pieces of the picture. Subclasses override this."""
         return ()
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the network."""
-        theme, pieces = self._session.theme, self.pieces()
+        """Paint the network and its overlay."""
+        theme = self._session.theme
+        pieces = self.list_pieces()
+        is_moving = self.motion.state() == QVariantAnimation.State.Running
+        progress = float(self.motion.currentValue()) if is_moving else 1.0
         with QPainter(self) as painter:
             painter.fillRect(self.rect(), color(theme.surface))
-            painter.setTransform(self._transform(), True)
-            is_moving = self.motion.state() == QVariantAnimation.State.Running
-            left = 1 - float(self.motion.currentValue()) if is_moving else 0.0
-            paint_pieces(painter, pieces, theme, self.font(), self.em, left)
-            paint(painter, self._overlay(pieces), theme, self.font(), self.em)
+            painter.setTransform(self._zoom_transform, combine=True)
+            paint_pieces(painter, pieces, theme, self.font(), self.em, left=1 - progress)
+            paint(painter, self._draw_overlay(pieces), theme, self.font(), self.em)
 
     # -- zooming
 
-    def _transform(self) -> QTransform:
-        return QTransform(self._zoom, 0, 0, self._zoom, self._corner.x(), self._corner.y())
+    @property
+    def _zoom_transform(self) -> QTransform:
+        """Maps the pixels of the unzoomed picture to those of the widget."""
+        return QTransform(self._zoom, 0, 0, self._zoom, self._origin.x(), self._origin.y())
 
-    def _spot(self, place: QPointF) -> Point:
-        """Return the point of the picture at a point of the widget."""
-        point = self._transform().inverted()[0].map(place) / self.em
+    def _map_to_picture(self, position: QPointF) -> Point:
+        """Convert a position in the widget, in pixels, to a point of the picture, in em."""
+        inverse, _ = self._zoom_transform.inverted()
+        point = inverse.map(position) / self.em
         return Point(point.x(), point.y())
 
     def wheelEvent(self, event: QWheelEvent | None) -> None:  # noqa: N802
-        """Zoom if Control is pressed."""
-        if event is not None and event.modifiers() & Qt.KeyboardModifier.ControlModifier:
-            self.zoom(1.0015 ** event.angleDelta().y(), event.position())
+        """Zoom around the mouse pointer if Control is held."""
+        if event is not None and is_control_held(event):
+            self.zoom(compute_wheel_zoom(event), event.position())
             event.accept()
 
     def zoom(self, factor: float, at: QPointF | None = None) -> None:
-        """Enlarge or reduce the diagram around a point; 0 makes it fit the view."""
-        if self.shows_table:  # Its rows have to stay level with the lanes.
-            return
-        at = QPointF(self.rect().center()) if at is None else at
-        before = self._zoom
-        self._zoom = min(8.0, max(1.0, before * factor)) if factor else 1.0
-        self._look_from(at - (at - self._corner) * (self._zoom / before))
+        """Zoom by a factor around the position `at`, which is the center by default.
 
-    def _look_from(self, corner: QPointF) -> None:
-        """Put the upper left corner of the picture somewhere, so that the view stays filled."""
-        least = QPointF(self.width(), self.height()) * (1 - self._zoom)
-        self._corner = QPointF(
-            min(0.0, max(least.x(), corner.x())), min(0.0, max(least.y(), corner.y()))
-        )
+        The picture never gets smaller than the widget, so a factor of 0 resets the zoom.
+        """
+        if self.shows_table:  # Its rows have to stay level with the lanes of the diagram.
+            return
+        anchor = QPointF(self.rect().center()) if at is None else at
+        old_zoom = self._zoom
+        self._zoom = min(_MAX_ZOOM, max(1.0, old_zoom * factor))
+        distance_from_origin = (anchor - self._origin) * (self._zoom / old_zoom)
+        self._move_origin(anchor - distance_from_origin)
+
+    def _move_origin(self, origin: QPointF) -> None:
+        """Move the picture's top left corner, but only so far that it still fills the widget."""
+        min_x = self.width() * (1 - self._zoom)
+        min_y = self.height() * (1 - self._zoom)
+        x = min(0.0, max(min_x, origin.x()))
+        y = min(0.0, max(min_y, origin.y()))
+        self._origin = QPointF(x, y)
         self.update()
 
-    def resizeEvent(self, event: object) -> None:  # noqa: N802
-        """Compute the layout for the new size."""
-        self.refresh()
 
-
-def _desktop_animates() -> bool:
-    """Return whether the settings of the desktop allow animations."""
+def _desktop_allows_animations() -> bool:
     style = QApplication.style()
     return style is None or style.styleHint(QStyle.StyleHint.SH_Widget_Animation_Duration) > 0
 
@@ -293,10 +379,14 @@ def paint_pieces(
     em: float,
     left: float = 0,
 ) -> None:
-    """Paint the pieces of a picture. Those that move have a share of their way `left`."""
+    """Paint the pieces of a picture, whose unit is `em` pixels.
+
+    `left` is the fraction of their path that the animated pieces still have to travel.
+    """
     for piece in pieces:
-        at, start = qpoint(piece.at), qpoint(piece.start or piece.at)
-        place = (at + (start - at) * left) * em
-        painter.translate(place)
+        end = qpoint(piece.at)
+        start = end if piece.start is None else qpoint(piece.start)
+        position = (end + (start - end) * left) * em
+        painter.translate(position)
         paint(painter, piece.shapes, theme, font, em)
-        painter.translate(-place)
+        painter.translate(-position)

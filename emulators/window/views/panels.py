@@ -1,31 +1,33 @@
-"""Panels below the diagrams: lists of devices, messages and events, the output, and breakpoints."""
+"""The tabbed lists below the pictures, and their smaller panels."""
 
 from __future__ import annotations
 
 from PyQt6.QtCore import QModelIndex, Qt
-from PyQt6.QtWidgets import (
-    QHBoxLayout,
-    QListWidget,
-    QVBoxLayout,
-    QWidget,
-)
+from PyQt6.QtWidgets import QHBoxLayout, QListWidget, QMenu, QVBoxLayout, QWidget
 
-from emulators.window.model.session import NO_SELECTION, Session
+from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_tree_view import HistoryView
 from emulators.window.views.condition_field import ConditionField
 from emulators.window.views.device_menu import build_device_menu
+from emulators.window.views.event_list import EventView
 from emulators.window.views.message_menu import build_message_menu
-from emulators.window.views.tables import DeviceTable, EventView, TransitTable, offer_why
+from emulators.window.views.tables import DeviceTable, TransitTable, enable_why_links
 from emulators.window.widgets.basic import FlatButton, OutputText, TextTabs, describe_widget
 from emulators.window.widgets.item_views import TableView
 
-_OF_PROGRAMS = ("History", "Output", "Breakpoints")
-"""Panels that a story has nothing for."""
+_PANELS_THAT_NEED_A_PROGRAM = ("History", "Output", "Breakpoints")
+"""A story is stored without its program, so it has no tabs for these."""
+_MARGIN = 4
+
+# The columns of the tables are made wide enough for these samples.
+_WIDEST_NUMBER = "10000"
+_WIDEST_DEVICE_NAME = "chunkserver 10"
+_WIDEST_STATUS = "waits to enter"
 
 
 class Panels(TextTabs):
-    """All lists below the diagrams: events, messages in transit, devices, history and more."""
+    """The tabs below the pictures: messages in transit, events, devices, history and more."""
 
     def __init__(self, session: Session) -> None:
         super().__init__()
@@ -45,31 +47,35 @@ class Panels(TextTabs):
             "Breakpoints": self.breakpoints,
         }
         for title, panel in self.panels.items():
-            if session.story is None or title not in _OF_PROGRAMS:
+            if session.story is None or title not in _PANELS_THAT_NEED_A_PROGRAM:
                 self.addTab(panel, title)
 
 
 class DeviceList(TableView):
-    """Panel with a list of all devices and their states."""
+    """The panel that lists all devices. Its selection is that of the session."""
 
     def __init__(self, session: Session) -> None:
         super().__init__("Devices", "All devices; select one to inspect it")
         self.session = session
         self.table = DeviceTable(session, self)
-        self.show_model(self.table, ("chunkserver 10", "waits to enter", "10000"))
+        self.show_model(self.table, (_WIDEST_DEVICE_NAME, _WIDEST_STATUS, _WIDEST_NUMBER))
         self.on_select(session.select_device)
-        session.device_selected.connect(self._on_selected)
-        self.menu_of = lambda row: build_device_menu(session, self.table.items[row], self)
+        self.menu_of = self._build_row_menu
+        session.device_selected.connect(self._show_selection)
 
-    def _on_selected(self, index: int) -> None:
-        if index == NO_SELECTION:
+    def _build_row_menu(self, row: int) -> QMenu:
+        return build_device_menu(self.session, self.table.items[row], self)
+
+    def _show_selection(self, device_index: int) -> None:
+        """Select the row of the device that the session has selected, or none."""
+        if device_index == NO_SELECTION:
             self.setCurrentIndex(QModelIndex())
-        elif index != self.currentIndex().row():
-            self.setCurrentIndex(self.table.index(index, 0))
+        elif device_index != self.currentIndex().row():
+            self.setCurrentIndex(self.table.index(device_index, 0))
 
 
 class TransitList(TableView):
-    """Panel with the messages in transit; S makes one the next to be received."""
+    """The panel that lists the messages in transit. Its selection is that of the session."""
 
     def __init__(self, session: Session) -> None:
         super().__init__(
@@ -78,28 +84,37 @@ class TransitList(TableView):
         )
         self.session = session
         self.table = TransitTable(session, self)
-        self.show_model(self.table, ("10000", "chunkserver 10", "chunkserver 10", "Ready"))
-        offer_why(self, self.table, QModelIndex.row)
-        self.on_select(self._on_row)
-        session.message_selected.connect(self._on_selected)
-        self.on_enter(
-            lambda index: session.request("act", "pick", self.table.items[index.row()].serial)
-        )
-        self.menu_of = lambda row: build_message_menu(session, [self.table.items[row]], self)
+        widest_texts = (_WIDEST_NUMBER, _WIDEST_DEVICE_NAME, _WIDEST_DEVICE_NAME, "Ready")
+        self.show_model(self.table, widest_texts)
+        enable_why_links(self, self.table, get_table_row=QModelIndex.row)
+        self.on_select(self._on_row_selected)
+        self.on_enter(self._deliver_next)
+        self.menu_of = self._build_row_menu
+        session.message_selected.connect(self._show_selection)
 
     def take_focus(self) -> None:
-        """Give the keyboard to the list, and select its first message if none is selected."""
+        """Give the keyboard focus to the list, and select its first message if none is selected."""
         self.setFocus(Qt.FocusReason.ShortcutFocusReason)
-        if not self.selectedIndexes() and self.table.items:
+        if self.table.items and not self.selectedIndexes():
             self.setCurrentIndex(self.table.index(0, 0))
 
-    def _on_row(self, row: int) -> None:
+    def _build_row_menu(self, row: int) -> QMenu:
+        return build_message_menu(self.session, [self.table.items[row]], self)
+
+    def _deliver_next(self, index: QModelIndex) -> None:
+        """Make the message in a row the next one to be received."""
+        message = self.table.items[index.row()]
+        self.session.request("act", "pick", message.serial)
+
+    def _on_row_selected(self, row: int) -> None:
         if row < len(self.table.items):
             self.session.select_message(self.table.items[row].serial)
 
-    def _on_selected(self, serial: int) -> None:
-        if not serial:
+    def _show_selection(self, serial: int) -> None:
+        """Select the row of the message that the session has selected, or none."""
+        if serial == NO_MESSAGE:
             self.setCurrentIndex(QModelIndex())
+            return
         for row, message in enumerate(self.table.items):
             if message.serial == serial:
                 if row != self.currentIndex().row():
@@ -108,33 +123,35 @@ class TransitList(TableView):
 
 
 class OutputView(OutputText):
-    """Panel with the text that the run has printed."""
+    """The panel with the text that the run has printed."""
 
     def __init__(self, session: Session) -> None:
         super().__init__("What the run has printed so far")
         self.setFrameShape(OutputText.Shape.NoFrame)
         self.setPlaceholderText("Nothing has been printed yet")
-        self._text = ""
-        session.moved.connect(self._on_moved)
+        self._output = ""
+        session.moved.connect(self._show_output)
 
-    def _on_moved(self, snapshot: Snapshot) -> None:
-        text = snapshot.output
-        if text is self._text or text == self._text:
+    def _show_output(self, snapshot: Snapshot) -> None:
+        """Show the output up to a snapshot, and scroll to its end if it has changed."""
+        output = snapshot.output
+        if output == self._output:
             return
-        if self._text and text.startswith(self._text):
+        # Usually the output only grows, and appending is much faster than replacing it all.
+        if self._output and output.startswith(self._output):
             cursor = self.textCursor()
             cursor.movePosition(cursor.MoveOperation.End)
-            cursor.insertText(text[len(self._text) :])
+            cursor.insertText(output.removeprefix(self._output))
         else:
-            self.setPlainText(text)
-        self._text = text
-        bar = self.verticalScrollBar()
-        if bar is not None:
-            bar.setValue(bar.maximum())
+            self.setPlainText(output)
+        self._output = output
+        scroll_bar = self.verticalScrollBar()
+        if scroll_bar is not None:
+            scroll_bar.setValue(scroll_bar.maximum())
 
 
 class BreakpointView(QWidget):
-    """Panel with the list of breakpoints, and a field to add one."""
+    """The panel with the list of breakpoints, and a field to add one."""
 
     def __init__(self, session: Session) -> None:
         super().__init__()
@@ -147,18 +164,21 @@ class BreakpointView(QWidget):
         self.field.returnPressed.connect(self.add)
         self.button = FlatButton("Remove", "Remove the selected breakpoint", self)
         self.button.clicked.connect(self.remove)
-        line = QHBoxLayout()
-        line.addWidget(self.field, 1)
-        line.addWidget(self.button)
-        layout = QVBoxLayout(self)
-        layout.setContentsMargins(4, 4, 4, 4)
-        layout.addLayout(line)
-        layout.addWidget(self.list, 1)
-        session.breakpoints_changed.connect(self._on_changed)
+        self._lay_out()
+        session.breakpoints_changed.connect(self._show_breakpoints)
 
-    def _on_changed(self, texts: tuple[str, ...]) -> None:
+    def _lay_out(self) -> None:
+        top_row = QHBoxLayout()
+        top_row.addWidget(self.field, stretch=1)
+        top_row.addWidget(self.button)
+        layout = QVBoxLayout(self)
+        layout.setContentsMargins(_MARGIN, _MARGIN, _MARGIN, _MARGIN)
+        layout.addLayout(top_row)
+        layout.addWidget(self.list, stretch=1)
+
+    def _show_breakpoints(self, conditions: tuple[str, ...]) -> None:
         self.list.clear()
-        self.list.addItems(texts)
+        self.list.addItems(conditions)
 
     def add(self) -> None:
         """Add the typed condition as a breakpoint."""

@@ -1,39 +1,53 @@
-"""The two pictures of a run side by side: its devices, and the space-time diagram.
+"""Arranges the two pictures of a run side by side: its devices, and the space-time diagram.
 
-In the lecture view the devices are a table wherever that suffices. Then the two cards become one,
-and each row of the table continues as a lane of the diagram.
+Each picture lies on a card. In the lecture view, the devices are shown as a table where possible.
+Then the two cards are joined, and each row of the table continues as a lane of the diagram.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
 from PyQt6.QtCore import QMargins, QRectF, Qt
 from PyQt6.QtGui import QPainter, QPaintEvent, QRegion, QResizeEvent
-from PyQt6.QtWidgets import QWIDGETSIZE_MAX, QHBoxLayout, QSplitter, QWidget
+from PyQt6.QtWidgets import QWIDGETSIZE_MAX, QHBoxLayout, QSplitter, QSplitterHandle, QWidget
 
 from emulators.visualization.network.lane_table import LaneTable
 from emulators.window.model.session import Session
+from emulators.window.views.network_canvas import MIN_NETWORK_SIZE
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.widgets.theme import pen
 
-Shares = tuple[int, int]
-"""The proportion of the widths of the network and the diagram."""
-DEFAULT_WIDTHS: Shares = (6, 7)
-EQUAL_WIDTHS: Shares = (1, 1)
-WIDE_NETWORK_WIDTHS: Shares = (3, 2)
 
-_HANDLE = 8
-_PADDING = 4
-_CORNER = 10
-_LEAST_NETWORK_WIDTH = 160
-_BESIDE_PANE = 0.88
-"""A pane of text needs more width than the diagram, so beside one a table is this much narrower."""
+class WidthShares(NamedTuple):
+    """The ratio of the widths of the two pictures."""
+
+    network: int
+    diagram: int
+
+
+DEFAULT_WIDTHS = WidthShares(network=6, diagram=7)
+EQUAL_WIDTHS = WidthShares(network=1, diagram=1)
+WIDE_NETWORK_WIDTHS = WidthShares(network=3, diagram=2)
+DIAGRAM_HEIGHT_SHARE = 13
+PANE_HEIGHT_SHARE = 7
+"""With `DIAGRAM_HEIGHT_SHARE`, the ratio in which a pane and the diagram share their column."""
+
+# These are in pixels.
+_HANDLE_WIDTH = 8
+_CARD_PADDING = 4
+_CORNER_RADIUS = 10
+_SEAM_OVERHANG = 40
+_PIXELS_PER_SHARE = 1000
+
+_WIDTH_SCALE_BESIDE_PANE = 0.88
+"""A pane of text needs more width than the diagram, so a table beside one is offered less."""
 
 
 class _JoinableCard(QWidget):
-    """Sheet with round corners. While it is joined, it has no edge on the side of its `seam`."""
+    """A card with round corners. While it is joined, it has no border at the edge `seam`."""
 
     def __init__(self, view: QWidget, seam: Qt.Edge) -> None:
         super().__init__()
@@ -41,30 +55,36 @@ class _JoinableCard(QWidget):
         self._overhang = QMargins()
         self._layout = QHBoxLayout(self)
         self._layout.addWidget(view)
-        self.join(False)
+        self.set_joined(False)
 
-    def join(self, on: bool) -> None:
-        """Let the view reach the seam, or give it a margin all around."""
-        left = _PADDING if on and self._seam == Qt.Edge.LeftEdge else 0
-        right = _PADDING if on and self._seam == Qt.Edge.RightEdge else 0
-        self._layout.setContentsMargins(_PADDING - left, _PADDING, _PADDING - right, _PADDING)
-        self._overhang = QMargins(left, 0, right, 0) * _CORNER
+    def set_joined(self, is_joined: bool) -> None:
+        """Let the view reach the seam, or give it padding all around."""
+        padding = QMargins(_CARD_PADDING, _CARD_PADDING, _CARD_PADDING, _CARD_PADDING)
+        self._overhang = QMargins()
+        if is_joined and self._seam == Qt.Edge.LeftEdge:
+            padding.setLeft(0)
+            self._overhang.setLeft(_SEAM_OVERHANG)
+        elif is_joined:
+            padding.setRight(0)
+            self._overhang.setRight(_SEAM_OVERHANG)
+        self._layout.setContentsMargins(padding)
         self.update()
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the sheet, whose corners at a seam lie outside the widget."""
-        sheet = QRectF(self.rect().marginsAdded(self._overhang)).adjusted(0.5, 0.5, -0.5, -0.5)
+        """Paint the card. At a seam it overhangs the widget, so that its corners are clipped."""
+        bounds = QRectF(self.rect().marginsAdded(self._overhang))
+        outline = bounds.adjusted(0.5, 0.5, -0.5, -0.5)  # A sharp line runs through pixel centers.
         with QPainter(self) as painter:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
             painter.setPen(pen(self.palette().midlight().color()))
             painter.setBrush(self.palette().base())
-            painter.drawRoundedRect(sheet, _CORNER, _CORNER)
+            painter.drawRoundedRect(outline, _CORNER_RADIUS, _CORNER_RADIUS)
 
 
 class Pictures(QSplitter):
-    """The card of the `devices` beside that of the `diagram`. A table `is_joined` with it.
+    """Holds the card of the `devices` on the left, and that of the `diagram` on the right.
 
-    The diagram is at the top of a `column`, in which there is room for something below it.
+    The diagram is at the top of a `column`, to which other panes can be added.
     """
 
     def __init__(self, session: Session, network: NetworkView, spacetime: SpaceTimeView) -> None:
@@ -73,109 +93,133 @@ class Pictures(QSplitter):
         self._spacetime = spacetime
         self._is_lecture_view = False
         self._is_column_shared = False
-        self._shares = DEFAULT_WIDTHS
+        self._width_shares = DEFAULT_WIDTHS
         self.is_joined = False
-        self.devices = _JoinableCard(network, Qt.Edge.RightEdge)
-        self.diagram = _JoinableCard(spacetime, Qt.Edge.LeftEdge)
+
+        self.devices = _JoinableCard(network, seam=Qt.Edge.RightEdge)
+        self.diagram = _JoinableCard(spacetime, seam=Qt.Edge.LeftEdge)
         self.column = QSplitter(Qt.Orientation.Vertical)
-        divide(self.column, [self.diagram], [13])
-        divide(self, [self.devices, self.column], DEFAULT_WIDTHS)
-        network.laid_out.connect(self._follow_network)
-        # The diagram has heard of these before, since it is older.
-        session.compared.connect(lambda found: self._offer_table())
-        session.moved.connect(lambda snapshot: self._offer_table())
+        fill_splitter(self.column, {self.diagram: DIAGRAM_HEIGHT_SHARE})
+        fill_splitter(
+            self, {self.devices: DEFAULT_WIDTHS.network, self.column: DEFAULT_WIDTHS.diagram}
+        )
+
+        network.laid_out.connect(self._adapt_to_network)
+        # The diagram was connected earlier, so by then it knows whether it shows a comparison.
+        session.compared.connect(lambda comparison: self._update_table_width())
+        session.moved.connect(lambda snapshot: self._update_table_width())
+
+    @property
+    def _handle(self) -> QSplitterHandle:
+        """The handle between the two cards."""
+        handle = self.handle(self.indexOf(self.column))
+        assert handle is not None
+        return handle
 
     def show_lecture_view(self, on: bool) -> None:
-        """Join a table with the diagram where the run allows it, or always show the network."""
+        """Switch the lecture view on or off. Only there can the devices be shown as a table."""
         self._is_lecture_view = on
         self._network.opens_menu_at_once = on
-        self._offer_table()
+        self._update_table_width()
 
-    def share_column(self, on: bool) -> None:
-        """Say whether the diagram is lower than the devices, because something stands below it."""
-        self._is_column_shared = on
-        self._offer_table()
+    def set_column_shared(self, is_shared: bool) -> None:
+        """Note whether a pane below the diagram makes it shorter than the card of the devices."""
+        self._is_column_shared = is_shared
+        self._update_table_width()
 
     def show_diagram(self, on: bool) -> None:
-        """Show the diagram, or leave its column to other panes."""
-        if on == self.diagram.isHidden():
+        """Show the diagram, or hide it and leave its column to other panes."""
+        is_shown = not self.diagram.isHidden()
+        if on != is_shown:
             self.diagram.setVisible(on)
-            self._offer_table()
-            self._follow_network()
+            self._update_table_width()
+            self._adapt_to_network()
 
     def hide_grip(self) -> None:
-        """Leave the gap between the cards empty, for a picture that nobody can drag."""
-        if (handle := self.handle(1)) is not None:
-            handle.setMask(QRegion(-1, -1, 1, 1))
+        """Leave the gap between the cards blank, as an exported picture needs it."""
+        # An empty mask would mean no mask, so use a pixel outside the handle.
+        self._handle.setMask(QRegion(-1, -1, 1, 1))
 
-    def share_width(self, shares: Shares) -> None:
-        """Divide the width between network and diagram. The same shares leave it as it is."""
-        if shares != self._shares:
-            self._shares = shares
-            self._apply_shares()
+    def share_width(self, shares: WidthShares) -> None:
+        """Divide the width between the pictures. Repeating a ratio keeps the user's adjustment."""
+        if shares != self._width_shares:
+            self._width_shares = shares
+            self._apply_width_shares()
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
         """Fit the table to the new width."""
         super().resizeEvent(event)
-        self._offer_table()
+        self._update_table_width()
 
-    def _offer_table(self) -> None:
+    def _update_table_width(self) -> None:
+        """Tell the network view whether it may show a table, and in how wide a card."""
         if not self._is_lecture_view:
-            self._network.offer_table(None)
+            card_width = None
         elif self._spacetime.is_comparing or self._is_column_shared:
-            self._network.offer_table(0)  # These lanes cannot continue the rows of a table.
+            card_width = 0  # These lanes cannot continue the rows of a table, so none may fit.
         elif self.diagram.isHidden():
-            self._network.offer_table(round(_BESIDE_PANE * self.width()))
+            card_width = round(_WIDTH_SCALE_BESIDE_PANE * self.width())
         else:
-            self._network.offer_table(self.width() - 2 * _PADDING)
+            card_width = self.width() - 2 * _CARD_PADDING
+        self._network.allow_table(card_width)
 
-    def _apply_shares(self) -> None:
-        if not self._network.shows_table:
-            self.setSizes([1000 * share for share in self._shares])
+    def _apply_width_shares(self) -> None:
+        if not self._network.shows_table:  # A table has a fixed width.
+            set_splitter_shares(self, self._width_shares)
 
-    def _follow_network(self) -> None:
-        """Give a table its width and the diagram its lanes, or part the cards again."""
+    def _adapt_to_network(self) -> None:
+        """Join the cards and align the diagram's lanes with a table, or undo that without one."""
         picture = self._network.picture
         em = self._network.em
-        is_joined = isinstance(picture, LaneTable) and not self.diagram.isHidden()
+        is_joined = self._network.shows_table and not self.diagram.isHidden()
         if is_joined != self.is_joined:
-            self._join(is_joined)
+            self._set_joined(is_joined)
+
         if isinstance(picture, LaneTable):
-            lanes = {device: em * center.y for device, center in enumerate(picture.centers)}
-            self._spacetime.align_lanes(lanes)
-            self._fix_width(round(em * picture.width) + (1 if is_joined else 2) * _PADDING)
+            lane_ys = {device: em * center.y for device, center in enumerate(picture.centers)}
+            self._spacetime.align_lanes(lane_ys)
+            padding = _CARD_PADDING if is_joined else 2 * _CARD_PADDING
+            self._lock_devices_width(round(em * picture.width) + padding)
         else:
             self._spacetime.align_lanes(None)
-            self._free_width()
+            self._unlock_devices_width()
 
-    def _fix_width(self, width: int) -> None:
+    def _lock_devices_width(self, width: int) -> None:
+        """Give the card of the devices a fixed width, and the rest to the diagram."""
         if width != self.devices.maximumWidth():
             self._network.setMinimumWidth(0)
             self.devices.setFixedWidth(width)
             self.setSizes([width, self.width() - width])
 
-    def _free_width(self) -> None:
+    def _unlock_devices_width(self) -> None:
+        """Let the card of the devices be resized again, if its width is fixed."""
         if self.devices.maximumWidth() != QWIDGETSIZE_MAX:
             self.devices.setMaximumWidth(QWIDGETSIZE_MAX)
             self.devices.setMinimumWidth(0)
-            self._network.setMinimumWidth(_LEAST_NETWORK_WIDTH)
-            self._apply_shares()
+            self._network.setMinimumWidth(MIN_NETWORK_SIZE.width())
+            self._apply_width_shares()
 
-    def _join(self, on: bool) -> None:
-        self.is_joined = on
-        self.devices.join(on)
-        self.diagram.join(on)
-        self.setHandleWidth(0 if on else _HANDLE)
-        if (handle := self.handle(1)) is not None:
-            handle.setEnabled(not on)
-            handle.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents, on)
+    def _set_joined(self, is_joined: bool) -> None:
+        """Make the two cards look like one, without a handle between them, or separate them."""
+        self.is_joined = is_joined
+        self.devices.set_joined(is_joined)
+        self.diagram.set_joined(is_joined)
+        self.setHandleWidth(0 if is_joined else _HANDLE_WIDTH)
+        self._handle.setEnabled(not is_joined)
+        self._handle.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents, is_joined)
 
 
-def divide(splitter: QSplitter, widgets: Sequence[QWidget], shares: Sequence[int]) -> None:
-    """Divide the space of a splitter among widgets, in proportion to `shares`."""
-    for number, (widget, share) in enumerate(zip(widgets, shares, strict=True)):
+def fill_splitter(splitter: QSplitter, shares: Mapping[QWidget, int]) -> None:
+    """Put widgets into a splitter, and divide its space in proportion to their shares."""
+    for index, (widget, share) in enumerate(shares.items()):
         splitter.addWidget(widget)
-        splitter.setStretchFactor(number, share)
-    splitter.setSizes([1000 * share for share in shares])
-    splitter.setHandleWidth(_HANDLE)
+        splitter.setStretchFactor(index, share)
+    set_splitter_shares(splitter, list(shares.values()))
+    splitter.setHandleWidth(_HANDLE_WIDTH)
     splitter.setChildrenCollapsible(False)
+
+
+def set_splitter_shares(splitter: QSplitter, shares: Sequence[int]) -> None:
+    """Resize the widgets of a splitter in proportion to `shares`."""
+    # Qt scales the sizes to fit, but first raises any that is below its widget's minimum.
+    splitter.setSizes([_PIXELS_PER_SHARE * share for share in shares])

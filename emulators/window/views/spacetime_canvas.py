@@ -1,84 +1,100 @@
-"""Canvas of the space-time diagram: paints it, scrolls, zooms, and follows the newest event."""
+"""The canvas of the space-time diagram: it paints, scrolls, zooms, and follows the newest event.
+
+`emulators.visualization.diagram` decides where things are, and `spacetime_view` adds the handling
+of mouse and keys. At a failure the diagram is *folded*: it shows only the events that matter to
+the failure, and does not scroll until the user unfolds it.
+"""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, cast
+from collections.abc import Callable, Mapping
+from typing import cast
 
-from PyQt6.QtCore import QRectF, Qt
-from PyQt6.QtGui import (
-    QFocusEvent,
-    QPainter,
-    QPaintEvent,
-    QResizeEvent,
-)
+from PyQt6.QtCore import QSize, Qt
+from PyQt6.QtGui import QFocusEvent, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QAbstractScrollArea, QFrame, QScrollBar, QWidget
 
+from emulators.base.time_units import seconds
 from emulators.visualization.causes import build_relation_lookup, find_acting_device
-from emulators.visualization.description import EventRow, Step
+from emulators.visualization.description import Step
 from emulators.visualization.diagram.axis import MAX_ZOOM, ScrollingAxis
 from emulators.visualization.diagram.grid import Grid, Viewport, build_grid, find_failure_focus
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.history import EventIndex
 from emulators.visualization.network.layout import choose_font_size
 from emulators.visualization.sentences import collect_device_names, format_event_row
+from emulators.window.model.comparison import RunComparison
+from emulators.window.model.session import NO_SELECTION, Session
+from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_comparison import BranchComparison
-from emulators.window.widgets.basic import describe_widget
+from emulators.window.widgets.basic import describe_widget, paint_focus_mark
 from emulators.window.widgets.painting import CachedLayer, paint
-from emulators.window.widgets.theme import LEAST_TYPE, color, pen
+from emulators.window.widgets.theme import LEAST_TYPE, color
 
-if TYPE_CHECKING:
-    from emulators.window.model.session import Session
-    from emulators.window.model.snapshot import Snapshot
-
-_MIN_ZOOM = 0.000_001
-_LEAST_WIDTH = 29.0
-"""The width, in sizes of the letters, that has room for some events."""
 CLOCKS = ("none", "lamport", "vector")
-MOST_IN_VECTOR = 64
-"""With more devices a vector clock says nothing to anybody."""
-_FOCUS_WIDTH = 3
-_ABOUT = "A lane for each device, an arrow for each message"
+MAX_VECTOR_CLOCK_DEVICES = 64
+"""With more devices than this, vector clocks are too long to read and are not shown."""
+
+_DESCRIPTION = "A lane for each device, an arrow for each message"
+_MIN_SIZE = QSize(160, 120)
+_MIN_WIDTH_IN_EM = 29.0
+"""A narrow diagram gets a smaller font, so that it has this width and room for some events."""
+_MIN_ZOOM = 0.000_001
+_FOLLOW_TOLERANCE_PIXELS = 2
+_FOCUS_RESTORING_REASONS = (Qt.FocusReason.ActiveWindowFocusReason, Qt.FocusReason.PopupFocusReason)
 
 
 class SpaceTimeCanvas(QAbstractScrollArea):
-    """Shows a part of the space-time diagram. `picture` is what it has painted last."""
+    """Paints the visible part of the space-time diagram, or a comparison of two branches."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
         self.surface = cast("QWidget", self.viewport())
-        self._across = cast("QScrollBar", self.horizontalScrollBar())
-        self._zoom = 1.0
-        self._column_pixels = 1.0
-        self._is_unfolded = False
-        self._lane_ys: Mapping[int, float] | None = None
-        self.follow = True
-        self._is_scrolled = False
-        """Whether the user has scrolled since the run last moved."""
-        self._shows_focus = False
-        self._relation: Callable[[int], str] | None = None
-        self._show = "none"
         self.picture: Diagram | None = None
-        self._mesh = CachedLayer()
+        """The diagram that was painted last."""
+        self._mesh_layer = CachedLayer()
+        self._shows_focus_mark = False
+
+        self._scroll_bar = cast("QScrollBar", self.horizontalScrollBar())
+        self.follow = True
+        """Whether the view scrolls to each new event."""
+        self._has_user_scrolled = False
+        """Whether the user has scrolled since the run last moved."""
+        self._zoom = 1.0
+        self._pixels_per_column = 1.0
+        self._is_unfolded = False
+
+        self._lane_ys: Mapping[int, float] | None = None
+        self._clock_kind = "none"
+        self._relation_to_selection: Callable[[int], str] | None = None
         self._comparison: BranchComparison | None = None
-        self._compared_at = (0, 0)
-        describe_widget(self, "Space-time diagram", _ABOUT)
+        self._comparison_location: tuple[int, int] | None = None
+        """The branch and the position that the run had when the comparison was made."""
+
+        self._configure_widget()
+        self._connect_signals()
+
+    def _configure_widget(self) -> None:
+        describe_widget(self, "Space-time diagram", _DESCRIPTION)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setFrameShape(QFrame.Shape.NoFrame)
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
-        self.setMinimumSize(160, 120)
+        self.setMinimumSize(_MIN_SIZE)
         self.surface.setAutoFillBackground(False)
-        self._across.valueChanged.connect(self._scrolled)
+
+    def _connect_signals(self) -> None:
+        session = self._session
+        self._scroll_bar.valueChanged.connect(self._on_scrolled)
         session.moved.connect(self._on_moved)
         session.compared.connect(self.compare)
-        session.selected.connect(self._selected)
-        session.device_selected.connect(lambda device: self._set_range())
-        session.message_selected.connect(lambda serial: self._repaint())
-        session.filter_changed.connect(lambda stops: self._repaint())
-        session.theme_changed.connect(lambda theme: self._set_range())
+        session.selected.connect(self._on_event_selected)
+        session.device_selected.connect(lambda index: self._update_scroll_range())
+        session.message_selected.connect(lambda serial: self.surface.update())
+        session.filter_changed.connect(lambda step_filter: self.surface.update())
+        session.theme_changed.connect(lambda theme: self._update_scroll_range())
 
     @property
     def _history(self) -> EventIndex:
@@ -86,253 +102,285 @@ class SpaceTimeCanvas(QAbstractScrollArea):
 
     @property
     def _step(self) -> Step:
+        """The current step, or an empty one while the run is loading."""
         snapshot = self._session.snapshot
-        return Step(0, 0) if snapshot is None else snapshot.step
+        return Step(number=0, rows=0) if snapshot is None else snapshot.step
 
     @property
     def em(self) -> float:
-        """The size of the letters in pixels. A narrow diagram keeps the usual ones in a hall."""
-        wanted = LEAST_TYPE * self._session.theme.font_scale
-        least = max(LEAST_TYPE, min(wanted, self.surface.width() / _LEAST_WIDTH))
-        return choose_font_size(self.surface.width(), self.surface.height(), least)
+        """The font size in pixels, which is the unit of the diagram's coordinates.
+
+        A presentation enlarges the font only as far as the diagram stays wide enough for it.
+        """
+        width = self.surface.width()
+        preferred_size = LEAST_TYPE * self._session.theme.font_scale
+        fitting_size = min(preferred_size, width / _MIN_WIDTH_IN_EM)
+        return choose_font_size(width, self.surface.height(), max(LEAST_TYPE, fitting_size))
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        if (snapshot.branch, snapshot.position) != self._compared_at:
+        """Show the new step. A comparison or an unfolded failure ends when the run leaves it."""
+        if (snapshot.branch, snapshot.position) != self._comparison_location:
             self._comparison = None
-        self._is_scrolled = False
+        self._has_user_scrolled = False
         if self._is_unfolded and not find_failure_focus(snapshot.step):
             self._is_unfolded = False
             self.follow = True
-        self._relation = build_relation_lookup(self._history, self._session.selected_row)
-        self._set_range()
+        selected_row = self._session.selected_row
+        self._relation_to_selection = build_relation_lookup(self._history, selected_row)
+        self._update_scroll_range()
 
-    def _selected(self, row: int) -> None:
-        self._relation = build_relation_lookup(self._history, row)
-        if row >= 0 and not self.grid().axis.is_in_view(row):
-            self._is_unfolded = bool(find_failure_focus(self._step))
-            self._set_range()
-            self._bring_into_sight(row)
-        self.setAccessibleDescription(self.event_text(row) if row >= 0 else _ABOUT)
-        self._repaint()
+    def _on_event_selected(self, row: int) -> None:
+        """Bring the selected event into view, even if that unfolds a failure, and describe it."""
+        self._relation_to_selection = build_relation_lookup(self._history, row)
+        if row == NO_SELECTION:
+            self.setAccessibleDescription(_DESCRIPTION)
+        else:
+            if not self.compute_grid().axis.is_in_view(row):
+                self._is_unfolded = bool(find_failure_focus(self._step))
+                self._update_scroll_range()
+                self._scroll_into_view(row)
+            self.setAccessibleDescription(self.describe_event(row))
+        self.surface.update()
 
-    def set_follow(self, on: bool) -> None:
-        """Set whether the view scrolls to each new event."""
-        self.follow = on
-        if on:
-            self._across.setValue(self._across.maximum())
+    def describe_event(self, row: int) -> str:
+        """Return a text about an event: what happened, when, and its Lamport clock if any."""
+        event = self._history.rows[row]
+        sentence = format_event_row(event, collect_device_names(self._step.devices))
+        text = f"{sentence}, {seconds(event.time):.3f} s"
+        if find_acting_device(self._history, row) is not None:
+            text += f"\nLamport clock {self._history.compute_clock('lamport', row)}"
+        return text
 
-    def align_lanes(self, ys: Mapping[int, float] | None) -> None:
-        """Put each device's lane at a height in pixels of `surface`, and leave out the names.
+    # -- the grid
 
-        With None, or if a device has no height, the diagram spreads and names its lanes itself.
+    def align_lanes(self, lane_ys: Mapping[int, float] | None) -> None:
+        """Put each device's lane at a given y in pixels, and leave out the names of the lanes.
+
+        With None, or if a device is missing, the diagram spreads and names its lanes itself.
         """
-        if ys != self._lane_ys:
-            self._lane_ys = None if ys is None else dict(ys)
-            self._set_range()
+        if lane_ys != self._lane_ys:
+            self._lane_ys = None if lane_ys is None else dict(lane_ys)
+            self._update_scroll_range()
 
-    def grid(self) -> Grid:
-        """Return which part of the diagram is visible."""
-        return self._grid(None if self.follow and not self._is_scrolled else self._first)
+    def compute_grid(self) -> Grid:
+        """Return the coordinate system of the part of the diagram that is visible now."""
+        if self.follow and not self._has_user_scrolled:
+            return self._build_grid(first_column=None)
+        return self._build_grid(first_column=self._first_column)
 
-    def _grid(self, first: float | None) -> Grid:
+    def _build_grid(self, first_column: float | None) -> Grid:
+        """Return the grid of a view that begins at a column, or that follows the run for None."""
         em = self.em
         width = self.surface.width() / em
         height = self.surface.height() / em
-        lane_ys = {lane: y / em for lane, y in (self._lane_ys or {}).items()}
-        viewport = Viewport(width, height, first, self._zoom, self._is_unfolded, lane_ys)
+        lane_ys = {}
+        if self._lane_ys is not None:
+            lane_ys = {device: y / em for device, y in self._lane_ys.items()}
+        viewport = Viewport(width, height, first_column, self._zoom, self._is_unfolded, lane_ys)
         return build_grid(self._history, self._step, viewport, self._session.selected_device)
 
+    # -- scrolling
+
     @property
-    def _first(self) -> float:
-        """The first column in view, by the scroll bar, which counts pixels."""
-        return self._across.value() / self._column_pixels
+    def _first_column(self) -> float:
+        """The first column in view, according to the scroll bar."""
+        return self._scroll_bar.value() / self._pixels_per_column
 
-    def _set_range(self) -> None:
-        first = self._first
-        follow = self.follow
-        bar = self._across
-        axis = self._grid(None).axis
+    def set_follow(self, on: bool) -> None:
+        """Choose whether the view scrolls to each new event. If so, scroll to the end now."""
+        self.follow = on
+        if on:
+            self._scroll_bar.setValue(self._scroll_bar.maximum())
+
+    def _update_scroll_range(self) -> None:
+        """Adapt the scroll bar to the diagram's size, keeping the same events in view."""
+        # Changing the scroll bar changes both of these, so read them first.
+        first_column = self._first_column
+        was_following = self.follow
+        axis = self._build_grid(first_column=None).axis
         if isinstance(axis, ScrollingAxis):
-            self._column_pixels = self.em * axis.column_width
-            bar.setRange(0, round(axis.max_first_column * self._column_pixels))
-            bar.setValue(round(first * self._column_pixels))
-        bar.setPageStep(max(1, self.surface.width()))
-        self.set_follow(follow)
-        self._repaint()
+            self._pixels_per_column = self.em * axis.column_width
+            self._scroll_bar.setRange(0, round(axis.max_first_column * self._pixels_per_column))
+            self._scroll_bar.setValue(round(first_column * self._pixels_per_column))
+        self._scroll_bar.setPageStep(max(1, self.surface.width()))
+        self.set_follow(was_following)
+        self.surface.update()
 
-    def _scrolled(self, value: int) -> None:
-        """Stop following the newest event when the user scrolls away from it."""
-        self.follow = value >= self._across.maximum() - 2
+    def _on_scrolled(self, value: int) -> None:
+        """Follow new events only while the view is scrolled to its end."""
+        self.follow = value >= self._scroll_bar.maximum() - _FOLLOW_TOLERANCE_PIXELS
 
-    def _scroll(self, pixels: float) -> None:
-        axis = self.grid().axis
+    def _scroll_by(self, pixels: float) -> None:
+        """Scroll toward later events, or earlier ones if negative. A folded diagram stays put."""
+        axis = self.compute_grid().axis
         if isinstance(axis, ScrollingAxis):
-            self._is_scrolled = True
-            self._across.setValue(round(axis.first_column * self._column_pixels + pixels))
-            self._repaint()
+            self._has_user_scrolled = True
+            self._scroll_bar.setValue(round(axis.first_column * self._pixels_per_column + pixels))
+            self.surface.update()
 
-    def _bring_into_sight(self, row: int) -> None:
-        grid = self.grid()
+    def _scroll_into_view(self, row: int) -> None:
+        """Center the event in a row, unless it is already in view."""
+        grid = self.compute_grid()
         if not grid.axis.is_in_view(row):
-            self._scroll(self.em * (grid.row_to_x(row) - (grid.left + grid.width) / 2))
+            center_x = (grid.left + grid.width) / 2
+            self._scroll_by(self.em * (grid.row_to_x(row) - center_x))
+
+    def scrollContentsBy(self, dx: int, dy: int) -> None:  # noqa: N802
+        """Repaint the diagram after scrolling."""
+        self.surface.update()
+
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Adapt the diagram to the new size."""
+        super().resizeEvent(event)
+        self._update_scroll_range()
 
     # -- zooming
 
     def zoom(self, factor: float, x: float | None = None) -> None:
-        """Change the width of the columns; the pixel `x` stays where it is."""
-        if self.grid().is_fitted:
+        """Scale the width of the columns by a factor, after unfolding a failure.
+
+        What is at the pixel `x` stays there. Without `x`, the view zooms around its middle, or
+        stays at the end if it follows the run.
+        """
+        if self.compute_grid().is_fitted:
             self._toggle_fold()
-        axis = self.grid().axis
-        if not isinstance(axis, ScrollingAxis):
+        old_axis = self.compute_grid().axis
+        if not isinstance(old_axis, ScrollingAxis):
             return
-        place = (axis.left + axis.right) / 2 if x is None else x / self.em
+        anchor_x = (old_axis.left + old_axis.right) / 2 if x is None else x / self.em
         stays_at_end = self.follow and x is None
         self._set_zoom(self._zoom * factor)
         if not stays_at_end:
-            self._scroll(
-                self.em * (self.grid().axis.position_to_x(axis.x_to_position(place)) - place)
-            )
+            anchor_position = old_axis.x_to_position(anchor_x)
+            new_anchor_x = self.compute_grid().axis.position_to_x(anchor_position)
+            self._scroll_by(self.em * (new_anchor_x - anchor_x))
 
     def show_all(self) -> None:
-        """Unfold a failure; else zoom until the whole run just fits, or go back from there."""
-        axis = self.grid().axis
+        """Show more of the run with each call: unfold a failure, fit the whole run, then reset."""
+        axis = self.compute_grid().axis
         if not isinstance(axis, ScrollingAxis):
             self._toggle_fold()
             return
-        whole = min(MAX_ZOOM, max(_MIN_ZOOM, self._zoom * axis.compute_zoom_to_fit()))
-        if math.isclose(self._zoom, whole):
+        zoom_to_fit = _clamp_zoom(self._zoom * axis.compute_zoom_to_fit())
+        if math.isclose(self._zoom, zoom_to_fit):
             self._is_unfolded = False
             self.follow = True
-            whole = 1.0
-        self._set_zoom(whole)
+            self._set_zoom(1.0)
+        else:
+            self._set_zoom(zoom_to_fit)
 
     def _toggle_fold(self) -> None:
-        """Go from the focus of a failure to the whole diagram at that place, or back."""
+        """At a failure, switch between only the events that matter to it and the whole diagram."""
         if focus := find_failure_focus(self._step):
             self._is_unfolded = not self._is_unfolded
             self.follow = True
-            self._set_range()
-            self._bring_into_sight(max(focus.rows))
+            self._update_scroll_range()
+            self._scroll_into_view(max(focus.rows))
 
     def _set_zoom(self, zoom: float) -> None:
-        self._zoom = min(MAX_ZOOM, max(_MIN_ZOOM, zoom))
-        self._set_range()
+        self._zoom = _clamp_zoom(zoom)
+        self._update_scroll_range()
 
-    # -- what Qt asks
-
-    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Adapt the height of the lanes to the new size."""
-        super().resizeEvent(event)
-        self._set_range()
-
-    def scrollContentsBy(self, dx: int, dy: int) -> None:  # noqa: N802
-        """Repaint the diagram after scrolling."""
-        self._repaint()
+    # -- the keyboard focus
 
     def focusInEvent(self, event: QFocusEvent | None) -> None:  # noqa: N802
-        """Show the focus, unless a click has brought it."""
+        """Show the focus mark, unless a click has brought the focus here."""
         super().focusInEvent(event)
-        returning = Qt.FocusReason.ActiveWindowFocusReason, Qt.FocusReason.PopupFocusReason
-        if event is not None and event.reason() not in returning:
-            self._shows_focus = event.reason() != Qt.FocusReason.MouseFocusReason
-        self._repaint()
-
-    def focusOutEvent(self, event: QFocusEvent | None) -> None:  # noqa: N802
-        """Remove the mark of the focus."""
-        super().focusOutEvent(event)
-        self._repaint()
-
-    def _repaint(self) -> None:
+        # When the focus returns from a menu or another window, the mark stays as it was.
+        if event is not None and event.reason() not in _FOCUS_RESTORING_REASONS:
+            self._shows_focus_mark = event.reason() != Qt.FocusReason.MouseFocusReason
         self.surface.update()
 
-    # -- what is shown
+    def focusOutEvent(self, event: QFocusEvent | None) -> None:  # noqa: N802
+        """Remove the focus mark."""
+        super().focusOutEvent(event)
+        self.surface.update()
+
+    # -- logical clocks
 
     def show_clocks(self, kind: str) -> None:
         """Choose the logical clocks to show: ``none``, ``lamport`` or ``vector``."""
         if kind not in CLOCKS:
             raise ValueError(f"there are no {kind!r} clocks; there are {', '.join(CLOCKS)}")
-        self._show = kind
-        self._repaint()
+        self._clock_kind = kind
+        self.surface.update()
 
-    # -- painting
+    @property
+    def _shows_clocks(self) -> bool:
+        """Whether logical clocks are switched on, and are short enough to be read."""
+        if self._clock_kind == "vector":
+            return len(self._history.lanes) <= MAX_VECTOR_CLOCK_DEVICES
+        return self._clock_kind == "lamport"
 
-    def _clock(self, row: int) -> str:
-        clock = self._history.compute_clock(self._show, row)
-        if self._show == "vector" and clock:
-            return " ".join(str(clock.get(device, 0)) for device in range(len(self._history.lanes)))
-        return str(clock or "")
+    def _format_clock(self, row: int) -> str:
+        """Return the logical clock of an event as text, or "" if it has none."""
+        clock = self._history.compute_clock(self._clock_kind, row)
+        if not clock:
+            return ""
+        if self._clock_kind == "vector":
+            devices = range(len(self._history.lanes))
+            return " ".join(str(clock.get(device, 0)) for device in devices)
+        return str(clock)
 
-    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the visible part of the diagram."""
-        with QPainter(self.surface) as painter:
-            painter.fillRect(self.surface.rect(), color(self._session.theme.surface))
-            if self._comparison is None:
-                self._paint_run(painter)
-            else:
-                self._paint_branches(painter, self._comparison)
-            if self._shows_focus and self.hasFocus():
-                self._paint_focus(painter)
-
-    def _paint_focus(self, painter: QPainter) -> None:
-        inset = _FOCUS_WIDTH / 2
-        painter.resetTransform()
-        painter.setPen(pen(self.palette().highlight().color(), _FOCUS_WIDTH))
-        painter.setBrush(Qt.BrushStyle.NoBrush)
-        frame = QRectF(self.surface.rect()).adjusted(inset, inset, -inset, -inset)
-        painter.drawRoundedRect(frame, 6, 6)
-
-    def _paint_run(self, painter: QPainter) -> None:
-        session = self._session
-        is_short = self._show == "lamport" or len(self._history.lanes) <= MOST_IN_VECTOR
-        choices = DiagramChoices(
-            session.selected_device,
-            session.selected_row,
-            session.step_filter.broadcasts,
-            self._relation,
-            self._clock if is_short and self._show != "none" else None,
-            session.selected_message,
-        )
-        self.picture = Diagram(self._history, self._step, self.grid(), choices)
-        shapes = self.picture.shapes
-        mesh = self.picture.mesh
-        look = session.theme, self.font(), self.em
-        paint(painter, shapes[: mesh.start], *look)
-        self._mesh.paint(painter, shapes[mesh], *look)
-        paint(painter, shapes[mesh.stop :], *look)
-
-    # -- two branches
+    # -- comparing two branches
 
     @property
     def is_comparing(self) -> bool:
         """Whether two branches are shown in place of the run."""
         return self._comparison is not None
 
-    def compare(self, found: tuple[str, str, Sequence[EventRow], Sequence[EventRow]]) -> None:
-        """Show two branches, one over the other, until the run moves on."""
-        upper, lower, upper_rows, lower_rows = found
+    def compare(self, found: RunComparison) -> None:
+        """Show the two branches in `found`, one above the other, until the run moves on."""
         snapshot = self._session.snapshot
         assert snapshot is not None
-        self._compared_at = snapshot.branch, snapshot.position
-        branches = (upper, upper_rows), (lower, lower_rows)
-        self._comparison = BranchComparison(branches, self._step.devices)
-        self._repaint()
+        self._comparison_location = (snapshot.branch, snapshot.position)
+        self._comparison = BranchComparison(found, snapshot.devices)
+        self.surface.update()
 
-    def _paint_branches(self, painter: QPainter, comparison: BranchComparison) -> None:
+    # -- painting
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the visible part of the run or the comparison, and the focus mark."""
+        with QPainter(self.surface) as painter:
+            painter.fillRect(self.surface.rect(), color(self._session.theme.surface))
+            if self._comparison is None:
+                self._paint_run(painter)
+            else:
+                self._paint_comparison(painter, self._comparison)
+            if self._shows_focus_mark and self.hasFocus():
+                painter.resetTransform()
+                paint_focus_mark(painter, self)
+
+    def _paint_run(self, painter: QPainter) -> None:
+        """Lay out the visible part of the run as `picture`, and paint it."""
+        session = self._session
+        choices = DiagramChoices(
+            device=session.selected_device,
+            row=session.selected_row,
+            together=session.step_filter.broadcasts,
+            relation=self._relation_to_selection,
+            clock=self._format_clock if self._shows_clocks else None,
+            message=session.selected_message,
+        )
+        self.picture = Diagram(self._history, self._step, self.compute_grid(), choices)
+
+        # The mesh is a slice of the shapes that is large and changes little, so it is cached.
+        shapes = self.picture.shapes
+        mesh = self.picture.mesh
+        font = self.font()
         em = self.em
-        self.picture = None
-        width = self.surface.width() / em
-        height = self.surface.height() / em
-        for shapes, part_height in comparison.drawings(width, height):
-            paint(painter, shapes, self._session.theme, self.font(), em)
-            painter.translate(0, part_height * em)
+        paint(painter, shapes[: mesh.start], session.theme, font, em)
+        self._mesh_layer.paint(painter, shapes[mesh], session.theme, font, em)
+        paint(painter, shapes[mesh.stop :], session.theme, font, em)
 
-    # -- words
+    def _paint_comparison(self, painter: QPainter, comparison: BranchComparison) -> None:
+        """Paint the parts of a comparison one below the other."""
+        self.picture = None  # Nothing in a comparison can be clicked.
+        em = self.em
+        for strip in comparison.draw(self.surface.width() / em, self.surface.height() / em):
+            paint(painter, strip.shapes, self._session.theme, self.font(), em)
+            painter.translate(0, strip.height * em)
 
-    def event_text(self, row: int) -> str:
-        """Return an event as text, with its time and logical clocks."""
-        event = self._history.rows[row]
-        sentence = format_event_row(event, collect_device_names(self._step.devices))
-        text = f"{sentence}, {event.time / 1_000_000:.3f} s"
-        if find_acting_device(self._history, row) is not None:
-            text += f"\nLamport clock {self._history.compute_clock('lamport', row)}"
-        return text
+
+def _clamp_zoom(zoom: float) -> float:
+    return min(MAX_ZOOM, max(_MIN_ZOOM, zoom))

@@ -1,50 +1,56 @@
-"""View of the space-time diagram: what the mouse and the keys do in it."""
+"""The view of the space-time diagram: what the mouse and the keys do in it."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from PyQt6.QtCore import QEvent, QPoint, QPointF, Qt, QTimer
-from PyQt6.QtGui import (
-    QContextMenuEvent,
-    QHelpEvent,
-    QKeyEvent,
-    QMouseEvent,
-    QWheelEvent,
-)
+from PyQt6.QtGui import QContextMenuEvent, QHelpEvent, QKeyEvent, QMouseEvent, QWheelEvent
 from PyQt6.QtWidgets import QApplication, QToolTip, QWidget
 
 from emulators.visualization.causes import find_acting_device
+from emulators.visualization.description import NOBODY
 from emulators.visualization.history import IN_TRANSIT, LOST, UNDELIVERABLE
-from emulators.visualization.shapes import Box, Point
+from emulators.visualization.shapes import Point
+from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
+from emulators.window.model.snapshot import MessageInTransit
 from emulators.window.views.device_menu import build_device_menu
+from emulators.window.views.input_events import (
+    HORIZONTAL_DIRECTIONS,
+    KEY_ZOOM_FACTORS,
+    VERTICAL_DIRECTIONS,
+    compute_wheel_zoom,
+    is_control_held,
+    is_shift_held,
+)
 from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.spacetime_canvas import CLOCKS, SpaceTimeCanvas
 from emulators.window.widgets.basic import open_menu
 from emulators.window.widgets.theme import as_tooltip
 
-if TYPE_CHECKING:
-    from emulators.window.model.session import Session
-    from emulators.window.model.snapshot import MessageInTransit
-
 __all__ = ["CLOCKS", "SpaceTimeView"]
 
-_FATES = {IN_TRANSIT: "in transit", LOST: "lost", UNDELIVERABLE: "addressed to nobody"}
-_DRAG = 5
+_FATE_TEXTS = {IN_TRANSIT: "in transit", LOST: "lost", UNDELIVERABLE: "addressed to nobody"}
+_UNSELECTABLE_EVENT_KINDS = ("round", "swap")
+_MIN_DRAG_PIXELS = 5
+_STRIP_CLICK_MARGIN_IN_EM = 0.3
+_PAGES_PER_KEY = {Qt.Key.Key_PageUp.value: -0.8, Qt.Key.Key_PageDown.value: 0.8}
+"""A key scrolls by less than a page, so that some events stay in view."""
 
 
 class SpaceTimeView(SpaceTimeCanvas):
-    """The space-time diagram, in which events, messages and devices can be selected."""
+    """The space-time diagram, in which the user selects events, messages and devices."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(session, parent)
-        self._pressed: QPointF | None = None
-        self._panned = False
-        self._clicked = 0
-        self._single_click = QTimer(self)
-        self._single_click.setSingleShot(True)
-        self._single_click.timeout.connect(lambda: session.ask(self._clicked))
+        self._drag_position: QPointF | None = None
+        """Where the mouse was pressed or last dragged to, while its button is down."""
+        self._has_dragged = False
+        self._clicked_serial = NO_MESSAGE
+        # A click on a message asks why only once it is clear that it is no double click.
+        self._single_click_timer = QTimer(self)
+        self._single_click_timer.setSingleShot(True)
+        self._single_click_timer.timeout.connect(lambda: session.ask(self._clicked_serial))
         self.setWhatsThis(
             "The left and right arrow keys select an event; up and down move to another lane. "
             "Shift+Return goes to the selected event. Click a point again for the next event that "
@@ -53,208 +59,254 @@ class SpaceTimeView(SpaceTimeCanvas):
         )
         self.surface.setMouseTracking(True)
 
-    def tip_at(self, place: QPointF) -> str:
-        """Return the text of the tooltip at a position."""
-        rows = self._rows_at(place)
-        lines = [self.event_text(self._chosen_of(rows))] if rows else []
-        if len(rows) > 1:
-            lines.append(f"One of {len(rows)} events here; each click selects the next")
-        line = None if self.picture is None else self.picture.find_line_at(self._point(place))
-        if line is not None and rows == [line.arrow.start] and line.fate in _FATES:
-            lines.append(_FATES[line.fate])
-        if self._in_transit_at(place):
-            lines.append("Click to deliver it, or to do something else to it")
-        elif self._message_at(place):
-            lines.append("Click to ask why")
-        return "\n".join(lines)
+    # -- what is where
 
-    def _point(self, place: QPointF) -> Point:
-        return Point(place.x() / self.em, place.y() / self.em)
+    def _map_to_diagram(self, position: QPointF) -> Point:
+        """Convert a position in the widget, in pixels, to a point of the diagram, in em."""
+        return Point(position.x() / self.em, position.y() / self.em)
 
-    def _rows_at(self, place: QPointF) -> list[int]:
-        rows = [] if self.picture is None else self.picture.find_rows_at(self._point(place))
+    def _find_rows(self, position: QPointF) -> list[int]:
+        """Return the rows of the events at a position."""
+        if self.picture is None:
+            return []
+        rows = self.picture.find_rows_at(self._map_to_diagram(position))
+        # The run may have gone back since the picture was painted.
         return [row for row in rows if row < len(self._history)]
 
-    def _chosen_of(self, rows: Sequence[int]) -> int:
-        """Return the selected one of the events at a point, or else the first."""
-        selected = self._session.selected_row
-        return selected if selected in rows else rows[0]
+    def _prefer_selected_row(self, rows: Sequence[int]) -> int:
+        """Return the selected row if it is among `rows`, and otherwise the first of them."""
+        selected_row = self._session.selected_row
+        return selected_row if selected_row in rows else rows[0]
 
-    def _in_transit_at(self, place: QPointF) -> list[MessageInTransit]:
-        """Return the messages in transit whose heads are at a position."""
-        serials = (
-            []
-            if self.picture is None
-            else self.picture.find_messages_in_transit_at(self._point(place))
-        )
-        return self._in_transit(serials)
+    def _find_messages_in_transit(self, position: QPointF) -> list[MessageInTransit]:
+        """Return the messages that the user can act on, and whose arrowheads are at a position."""
+        if self.picture is None:
+            return []
+        serials = self.picture.find_messages_in_transit_at(self._map_to_diagram(position))
+        return self._get_actionable_messages(serials)
 
-    def _in_transit(self, serials: Sequence[int]) -> list[MessageInTransit]:
-        """Return those of some messages to which the user can still do something."""
+    def _get_actionable_messages(self, serials: Sequence[int]) -> list[MessageInTransit]:
+        """Return the messages with these numbers that are in transit. A story allows no actions."""
         if self._session.story is not None or not serials:
             return []
         return [message for message in self._session.waiting if message.serial in serials]
 
-    def _message_at(self, place: QPointF) -> int:
-        """Return the number of the message about which a click asks why, or 0."""
-        picture = self.picture if self._session.story is None else None
-        return 0 if picture is None else picture.find_message_at(self._point(place))
+    def _find_message_to_ask_about(self, position: QPointF) -> int:
+        """Return the number of the message about which a click asks why, or `NO_MESSAGE`."""
+        if self.picture is None or self._session.story is not None:
+            return NO_MESSAGE
+        return self.picture.find_message_at(self._map_to_diagram(position))
 
-    # -- hands
+    # -- tooltips
 
     def viewportEvent(self, event: QEvent | None) -> bool:  # noqa: N802
-        """Show a tooltip."""
+        """Show a tooltip for what is under the mouse."""
         if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
-            QToolTip.showText(
-                event.globalPos(), as_tooltip(self.tip_at(QPointF(event.pos()))), self
-            )
+            text = self.format_tooltip(QPointF(event.pos()))
+            QToolTip.showText(event.globalPos(), as_tooltip(text), self)
             return True
         return super().viewportEvent(event)
 
+    def format_tooltip(self, place: QPointF) -> str:
+        """Return the plain text of the tooltip for a position in the widget, or "" for none."""
+        if self.picture is None:
+            return ""
+        lines = []
+        rows = self._find_rows(place)
+        if rows:
+            lines.append(self.describe_event(self._prefer_selected_row(rows)))
+        if len(rows) > 1:
+            lines.append(f"One of {len(rows)} events here; each click selects the next")
+
+        message_line = self.picture.find_line_at(self._map_to_diagram(place))
+        if message_line is not None and message_line.fate in _FATE_TEXTS:
+            describes_its_send = rows == [message_line.arrow.start]
+            if describes_its_send:
+                lines.append(_FATE_TEXTS[message_line.fate])
+
+        if self._find_messages_in_transit(place):
+            lines.append("Click to deliver it, or to do something else to it")
+        elif self._find_message_to_ask_about(place) != NO_MESSAGE:
+            lines.append("Click to ask why")
+        return "\n".join(lines)
+
+    # -- menus
+
     def contextMenuEvent(self, event: QContextMenuEvent | None) -> None:  # noqa: N802
-        """Open the menu of a message in transit or of a device: under the mouse, or as selected."""
+        """Open the menu of the message or device under the mouse, or of the selected one."""
         if event is None or self.is_comparing:
             return
         session = self._session
-        place = QPointF(event.pos())
         if event.reason() == QContextMenuEvent.Reason.Keyboard:
-            index = session.selected_device
-            messages = self._in_transit([session.selected_message])
+            device_index = session.selected_device
+            messages = self._get_actionable_messages([session.selected_message])
         else:
-            index = self.grid().y_to_device(self._point(place).y)
-            messages = self._in_transit_at(place) or self._in_transit([self._message_at(place)])
+            position = QPointF(event.pos())
+            device_index = self.compute_grid().y_to_device(self._map_to_diagram(position).y)
+            messages = self._find_messages_in_transit(position)
+            if not messages:  # The mouse may be on the shaft or the label of an arrow.
+                serial = self._find_message_to_ask_about(position)
+                messages = self._get_actionable_messages([serial])
+
         if messages:
             self._open_message_menu(messages, event.globalPos())
-        elif device := session.get_device(index):
+        elif device := session.get_device(device_index):
             open_menu(build_device_menu(session, device, self), event.globalPos())
 
-    def _open_message_menu(self, messages: Sequence[MessageInTransit], at: QPoint) -> None:
+    def _open_message_menu(
+        self, messages: Sequence[MessageInTransit], screen_position: QPoint
+    ) -> None:
+        """Open the menu of some messages. If there is just one, also select it."""
         if len(messages) == 1:
             self._session.select_message(messages[0].serial)
-        open_menu(build_message_menu(self._session, messages, self), at)
+        open_menu(build_message_menu(self._session, messages, self), screen_position)
+
+    # -- the mouse
 
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Begin to drag the diagram, select a device by its name, or fold or unfold a failure."""
+        """Fold or unfold a failure by its strip, select a device by its name, or begin a drag."""
         if event is None or event.button() != Qt.MouseButton.LeftButton:
             return
-        grid = self.grid()
-        (x, y) = self._point(event.position())
-        if grid.strip and Box(x, y, 0, 0).is_inside(grid.strip_box.inflate(0.3)):
+        grid = self.compute_grid()
+        point = self._map_to_diagram(event.position())
+        if grid.strip and grid.strip_box.inflate(_STRIP_CLICK_MARGIN_IN_EM).contains(point):
             self._toggle_fold()
-        elif x >= grid.left:
-            self._pressed = event.position()
-            self._panned = False
-        elif grid.y_to_device(y) >= 0:
-            self._session.select_device(grid.y_to_device(y))
+        elif point.x < grid.left:  # The names of the devices are left of the lanes.
+            device_index = grid.y_to_device(point.y)
+            if device_index != NOBODY:
+                self._session.select_device(device_index)
+        else:
+            self._drag_position = event.position()
+            self._has_dragged = False
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Scroll the diagram while it is dragged; else show where a click asks why."""
+        """Scroll the diagram while it is dragged. Otherwise show a hand where a click asks why."""
         if event is None:
             return
-        if self._pressed is None:
-            hand = self._message_at(event.position())
-            shape = Qt.CursorShape.PointingHandCursor if hand else Qt.CursorShape.ArrowCursor
-            self.surface.setCursor(shape)
+        position = event.position()
+        if self._drag_position is None:
+            can_ask = self._find_message_to_ask_about(position) != NO_MESSAGE
+            cursor = Qt.CursorShape.PointingHandCursor if can_ask else Qt.CursorShape.ArrowCursor
+            self.surface.setCursor(cursor)
             return
-        moved = event.position() - self._pressed
-        if self._panned or moved.manhattanLength() >= _DRAG:
-            self._panned = True
-            self._pressed = event.position()
-            self._scroll(-moved.x())
+        movement = position - self._drag_position
+        if self._has_dragged or movement.manhattanLength() >= _MIN_DRAG_PIXELS:
+            self._has_dragged = True
+            self._drag_position = position
+            self._scroll_by(-movement.x())
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Select the event that was clicked, or open the menu of a message in transit."""
-        if event is None or self._pressed is None:
+        """End a drag, open the menu of a message in transit, or select the clicked event."""
+        if event is None or self._drag_position is None:
             return
-        self._pressed = None
-        self._single_click.stop()
-        if self._panned:
+        self._drag_position = None
+        self._single_click_timer.stop()
+        if self._has_dragged:
             return
-        if messages := self._in_transit_at(event.position()):
+        if messages := self._find_messages_in_transit(event.position()):
             self._open_message_menu(messages, event.globalPosition().toPoint())
         else:
-            self._click(event.position())
+            self._handle_click(event.position())
 
-    def _click(self, place: QPointF) -> None:
-        """Select the next event at a position. At a message ask why, unless a click follows."""
-        rows = self._rows_at(place)
-        selected = self._session.selected_row
-        self._clicked = self._message_at(place)
-        if self._clicked:
-            self._single_click.start(QApplication.doubleClickInterval())
-        if selected in rows:
-            self._session.select(rows[(rows.index(selected) + 1) % len(rows)])
+    def _handle_click(self, position: QPointF) -> None:
+        """Select the next of the events at a position. On a message, also prepare to ask why."""
+        self._clicked_serial = self._find_message_to_ask_about(position)
+        if self._clicked_serial != NO_MESSAGE:
+            self._single_click_timer.start(QApplication.doubleClickInterval())
+
+        rows = self._find_rows(position)
+        selected_row = self._session.selected_row
+        if selected_row in rows:
+            next_index = (rows.index(selected_row) + 1) % len(rows)
+            self._session.select(rows[next_index])
         else:
-            self._session.select(rows[0] if rows else -1)
+            self._session.select(rows[0] if rows else NO_SELECTION)
 
     def mouseDoubleClickEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Move the run to the event that was clicked."""
-        self._single_click.stop()
-        if (
-            self._session.selected_row >= 0 and self._clicked
-        ):  # Selecting may unfold a crowd's lane.
-            self._session.go_to_event(self._session.selected_row)
-        elif event is not None and (rows := self._rows_at(event.position())):
-            self._session.go_to_event(self._chosen_of(rows))
+        self._single_click_timer.stop()
+        selected_row = self._session.selected_row
+        if selected_row != NO_SELECTION and self._clicked_serial != NO_MESSAGE:
+            # The first click may have unfolded a lane, and moved the message away from the mouse.
+            self._session.go_to_event(selected_row)
+        elif event is not None:
+            rows = self._find_rows(event.position())
+            if rows:
+                self._session.go_to_event(self._prefer_selected_row(rows))
 
     def wheelEvent(self, event: QWheelEvent | None) -> None:  # noqa: N802
-        """Zoom if Control is pressed, else scroll."""
+        """Zoom if Control is held. Otherwise scroll through time, whichever way the wheel turns."""
         if event is None:
             return
-        turned = event.angleDelta()
-        if event.modifiers() & Qt.KeyboardModifier.ControlModifier:
-            self.zoom(1.0015 ** turned.y(), event.position().x())
+        if is_control_held(event):
+            self.zoom(compute_wheel_zoom(event), event.position().x())
         else:
-            self._scroll(-turned.y() - turned.x())
+            rotation = event.angleDelta()
+            self._scroll_by(-rotation.y() - rotation.x())
         event.accept()
 
+    # -- the keys
+
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Select with the arrow keys, zoom with + and -, show the whole run with 0."""
+        """Select with the arrow keys, zoom with + and -, show the whole run with 0, or scroll."""
         if event is None:
             return
         key = event.key()
-        bar = self._across
-        is_shifted = event.modifiers() & Qt.KeyboardModifier.ShiftModifier
-        if key == Qt.Key.Key_Return and is_shifted and self._session.selected_row >= 0:
-            self._session.go_to_event(self._session.selected_row)
-        elif key in (Qt.Key.Key_Left, Qt.Key.Key_Right):
-            self._select_next(1 if key == Qt.Key.Key_Right else -1)
-        elif key in (Qt.Key.Key_Up, Qt.Key.Key_Down):
-            self._select_lane(1 if key == Qt.Key.Key_Down else -1)
-        elif key in (Qt.Key.Key_Plus, Qt.Key.Key_Equal, Qt.Key.Key_Minus):
-            self.zoom(0.8 if key == Qt.Key.Key_Minus else 1.25)
+        selected_row = self._session.selected_row
+        if key == Qt.Key.Key_Return and is_shift_held(event) and selected_row != NO_SELECTION:
+            self._session.go_to_event(selected_row)
+        elif key in HORIZONTAL_DIRECTIONS:
+            self._select_next_event(HORIZONTAL_DIRECTIONS[key])
+        elif key in VERTICAL_DIRECTIONS:
+            self._select_in_next_lane(VERTICAL_DIRECTIONS[key])
+        elif key in KEY_ZOOM_FACTORS:
+            self.zoom(KEY_ZOOM_FACTORS[key])
         elif key == Qt.Key.Key_0:
             self.show_all()
-        elif key in (Qt.Key.Key_PageUp, Qt.Key.Key_PageDown):
-            self._scroll(bar.pageStep() * (0.8 if key == Qt.Key.Key_PageDown else -0.8))
-        elif key in (Qt.Key.Key_Home, Qt.Key.Key_End):
-            self._scroll(bar.maximum() * (-1 if key == Qt.Key.Key_Home else 1))
+        elif key in _PAGES_PER_KEY:
+            self._scroll_by(self._scroll_bar.pageStep() * _PAGES_PER_KEY[key])
+        elif key == Qt.Key.Key_Home:
+            self._scroll_by(-self._scroll_bar.maximum())
+        elif key == Qt.Key.Key_End:
+            self._scroll_by(self._scroll_bar.maximum())
         else:
             event.ignore()
 
-    def _select_next(self, step: int) -> None:
-        """Select the next or previous event in the diagram."""
-        grid = self.grid()
-        here = self._session.selected_row
+    def _select_next_event(self, direction: int) -> None:
+        """Select the next event (1) or the previous one (-1) among those in the diagram."""
+        grid = self.compute_grid()
+        selected_row = self._session.selected_row
         rows = grid.axis.rows if grid.is_fitted else range(len(self._history))
-        for row in rows[::step]:
-            is_beyond = here < 0 or (row - here) * step > 0
-            if is_beyond and self._history.rows[row].kind not in ("round", "swap"):
+        for row in rows[::direction]:
+            is_ahead = row > selected_row if direction > 0 else row < selected_row
+            is_selectable = self._history.rows[row].kind not in _UNSELECTABLE_EVENT_KINDS
+            if is_selectable and (is_ahead or selected_row == NO_SELECTION):
                 self._session.select(row)
                 return
 
-    def _select_lane(self, step: int) -> None:
-        """Select the event of the next device that is closest to the selected one."""
-        lanes = self._history.lanes
-        row = self._session.selected_row
-        here = find_acting_device(self._history, row) if row >= 0 else None
-        device = (-1 if step > 0 else len(lanes)) if here is None else here
+    def _select_in_next_lane(self, direction: int) -> None:
+        """Select the closest event in the next lane below (1) or above (-1) that has any.
+
+        Without a selection, begin at the outermost lane and at the left edge of the view.
+        """
         positions = self._history.columns.positions
-        position = positions[row] if row >= 0 else self.grid().axis.first_column
-        device += step
-        while 0 <= device < len(lanes):
-            rows = lanes[device]
-            if rows:
-                self._session.select(min(rows, key=lambda at: abs(positions[at] - position)))
+        selected_row = self._session.selected_row
+        if selected_row == NO_SELECTION:
+            current_device = None
+            target_position = self.compute_grid().axis.first_column
+        else:
+            current_device = find_acting_device(self._history, selected_row)
+            target_position = positions[selected_row]
+
+        for lane_rows in self._list_lanes_beyond(current_device, direction):
+            if lane_rows:
+                closest_row = min(lane_rows, key=lambda row: abs(positions[row] - target_position))
+                self._session.select(closest_row)
                 return
-            device += step
+
+    def _list_lanes_beyond(self, device: int | None, direction: int) -> Sequence[Sequence[int]]:
+        """Return the lanes below (1) or above (-1) a device's, nearest first; all for None."""
+        lanes = self._history.lanes
+        if device is not None:
+            lanes = lanes[device + 1 :] if direction > 0 else lanes[:device]
+        return lanes[::direction]

@@ -1,8 +1,8 @@
-"""Menus that choose how a run is stepped through: how fast it plays, and where it stops."""
+"""The menus that control stepping: how fast the run plays, and at which steps it stops."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import partial
 
 from PyQt6.QtCore import Qt
@@ -13,103 +13,126 @@ from emulators.visualization.description import NOBODY
 from emulators.visualization.sentences import name_device
 from emulators.visualization.step_filter import StepFilter
 from emulators.window.actions import Actions
-from emulators.window.model.playback import CLOCK_SPEEDS, STEP_SPEEDS
+from emulators.window.model.playback import CLOCK_SPEEDS, STEP_SPEEDS, PlaySpeed
 from emulators.window.model.session import Session
+from emulators.window.views.menu_items import escape_ampersands
 from emulators.window.views.open_questions import has_pending_question
 from emulators.window.widgets.theme import short
 
 _MAX_LISTED_DEVICES = 30
-"""Any other device can be selected first."""
-_NO_CLOCK = "This run has no simulated time that Play could follow"
+"""A device beyond these is listed only while it is selected or is in the filter."""
+_MAX_NAME_LENGTH = 24
+_NO_CLOCK_REASON = "This run has no simulated time that Play could follow"
 
 
 class SpeedMenu(QMenu):
-    """Menu of the speeds of Play."""
+    """Lists the speeds of Play: first in steps per second, and then in simulated time."""
 
     def __init__(self, session: Session) -> None:
         super().__init__("Speed")
         self._playback = session.playback
-        self._choices = {}
+        self._items: dict[PlaySpeed, QAction] = {}
         for speeds in (STEP_SPEEDS, CLOCK_SPEEDS):
             self.addSeparator()
             for speed in speeds:
-                choose = partial(session.set_speed, *speed)
-                self._choices[speed] = _add_choice(self, speed.description, choose)
-        self.aboutToShow.connect(self._update)
+                set_speed = partial(session.set_speed, speed.value, speed.follows_clock)
+                self._items[speed] = _add_checkable_item(self, speed.description, set_speed)
+        self.aboutToShow.connect(self._update_items)
 
-    def _update(self) -> None:
-        for speed, action in self._choices.items():
-            is_refused = speed.follows_clock and not self._playback.has_clock
-            action.setChecked(speed == self._playback.speed)
-            action.setEnabled(not is_refused)
-            action.setToolTip(_NO_CLOCK if is_refused else "")
+    def _update_items(self) -> None:
+        """Check the current speed, and disable those that need a clock if the run has none."""
+        for speed, item in self._items.items():
+            is_available = self._playback.has_clock or not speed.follows_clock
+            item.setChecked(speed == self._playback.speed)
+            item.setEnabled(is_available)
+            item.setToolTip("" if is_available else _NO_CLOCK_REASON)
 
 
 class FilterMenu(QMenu):
-    """Menu of the steps at which the run stops: broadcasts, or the messages of a device or type."""
+    """Chooses the steps at which the run stops, such as only the messages of one device or type."""
 
     def __init__(self, session: Session, actions: Actions) -> None:
         super().__init__("Stop at")
         self._session = session
-        self._every_step = _add_choice(self, "Every step", lambda: session.set_filter(StepFilter()))
+        clear_filter = partial(session.set_filter, StepFilter())
+        self._every_step_item = _add_checkable_item(self, "Every step", clear_filter)
         self.addSeparator()
         self.addActions([actions["broadcasts"], actions["only"]])
         self.devices = QMenu("Messages of one device", self)
         self.types = QMenu("Messages of one type", self)
         for submenu in (self.devices, self.types):
-            submenu.setAttribute(Qt.WidgetAttribute.WA_WindowPropagation)
+            submenu.setAttribute(Qt.WidgetAttribute.WA_WindowPropagation)  # It inherits the font.
             self.addMenu(submenu)
         self.aboutToShow.connect(self.fill)
 
     def fill(self) -> None:
-        """List the devices and the message types of the run."""
-        session = self._session
-        chosen = self._session.step_filter
-        self._every_step.setChecked(chosen == StepFilter())
-        count = 0 if session.snapshot is None else len(session.snapshot.devices)
-        indices = {*range(min(count, _MAX_LISTED_DEVICES)), session.selected_device, chosen.device}
-        by_device = {"All devices": chosen._replace(device=NOBODY)}
-        for index in sorted(indices - {NOBODY}):
-            by_device[name_device(index, session.names).text] = chosen._replace(device=index)
-        by_type = {"All types": chosen._replace(type="")}
-        for name in sorted({*self._known_types(), chosen.type} - {""}):
-            by_type[name] = chosen._replace(type=name)
-        self._list(self.devices, by_device)
-        self._list(self.types, by_type)
+        """List the devices and the message types of the run, and check the current choices."""
+        current_filter = self._session.step_filter
+        self._every_step_item.setChecked(current_filter == StepFilter())
 
-    def _known_types(self) -> set[str]:
+        device_filters = {"All devices": current_filter._replace(device=NOBODY)}
+        for index in self._list_devices():
+            name = name_device(index, self._session.names).text
+            device_filters[name] = current_filter._replace(device=index)
+        self._fill_submenu(self.devices, device_filters)
+
+        type_filters = {"All types": current_filter._replace(type="")}
+        for message_type in self._list_message_types():
+            type_filters[message_type] = current_filter._replace(type=message_type)
+        self._fill_submenu(self.types, type_filters)
+
+    def _list_devices(self) -> list[int]:
+        """Return the indices of the first devices, the selected one and the one in the filter."""
         session = self._session
-        rows = session.events
+        device_count = 0 if session.snapshot is None else len(session.snapshot.devices)
+        indices = set(range(min(device_count, _MAX_LISTED_DEVICES)))
+        indices.add(session.selected_device)
+        indices.add(session.step_filter.device)
+        indices.discard(NOBODY)
+        return sorted(indices)
+
+    def _list_message_types(self) -> list[str]:
+        """Return the message types seen so far, or all of a story that has no question pending."""
+        session = self._session
         if session.story is not None and not has_pending_question(session.snapshot):
-            rows = list(session.story.rows)
-        return {row.type for row in rows}
+            message_types = {event.type for event in session.story.rows}
+        else:
+            message_types = {event.type for event in session.events}
+        message_types.add(session.step_filter.type)
+        message_types.discard("")
+        return sorted(message_types)
 
-    def _list(self, menu: QMenu, filters: dict[str, StepFilter]) -> None:
-        menu.clear()
-        for text, step_filter in filters.items():
-            choice = _add_choice(menu, text, partial(self._session.set_filter, step_filter))
-            choice.setChecked(step_filter == self._session.step_filter)
+    def _fill_submenu(self, submenu: QMenu, filters_by_title: Mapping[str, StepFilter]) -> None:
+        """Replace the items of a submenu with one for each filter, and check the current one."""
+        submenu.clear()
+        for title, step_filter in filters_by_title.items():
+            set_filter = partial(self._session.set_filter, step_filter)
+            item = _add_checkable_item(submenu, title, set_filter)
+            item.setChecked(step_filter == self._session.step_filter)
 
 
 def describe_filter(session: Session) -> str:
-    """Say at which steps the run stops, or return an empty text if it stops at all of them."""
-    chosen = session.step_filter
-    subjects = []
-    if chosen.device != NOBODY:
-        subjects.append(name_device(chosen.device, session.names).text)
-    if chosen.type:
-        subjects.append(chosen.type)
+    """Return a text that says at which steps the run stops, or "" if it stops at all of them."""
+    step_filter = session.step_filter
+    names = []
+    if step_filter.device != NOBODY:
+        names.append(name_device(step_filter.device, session.names).text)
+    if step_filter.type:
+        names.append(step_filter.type)
+
     phrases = []
-    if subjects:
-        phrases.append(f"Stops only at {', '.join(short(subject, 24) for subject in subjects)}")
-    if chosen.broadcasts:
+    if names:
+        listing = ", ".join(short(name, _MAX_NAME_LENGTH) for name in names)
+        phrases.append(f"Stops only at {listing}")
+    if step_filter.broadcasts:
         phrases.append("Broadcast as one step")
     return " · ".join(phrases)
 
 
-def _add_choice(menu: QMenu, text: str, choose: Callable[[], object]) -> QAction:
-    action = QAction(text.replace("&", "&&"), menu)
-    action.setCheckable(True)
-    action.triggered.connect(lambda is_checked: choose())
-    menu.addAction(action)
-    return action
+def _add_checkable_item(menu: QMenu, text: str, callback: Callable[[], object]) -> QAction:
+    """Add an item with a check mark that calls `callback` without arguments, and return it."""
+    item = QAction(escape_ampersands(text), menu)
+    item.setCheckable(True)
+    item.triggered.connect(lambda is_checked: callback())
+    menu.addAction(item)
+    return item

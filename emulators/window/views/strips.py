@@ -1,7 +1,8 @@
-"""Strip below the headline that says what has gone wrong."""
+"""The colored strip below the headline, which says what has gone wrong at an earlier step."""
 
 from __future__ import annotations
 
+from functools import partial
 from math import ceil
 
 from PyQt6.QtCore import QEvent, Qt
@@ -15,100 +16,117 @@ from emulators.window.widgets.basic import changes_room, paint_strip
 from emulators.window.widgets.text_block import Span, TextBlock, fitted, spans_of
 from emulators.window.widgets.theme import MARGIN, Theme, as_tooltip, blend, color
 
-_PADDING, _ABOVE, _BELOW = 14, 5, 6
-_LINE = 1.26
-_CLICK = "Click to go to this step and see what led to it"
+# These are in pixels.
+_HORIZONTAL_PADDING = 14
+_VERTICAL_PADDING = 5
+_GAP_BELOW = 6
+_TEXT_OFFSET_Y = 1
+
+_FONT_SCALE = 1.25
+"""The text is this much larger than usual, unless it then needs more than `_MAX_LINES`."""
+_MAX_LINES = 2
+_LINE_SPACING = 1.26
+_FAILURE_TINT = 0.13
+_CLICK_HINT = "Click to go to this step and see what led to it"
 
 
 class Strip(QWidget):
-    """Base class of strips: a text on a colored ground, as high as it needs; hidden without one.
-
-    Its type is `larger` than the usual one while it fits into two lines. It has at least `lines`.
-    """
-
-    larger = 1.25
-    lines = 1
+    """Base class for a text on a colored background. It is hidden while it has no text."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
         self.block = TextBlock((), self.font(), 0)
-        self._said: list[Span] = []
+        self._spans: list[Span] = []
         self.hide()
         session.moved.connect(lambda snapshot: self._refresh())
         session.theme_changed.connect(lambda theme: self._refresh())
 
     @property
     def text(self) -> str:
-        """The visible text, or an empty one."""
-        return "".join(span.text for span in self._said)
+        """The text of the strip, which is empty while it is hidden."""
+        return "".join(span.text for span in self._spans)
 
-    def spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
-        """Return the text in a size. Subclasses override this."""
+    def build_spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
+        """Return the styled text for a font size in pixels. Subclasses override this."""
         raise NotImplementedError
 
-    def ground(self, theme: Theme) -> str:
+    def get_background(self, theme: Theme) -> str:
         """Return the color behind the text. Subclasses override this."""
         raise NotImplementedError
 
     def _refresh(self) -> None:
-        snapshot, theme = self._session.snapshot, self._session.theme
-        size = self.larger * self.fontInfo().pixelSize()
-        self._said = [] if snapshot is None else self.spans(snapshot, theme, size)
+        """Show the text for the current step, or hide the strip if there is none."""
+        snapshot = self._session.snapshot
+        font_size = _FONT_SCALE * self.fontInfo().pixelSize()
+        self._spans = []
+        if snapshot is not None:
+            self._spans = self.build_spans(snapshot, self._session.theme, font_size)
+            if self._spans:
+                self._fit_text(snapshot, font_size)
         self.setAccessibleDescription(self.text)
-        if snapshot is not None and self._said:
-            width = (self.parentWidget() or self).width() - 2 * (MARGIN + _PADDING)
-            self.block = fitted(
-                lambda size: self.spans(snapshot, theme, size),
-                *(size, self.font(), width, 2 * _LINE * size),
-            )
-            height = max(self.block.height, self.lines * _LINE * size)
-            self.setFixedHeight(ceil(height) + 2 * _ABOVE + _BELOW)
-            self.update()
-        self.setVisible(bool(self._said))
+        self.setVisible(bool(self._spans))
+
+    def _fit_text(self, snapshot: Snapshot, max_font_size: float) -> None:
+        """Wrap the text to the available width, and make the strip as high as that requires."""
+        # While the strip is hidden its own width is out of date, so use that of its parent.
+        container = self.parentWidget() or self
+        width = container.width() - 2 * (MARGIN + _HORIZONTAL_PADDING)
+        line_height = _LINE_SPACING * max_font_size
+        build_spans = partial(self.build_spans, snapshot, self._session.theme)
+        self.block = fitted(
+            build_spans, max_font_size, self.font(), width, _MAX_LINES * line_height
+        )
+        text_height = max(self.block.height, line_height)
+        self.setFixedHeight(ceil(text_height) + 2 * _VERTICAL_PADDING + _GAP_BELOW)
+        self.update()
 
     def event(self, event: QEvent | None) -> bool:
-        """Wrap the text anew for another width or type."""
-        if changes_room(event) and self._said:
+        """Wrap the text again when the width or the font changes."""
+        if changes_room(event) and self._spans:
             self._refresh()
         return super().event(event)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the ground and the text."""
-        area = self.rect().adjusted(MARGIN, 0, -MARGIN, -_BELOW)
+        """Paint the background, and the text in its middle."""
+        area = self.rect().adjusted(MARGIN, 0, -MARGIN, -_GAP_BELOW)
+        text_top = _TEXT_OFFSET_Y + (area.height() - self.block.height) / 2
         with QPainter(self) as painter:
-            paint_strip(painter, area, color(self.ground(self._session.theme)))
-            top = 1 + (area.height() - self.block.height) / 2
-            self.block.paint(painter, MARGIN + _PADDING, top)
+            paint_strip(painter, area, color(self.get_background(self._session.theme)))
+            self.block.paint(painter, MARGIN + _HORIZONTAL_PADDING, text_top)
 
 
 class FailureStrip(Strip):
-    """Red strip that says what has gone wrong at an earlier step. A click goes there."""
+    """A red strip that says what has gone wrong at an earlier step. A click goes to that step."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(session, parent)
         self.setAccessibleName("What went wrong")
-        session.moved.connect(
-            lambda snapshot: self.setToolTip(as_tooltip("\n".join((*snapshot.failures, _CLICK))))
-        )
         self.setCursor(Qt.CursorShape.PointingHandCursor)
+        session.moved.connect(self._update_tooltip)
 
-    def spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
-        """Return the title of the failure and its sentence."""
+    def _update_tooltip(self, snapshot: Snapshot) -> None:
+        lines = [*snapshot.failures, _CLICK_HINT]
+        self.setToolTip(as_tooltip("\n".join(lines)))
+
+    def build_spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
+        """Return the heading of the failure and its sentence, unless the headline has them."""
         step = snapshot.step
-        if (failure := step.failure) is None or is_failure_step(step):
+        failure = step.failure
+        if failure is None or is_failure_step(step):
             return []
-        title = Span(format_failure_heading(step, failure), size, theme.bad, bold=True)
-        spans = [title, *spans_of(failure.sentence, theme, size, theme.text)]
-        is_new = failure.beyond not in step.detail
-        return [*spans, Span(f"   {failure.beyond}", size, theme.muted)] if is_new else spans
+        spans = [Span(format_failure_heading(step, failure), size, theme.bad, bold=True)]
+        spans.extend(spans_of(failure.sentence, theme, size, theme.text))
+        if failure.beyond not in step.detail:  # Otherwise the headline already has this note.
+            spans.append(Span(f"   {failure.beyond}", size, theme.muted))
+        return spans
 
-    def ground(self, theme: Theme) -> str:
+    def get_background(self, theme: Theme) -> str:
         """Return a pale red."""
-        return blend(theme.surface, theme.bad, 0.13)
+        return blend(theme.surface, theme.bad, _FAILURE_TINT)
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Go to the step of the failure, and ask why."""
+        """Go to the step of the failure, and ask why the run has failed."""
         snapshot = self._session.snapshot
         if snapshot is not None and snapshot.step.failure is not None:
             self._session.request("go_to", snapshot.step.failure.step)

@@ -1,4 +1,4 @@
-"""Python code as rich text in color, which wraps between names but never within one."""
+"""Formats Python code as colored HTML, which wraps between names but never within one."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import tokenize
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from itertools import groupby
+from operator import itemgetter
 from typing import NamedTuple
 
 from PyQt6.QtGui import QColor
@@ -15,16 +16,21 @@ from PyQt6.QtGui import QColor
 from emulators.window.views.rich_text import format_breakable_characters
 from emulators.window.widgets.theme import Theme, blend
 
+# The kinds of tokens.
+UNCOLORED = ""
 KEYWORD = "keyword"
 STRING = "string"
 NUMBER = "number"
 COMMENT = "comment"
 DEFINITION = "definition"
 """The name after ``def`` or ``class``."""
+
+TAB_SIZE = 4
 MIN_CONTRAST = 4.5
 """The contrast that WCAG 2 requires of text at level AA."""
-_STRING_TOKENS = ("STRING", "FSTRING_START", "FSTRING_MIDDLE", "FSTRING_END")
-"""By name, because only Python 3.12 and later split an f-string into several tokens."""
+_BLEND_STEPS = 10
+_STRING_TOKEN_NAMES = ("STRING", "FSTRING_START", "FSTRING_MIDDLE", "FSTRING_END")
+"""These are names, because the tokens for the parts of an f-string exist only from Python 3.12."""
 
 
 class ColoredSpan(NamedTuple):
@@ -35,64 +41,79 @@ class ColoredSpan(NamedTuple):
     kind: str
 
 
+def measure_indent(line: str) -> int:
+    """Return the number of whitespace characters at the start of a line."""
+    return len(line) - len(line.lstrip())
+
+
 @lru_cache(maxsize=64)
 def find_spans(lines: tuple[str, ...]) -> tuple[list[ColoredSpan], ...]:
     """Return the colored tokens of each line of some code, which need not be complete."""
-    spans: tuple[list[ColoredSpan], ...] = tuple([] for _ in lines)
-    previous = ""
-    for token in _tokens(lines):
-        kind = _kind_of(token, previous)
-        previous = token.string
-        if not kind:
+    spans_by_line: list[list[ColoredSpan]] = [[] for _ in lines]
+    previous_text = ""
+    for token in _tokenize_leniently(lines):
+        kind = _classify_token(token, previous_text)
+        previous_text = token.string
+        if kind == UNCOLORED:
             continue
-        first_row, start = token.start
-        last_row, end = token.end
-        for row in range(first_row, min(last_row, len(lines)) + 1):  # a string may span lines
-            row_start = start if row == first_row else 0
-            row_end = end if row == last_row else len(lines[row - 1])
-            spans[row - 1].append(ColoredSpan(row_start, row_end, kind))
-    return spans
+        # A string may cover several lines. The tokenizer numbers them from 1.
+        first_line, start_column = token.start
+        last_line, end_column = token.end
+        for number in range(first_line, min(last_line, len(lines)) + 1):
+            start = start_column if number == first_line else 0
+            end = end_column if number == last_line else len(lines[number - 1])
+            spans_by_line[number - 1].append(ColoredSpan(start, end, kind))
+    return tuple(spans_by_line)
 
 
-def _tokens(lines: Sequence[str]) -> Iterator[tokenize.TokenInfo]:
-    remaining = (f"{line}\n" for line in lines)
-    # A single line of a longer statement has unbalanced brackets. What comes before is still valid.
+def _tokenize_leniently(lines: Sequence[str]) -> Iterator[tokenize.TokenInfo]:
+    """Yield the tokens of some code, up to the first error."""
+    remaining_lines = (f"{line}\n" for line in lines)
+    # One line out of a longer statement has unbalanced brackets, but its tokens are still valid.
     with contextlib.suppress(tokenize.TokenError, SyntaxError, ValueError):
-        yield from tokenize.generate_tokens(lambda: next(remaining, ""))
+        yield from tokenize.generate_tokens(lambda: next(remaining_lines, ""))
 
 
-def _kind_of(token: tokenize.TokenInfo, previous: str) -> str:
+def _classify_token(token: tokenize.TokenInfo, previous_text: str) -> str:
+    """Return the kind of a token, given the text of the token before it."""
     if token.type == tokenize.NAME:
         if keyword.iskeyword(token.string):
             return KEYWORD
-        return DEFINITION if previous in ("def", "class") else ""
+        return DEFINITION if previous_text in ("def", "class") else UNCOLORED
     if token.type == tokenize.NUMBER:
         return NUMBER
     if token.type == tokenize.COMMENT:
         return COMMENT
-    return STRING if tokenize.tok_name[token.type] in _STRING_TOKENS else ""
+    if tokenize.tok_name[token.type] in _STRING_TOKEN_NAMES:
+        return STRING
+    return UNCOLORED
 
 
-def code_as_html(line: str, spans: Sequence[ColoredSpan], theme: Theme) -> str:
-    """Return a line of code as HTML, without its indentation."""
-    kinds = [""] * len(line)
-    for start, end, kind in spans:
-        for column in range(start, min(end, len(line))):
-            kinds[column] = kind
-    indent = len(line) - len(line.lstrip())
-    # The joints depend on neighboring tokens, so they are found before the line is split.
-    characters = zip(kinds[indent:], format_breakable_characters(line[indent:]), strict=True)
-    colors = token_colors(theme)
+def format_code_line(line: str, spans: Sequence[ColoredSpan], theme: Theme) -> str:
+    """Return a line of code as HTML with its `spans` in color, and without its indentation."""
+    kind_by_column = [UNCOLORED] * len(line)
+    for span in spans:
+        for column in range(span.start, min(span.end, len(line))):
+            kind_by_column[column] = span.kind
+
+    # A break point depends on the tokens on both sides, so find them before splitting the line.
+    indent = measure_indent(line)
+    characters = format_breakable_characters(line[indent:])
+    kinds_and_characters = zip(kind_by_column[indent:], characters, strict=True)
+
+    colors = choose_token_colors(theme)
     parts = []
-    for kind, group in groupby(characters, key=lambda character: character[0]):
-        html = "".join(piece for _, piece in group)
-        parts.append(f"<span style='color:{colors[kind]}'>{html}</span>" if kind else html)
+    for kind, group in groupby(kinds_and_characters, key=itemgetter(0)):
+        html = "".join(character for _, character in group)
+        if kind != UNCOLORED:
+            html = f"<span style='color:{colors[kind]}'>{html}</span>"
+        parts.append(html)
     return "".join(parts)
 
 
 @lru_cache(maxsize=8)
-def token_colors(theme: Theme) -> dict[str, str]:
-    """Return the color of each kind of token. All can be read on a highlighted line too."""
+def choose_token_colors(theme: Theme) -> dict[str, str]:
+    """Return the color of each kind of token. All are legible on a highlighted line too."""
     colors = {
         KEYWORD: theme.device(0),
         STRING: theme.good,
@@ -100,28 +121,37 @@ def token_colors(theme: Theme) -> dict[str, str]:
         COMMENT: theme.muted,
         DEFINITION: theme.inside,
     }
-    return {kind: _legible(color, theme) for kind, color in colors.items()}
+    return {kind: _make_legible(color, theme) for kind, color in colors.items()}
 
 
-def _legible(color: str, theme: Theme) -> str:
-    """Return a color, mixed with as little of the color of text as its contrast requires."""
-    for tenths in range(10):
-        mixed = blend(color, theme.text, tenths / 10)
-        if min(contrast(mixed, theme.surface), contrast(mixed, theme.lit)) >= MIN_CONTRAST:
-            return mixed
+def _make_legible(color: str, theme: Theme) -> str:
+    """Blend a color with the text color, just enough to be legible with or without a highlight."""
+    backgrounds = (theme.surface, theme.lit)
+    for step in range(_BLEND_STEPS):
+        candidate = blend(color, theme.text, step / _BLEND_STEPS)
+        contrasts = [compute_contrast(candidate, background) for background in backgrounds]
+        if min(contrasts) >= MIN_CONTRAST:
+            return candidate
     return theme.text
 
 
-def contrast(first: str, second: str) -> float:
-    """Return the contrast ratio of two colors, as WCAG 2 defines it."""
-    darker, lighter = sorted([_luminance(first), _luminance(second)])
+def compute_contrast(first_color: str, second_color: str) -> float:
+    """Return the contrast ratio of two colors, from 1 to 21, by the formula of WCAG 2."""
+    darker, lighter = sorted([_compute_luminance(first_color), _compute_luminance(second_color)])
     return (lighter + 0.05) / (darker + 0.05)
 
 
-def _luminance(name: str) -> float:
-    color = QColor(name)
-    red, green, blue = (
-        channel / 12.92 if channel <= 0.04045 else ((channel + 0.055) / 1.055) ** 2.4
-        for channel in (color.redF(), color.greenF(), color.blueF())
-    )
-    return float(0.2126 * red + 0.7152 * green + 0.0722 * blue)
+def _compute_luminance(color_name: str) -> float:
+    """Return the relative luminance of a color, from 0 to 1, with the weights of WCAG 2."""
+    color = QColor(color_name)
+    red = _linearize(color.redF())
+    green = _linearize(color.greenF())
+    blue = _linearize(color.blueF())
+    return 0.2126 * red + 0.7152 * green + 0.0722 * blue
+
+
+def _linearize(channel: float) -> float:
+    """Undo the gamma encoding of a color channel from 0 to 1, by the formula of sRGB."""
+    if channel <= 0.04045:
+        return channel / 12.92
+    return float(((channel + 0.055) / 1.055) ** 2.4)

@@ -1,241 +1,310 @@
-"""Timeline of the window: the slider over the run, and the number of the step."""
+"""The timeline of the window: the slider over the run, and the number of the current step."""
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from PyQt6.QtCore import QEvent, QPointF, QRectF, QSignalBlocker, Qt
-from PyQt6.QtGui import QFontMetricsF, QHelpEvent, QMouseEvent, QPainter, QPaintEvent, QPalette
+from PyQt6.QtGui import (
+    QColor,
+    QFontMetricsF,
+    QHelpEvent,
+    QMouseEvent,
+    QPainter,
+    QPaintEvent,
+    QPalette,
+)
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSlider, QToolTip, QWidget
 
-from emulators.base.device_names import Names, device_name, with_names
-from emulators.visualization.landmarks import ACTION, FAULT, INSIDE, REPAIR
 from emulators.visualization.slider_labels import SliderLabel, place_slider_labels
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.views.headline_text import STAR, clock_of
-from emulators.window.views.open_questions import (
-    has_open_question,
-    has_pending_question,
-    later_captions,
+from emulators.window.views.headline_text import get_clock_text
+from emulators.window.views.open_questions import has_pending_question
+from emulators.window.views.timeline_pins import (
+    TimelinePin,
+    list_bookmark_pins,
+    list_landmark_pins,
+    rank_label_candidates,
 )
 from emulators.window.widgets.basic import changes_room, describe_widget
 from emulators.window.widgets.theme import as_tooltip, color, draw_cross, pen
 
-_LOOKS = {
-    FAULT: ("✗", "bad"),
-    REPAIR: ("✓", "good"),
-    ACTION: ("●", "muted"),
-    INSIDE: ("", "inside"),
-}
-"""The sign and the color of each kind of landmark."""
-_KNOB, _TICK, _SNAP = 9, 7, 4
-_LONGEST = 50
-"""Characters of a label at most."""
-_MOST_LABELLED = 30
-_FIRST_FAULTS = 5
-"""So many faults and repairs are named before any bookmark gets its words."""
-_REACH = 11
-"""Heights of a line by which a label may stand aside."""
+_STEPS_PER_PAGE = 10
 
+# These are in pixels.
+_KNOB_RADIUS = 9
+_OUTLINE_WIDTH = 2
+_CROSS_RADIUS = 0.36 * _KNOB_RADIUS
+_TRACK_WIDTH = 5
+_TRACK_INSET = _KNOB_RADIUS + 1
+_VERTICAL_PADDING = 2
+_TICK_WIDTH = 3
+_LONG_TICK_REACH = 7
+_SHORT_TICK_REACH = 2.5
+_SNAP_DISTANCE = 4
 
-class _Pin(NamedTuple):
-    """A bookmark or a landmark on the slider."""
-
-    step: int
-    sign: str
-    ink: str
-    text: str
-    tip: str
-    short_text: str = ""
+# These are in line heights.
+_LABEL_PADDING = 0.8
+_MAX_LABEL_SHIFT = 11
 
 
 class Timeline(QSlider):
-    """Slider over the run, with its failure, its bookmarks, its faults and a person's actions.
+    """The slider over the run, with its failure, bookmarks, faults and the user's actions.
 
-    A click on one of them goes there. A label is whole, or only its star. A class is not told
-    what is still to come, and nobody is before a question: only the stars of later bookmarks are
-    shown then. While a question is open, not even those are.
+    A click on one of those goes to its step. The slider hides the future from an audience, and from
+    everybody while a question is pending: of later bookmarks it then shows only the stars, and
+    while a question is open not even those.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(Qt.Orientation.Horizontal, parent)
         self._session = session
         self.is_lecture_view = False
+        self._pins: list[TimelinePin] = []
+        self._labels: list[SliderLabel] = []
+        self._layout_key: object = None
+        """The inputs from which the pins and the labels were computed."""
         describe_widget(
             self, "Timeline", "The position in this run; drag it to move through the run"
         )
-        self.setPageStep(10)
+        self.setPageStep(_STEPS_PER_PAGE)
         self.setMaximum(0)
         self.setMouseTracking(True)
-        self._laid_out: object = None
-        self._pins: list[_Pin] = []
-        self._labels: list[SliderLabel] = []
-        self._fit()
+        self._update_height()
 
-    def _fit(self) -> None:
-        self.setFixedHeight(self.fontMetrics().height() + 2 * _KNOB + 4)
+    def _update_height(self) -> None:
+        """Make the slider high enough for a line of labels above the knob."""
+        label_height = self.fontMetrics().height()
+        self.setFixedHeight(label_height + 2 * (_KNOB_RADIUS + _VERTICAL_PADDING))
 
-    def x_of(self, position: int) -> float:
-        """Return where a step is on the slider."""
-        share = (position - self.minimum()) / max(1, self.maximum() - self.minimum())
-        return _KNOB + 1 + share * (self.width() - 2 * _KNOB - 2)
-
-    def marks(self) -> dict[int, str]:
-        """Return the color of each step that has a tick."""
-        self._lay_out()
-        return {pin.step: pin.ink for pin in sorted(self._pins, key=lambda pin: pin.sign == STAR)}
-
-    def labels(self) -> list[SliderLabel]:
-        """Return the labels above the line, from left to right."""
-        self._lay_out()
-        return self._labels
+    # -- what is shown
 
     @property
-    def _has_class(self) -> bool:
+    def _has_audience(self) -> bool:
         return self.is_lecture_view or self._session.is_presented
 
     @property
-    def _last_told(self) -> int:
-        """The last step of which the slider says what happens."""
+    def _last_revealed_step(self) -> int:
+        """The last step about which the slider may say what happens."""
         snapshot = self._session.snapshot
-        if snapshot is not None and (self._has_class or has_pending_question(snapshot)):
+        if snapshot is not None and (self._has_audience or has_pending_question(snapshot)):
             return snapshot.position
         return self.maximum()
 
-    def _lay_out(self) -> None:
+    @property
+    def failure(self) -> int | None:
+        """The step of the failure, or None if there is none or it may not be revealed yet."""
+        snapshot = self._session.snapshot
+        if snapshot is None:
+            return None
+        step = snapshot.failure_step
+        return step if self.minimum() <= step <= self._last_revealed_step else None
+
+    def get_tick_colors(self) -> dict[int, str]:
+        """Return the name of the tick's color for each step that has one."""
+        self._update_pins()
+        colors = {pin.step: pin.color_name for pin in self._pins if not pin.is_bookmark}
+        for pin in self._pins:
+            if pin.is_bookmark:  # A bookmark covers a landmark at the same step.
+                colors[pin.step] = pin.color_name
+        return colors
+
+    def get_labels(self) -> list[SliderLabel]:
+        """Return the labels above the track, from left to right."""
+        self._update_pins()
+        return self._labels
+
+    def _update_pins(self) -> None:
+        """Compute the pins and place their labels, unless nothing that affects them has changed."""
         snapshot = self._session.snapshot
         if snapshot is None:
             return
-        last_told = self._last_told
-        state = (
-            (snapshot.captions, snapshot.caption, snapshot.is_answered, snapshot.landmarks),
-            (last_told, self._has_class, self.maximum(), self.width(), self.font()),
-        )
-        if state == self._laid_out:
+        last_step = self._last_revealed_step
+        run_key = (snapshot.captions, snapshot.caption, snapshot.is_answered, snapshot.landmarks)
+        view_key = (last_step, self._has_audience, self.maximum(), self.width(), self.font())
+        if (run_key, view_key) == self._layout_key:
             return
-        self._laid_out = state
-        self._pins = _bookmark_pins(snapshot, tells_all=last_told > snapshot.position)
-        self._pins += _landmark_pins(snapshot, last_told, self._session.names)
+        self._layout_key = (run_key, view_key)
+        self._pins = list_bookmark_pins(snapshot, shows_future=last_step > snapshot.position)
+        self._pins += list_landmark_pins(snapshot, last_step, self._session.names)
+        self._labels = self._place_labels()
+
+    def _place_labels(self) -> list[SliderLabel]:
+        """Return as many labels for the pins as fit side by side, the most important preferred."""
+        # An audience reads each caption in the headline instead.
+        candidates = rank_label_candidates(self._pins, shows_captions=not self._has_audience)
+        requests = []
+        for pin_index, text in candidates:
+            pin = self._pins[pin_index]
+            label_text = f"{pin.symbol} {text}".strip()
+            requests.append(SliderLabel(pin_index, self.step_to_x(pin.step), label_text))
+
         metrics = QFontMetricsF(self.font())
-        self._labels = place_slider_labels(
-            self._wishes(),
-            lambda text: metrics.horizontalAdvance(text) + 0.8 * metrics.height(),
-            self.width(),
-            _REACH * metrics.height(),
-        )
 
-    def _wishes(self) -> list[SliderLabel]:
-        """Return the labels that are wanted, the most important first."""
-        pins = list(enumerate(self._pins))
-        stars = [(number, pin) for number, pin in pins if pin.sign == STAR][: 2 * _MOST_LABELLED]
-        marks = [(number, pin) for number, pin in pins if pin.sign != STAR and pin.text]
-        faults = [(number, pin) for number, pin in marks if pin.sign != _LOOKS[ACTION][0]]
-        marks = marks[:: len(marks) // _MOST_LABELLED + 1]
+        def measure_label(text: str) -> float:
+            return metrics.horizontalAdvance(text) + _LABEL_PADDING * metrics.height()
 
-        texts = [(number, "") for number, _ in stars]
-        texts += [(number, pin.text) for number, pin in faults[:_FIRST_FAULTS]]
-        if not self._has_class:  # a class reads each caption in the headline
-            texts += [(number, pin.text) for number, pin in stars]
-        texts += [(number, pin.short_text) for number, pin in marks if pin.short_text]
-        texts += [(number, pin.text) for number, pin in reversed(marks)]  # the latest first
-        wishes = []
-        for number, text in texts:
-            pin = self._pins[number]
-            if len(text) <= _LONGEST:
-                wishes.append(
-                    SliderLabel(number, self.x_of(pin.step), f"{pin.sign} {text}".strip())
-                )
-        return wishes
+        max_shift = _MAX_LABEL_SHIFT * metrics.height()
+        return place_slider_labels(requests, measure_label, self.width(), max_shift)
+
+    # -- geometry
 
     @property
-    def failure(self) -> int | None:
-        """The step of the failure, if the slider reaches that far."""
-        snapshot = self._session.snapshot
-        step = -1 if snapshot is None else snapshot.failure_step
-        return step if self.minimum() <= step <= self._last_told else None
+    def _track_length(self) -> int:
+        return self.width() - 2 * _TRACK_INSET
+
+    @property
+    def _track_y(self) -> float:
+        return self.height() - _KNOB_RADIUS - _VERTICAL_PADDING
+
+    def step_to_x(self, position: int) -> float:
+        """Return the x at which the step with the number `position` is on the slider."""
+        fraction = (position - self.minimum()) / max(1, self.maximum() - self.minimum())
+        return _TRACK_INSET + fraction * self._track_length
+
+    def _x_to_step(self, x: float) -> int:
+        """Return the step that is closest to an x. It may be outside the range of the slider."""
+        fraction = (x - _TRACK_INSET) / max(1, self._track_length)
+        return self.minimum() + round(fraction * (self.maximum() - self.minimum()))
+
+    def _is_in_label_row(self, position: QPointF) -> bool:
+        return position.y() < self.fontMetrics().height()
+
+    def _find_pin(self, position: QPointF) -> TimelinePin | None:
+        """Return the pin whose label is at a position, or else one whose tick is close to it."""
+        self._update_pins()
+        x = position.x()
+        if self._is_in_label_row(position):
+            for label in self._labels:
+                if label.left <= x <= label.left + label.width:
+                    return self._pins[label.number]
+
+        def measure_distance(pin: TimelinePin) -> float:
+            return abs(self.step_to_x(pin.step) - x)
+
+        close_pins = [pin for pin in self._pins if measure_distance(pin) <= _SNAP_DISTANCE]
+        return min(close_pins, key=measure_distance, default=None)
+
+    def _is_on_cross(self, position: QPointF, failure_step: int) -> bool:
+        """Return whether a position is on the cross that marks the step of the failure."""
+        distance = abs(self.step_to_x(failure_step) - position.x())
+        return distance <= _KNOB_RADIUS and not self._is_in_label_row(position)
+
+    # -- painting
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the labels, the line with its ticks, the knob and the cross of a failure."""
-        theme, y = self._session.theme, self.height() - _KNOB - 2.0
-        start, here, end = map(self.x_of, (self.minimum(), self.sliderPosition(), self.maximum()))
+        """Paint the labels, the track with its ticks, the knob, and the cross of a failure."""
         with QPainter(self) as painter:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            for label in self.labels():
-                self._paint_label(painter, label, y - _TICK)
-            for ink, until in ((theme.lane, max(end, self.width() - start)), (theme.muted, here)):
-                painter.setPen(pen(color(ink), 5))
-                painter.drawLine(QPointF(start, y), QPointF(until, y))
-            named = {pin.step for pin in self._pins if pin.text or pin.sign == STAR}
-            ticks = {(at in named, round(self.x_of(at))): ink for at, ink in self.marks().items()}
-            for (is_named, x), ink in sorted(ticks.items()):
-                half = _TICK if is_named else 2.5
-                painter.fillRect(QRectF(x - 1, y - half, 3, 2 * half), color(getattr(theme, ink)))
-            painter.setPen(pen(color(theme.text), 2))
-            painter.setBrush(color(theme.surface))
-            painter.drawEllipse(QPointF(here, y), _KNOB - 1, _KNOB - 1)
+            for label in self.get_labels():
+                self._paint_label(painter, label)
+            self._paint_track(painter)
+            self._paint_ticks(painter)
+            self._paint_knob(painter)
             if self.failure is not None:
-                center = QPointF(self.x_of(self.failure), y)
-                painter.setPen(Qt.PenStyle.NoPen)
-                painter.setBrush(color(theme.bad))
-                painter.drawEllipse(center, _KNOB, _KNOB)
-                painter.setPen(pen(color(theme.on_color), 2))
-                draw_cross(painter, center, 0.36 * _KNOB)
+                self._paint_cross(painter, self.failure)
 
-    def _paint_label(self, painter: QPainter, label: SliderLabel, tick: float) -> None:
-        """Paint a label; one that had to stand aside has a line to its tick."""
-        ink = color(getattr(self._session.theme, self._pins[label.number].ink))
+    def _get_theme_color(self, color_name: str) -> QColor:
+        return color(getattr(self._session.theme, color_name))
+
+    def _paint_label(self, painter: QPainter, label: SliderLabel) -> None:
+        """Paint a label, and a line from it to its tick, which need not be directly below."""
+        pin = self._pins[label.number]
         area = QRectF(label.left, 0, label.width, self.fontMetrics().height())
-        painter.setPen(pen(ink))
+        painter.setPen(pen(self._get_theme_color(pin.color_name)))
         painter.drawText(area, Qt.AlignmentFlag.AlignCenter, label.text)
-        inset = min(area.height(), area.width() / 2)
-        nearest = min(max(label.x, area.left() + inset), area.right() - inset)
-        painter.drawLine(QPointF(nearest, area.bottom() - 1), QPointF(label.x, tick))
 
-    def _pin_at(self, place: QPointF) -> _Pin | None:
-        """Return the bookmark or landmark whose label or tick is at a point."""
-        x, labels = place.x(), self.labels()
-        if place.y() < self.fontMetrics().height():
-            hit = (label.number for label in labels if label.left <= x <= label.left + label.width)
-            if (number := next(hit, None)) is not None:
-                return self._pins[number]
-        nearest = min(self._pins, key=lambda pin: abs(self.x_of(pin.step) - x), default=None)
-        return nearest if nearest and abs(self.x_of(nearest.step) - x) <= _SNAP else None
+        # The line starts as close to the tick as it can, but keeps away from the label's ends.
+        inset = min(area.height(), area.width() / 2)
+        start_x = min(max(label.x, area.left() + inset), area.right() - inset)
+        tick_top = QPointF(label.x, self._track_y - _LONG_TICK_REACH)
+        painter.drawLine(QPointF(start_x, area.bottom() - 1), tick_top)
+
+    def _paint_track(self, painter: QPainter) -> None:
+        """Paint the whole track in a light color, and the part up to the knob in a darker one."""
+        theme = self._session.theme
+        y = self._track_y
+        start = QPointF(_TRACK_INSET, y)
+        painter.setPen(pen(color(theme.lane), _TRACK_WIDTH))
+        painter.drawLine(start, QPointF(_TRACK_INSET + self._track_length, y))
+        painter.setPen(pen(color(theme.muted), _TRACK_WIDTH))
+        painter.drawLine(start, QPointF(self.step_to_x(self.sliderPosition()), y))
+
+    def _paint_ticks(self, painter: QPainter) -> None:
+        """Paint a long tick for each pin that can have a label, over short ticks for the others."""
+        labeled_steps = {pin.step for pin in self._pins if pin.text or pin.is_bookmark}
+        # In a long run many steps share a pixel, so collect the ticks by their x.
+        short_ticks: dict[int, str] = {}
+        long_ticks: dict[int, str] = {}
+        for step, color_name in self.get_tick_colors().items():
+            ticks = long_ticks if step in labeled_steps else short_ticks
+            ticks[round(self.step_to_x(step))] = color_name
+
+        for ticks, reach in ((short_ticks, _SHORT_TICK_REACH), (long_ticks, _LONG_TICK_REACH)):
+            for x, color_name in sorted(ticks.items()):
+                rect = QRectF(x - _TICK_WIDTH // 2, self._track_y - reach, _TICK_WIDTH, 2 * reach)
+                painter.fillRect(rect, self._get_theme_color(color_name))
+
+    def _paint_knob(self, painter: QPainter) -> None:
+        theme = self._session.theme
+        center = QPointF(self.step_to_x(self.sliderPosition()), self._track_y)
+        radius = _KNOB_RADIUS - _OUTLINE_WIDTH / 2
+        painter.setPen(pen(color(theme.text), _OUTLINE_WIDTH))
+        painter.setBrush(color(theme.surface))
+        painter.drawEllipse(center, radius, radius)
+
+    def _paint_cross(self, painter: QPainter, failure_step: int) -> None:
+        """Paint a red disc with a cross at the step of the failure."""
+        theme = self._session.theme
+        center = QPointF(self.step_to_x(failure_step), self._track_y)
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(color(theme.bad))
+        painter.drawEllipse(center, _KNOB_RADIUS, _KNOB_RADIUS)
+        painter.setPen(pen(color(theme.on_color), _OUTLINE_WIDTH))
+        draw_cross(painter, center, _CROSS_RADIUS)
+
+    # -- events
 
     def event(self, event: QEvent | None) -> bool:
-        """Adapt the height to the type, and say in a tooltip what a label stands for."""
+        """Adapt the height to the font, and show a tooltip for what is under the mouse."""
         if changes_room(event):
-            self._fit()
+            self._update_height()
         if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
-            pin = self._pin_at(QPointF(event.pos()))
-            tip = "Drag to move through the run" if pin is None else f"Step {pin.step}: {pin.tip}"
-            QToolTip.showText(event.globalPos(), as_tooltip(tip.removesuffix(": ")), self)
+            text = self._format_tooltip(QPointF(event.pos()))
+            QToolTip.showText(event.globalPos(), as_tooltip(text), self)
             return True
         return super().event(event)
 
+    def _format_tooltip(self, position: QPointF) -> str:
+        pin = self._find_pin(position)
+        if pin is None:
+            return "Drag to move through the run"
+        return f"Step {pin.step}: {pin.tooltip}" if pin.tooltip else f"Step {pin.step}"
+
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Go to where the click is; on the cross, a label or a tick, to its step."""
+        """Go to the step that was clicked, snapping to the cross, a label or a tick."""
         if event is None:
             return
-        place, failure = event.position(), self.failure
-        is_on_line = place.y() >= self.fontMetrics().height()
-        pin = self._pin_at(place)
-        self.setSliderDown(is_on_line or pin is None)
-        if is_on_line and failure is not None and abs(self.x_of(failure) - place.x()) <= _KNOB:
-            self.setValue(failure)
+        position = event.position()
+        failure_step = self.failure
+        pin = self._find_pin(position)
+        is_on_label = pin is not None and self._is_in_label_row(position)
+        self.setSliderDown(
+            not is_on_label
+        )  # A label may be far from its step, so it drags nothing.
+        if failure_step is not None and self._is_on_cross(position, failure_step):
+            self.setValue(failure_step)
         elif pin is not None:
             self.setValue(pin.step)
         else:
-            self.mouseMoveEvent(event)
+            self.setValue(self._x_to_step(position.x()))
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Follow the mouse, or show that a click goes to what it points at."""
+        """Drag the knob, or show a hand over a pin that can be clicked."""
         if event is None:
             return
         if self.isSliderDown():
-            share = (event.position().x() - _KNOB - 1) / max(1, self.width() - 2 * _KNOB - 2)
-            self.setValue(self.minimum() + round(share * (self.maximum() - self.minimum())))
-        elif self._pin_at(event.position()):
+            self.setValue(self._x_to_step(event.position().x()))
+        elif self._find_pin(event.position()) is not None:
             self.setCursor(Qt.CursorShape.PointingHandCursor)
         else:
             self.unsetCursor()
@@ -245,52 +314,29 @@ class Timeline(QSlider):
         self.setSliderDown(False)
 
 
-def _bookmark_pins(snapshot: Snapshot, tells_all: bool) -> list[_Pin]:
-    later = later_captions(snapshot)
-    pins = []
-    for caption in snapshot.captions:
-        if tells_all or caption not in later:
-            pins.append(_Pin(caption.step, STAR, "inside", caption.text, caption.text))
-        elif not has_open_question(snapshot):
-            pins.append(_Pin(caption.step, STAR, "inside", "", ""))
-    return pins
-
-
-def _landmark_pins(snapshot: Snapshot, last_step: int, names: Names) -> list[_Pin]:
-    pins = []
-    for mark in snapshot.landmarks:
-        if mark.step <= last_step:
-            sign, ink = _LOOKS[mark.kind]
-            label = with_names(mark.label, names) if mark.label else ""
-            short_label = ""
-            if mark.kind == ACTION and mark.device is not None:
-                short_label = device_name(mark.device, names)
-            pins.append(_Pin(mark.step, sign, ink, label, mark.sentence, short_label))
-    return pins
-
-
 class TimelineRow(QWidget):
     """The slider, and beside it the number of the step. The full view adds its round or time."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.session = session
+        self._slider_includes_end = False
         self.slider = Timeline(session, self)
         self.label = QLabel(self)
         self.clock = QLabel(self)
         self.clock.setTextFormat(Qt.TextFormat.PlainText)
+
+        layout = QHBoxLayout(self)
+        layout.setContentsMargins(0, 0, 0, 0)
+        layout.addWidget(self.slider, stretch=1)
         for label in (self.clock, self.label):
             label.setAlignment(Qt.AlignmentFlag.AlignRight)
             label.setForegroundRole(QPalette.ColorRole.PlaceholderText)
-        self._has_end = False
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(0, 0, 0, 0)
-        layout.addWidget(self.slider, 1)
-        for label in (self.clock, self.label):
-            layout.addWidget(label, 0, Qt.AlignmentFlag.AlignBottom)
-        self.slider.valueChanged.connect(self._on_value)
+            layout.addWidget(label, alignment=Qt.AlignmentFlag.AlignBottom)
+
+        self.slider.valueChanged.connect(self._on_slider_moved)
         session.moved.connect(self._on_moved)
-        session.progressed.connect(self._on_progress)
+        session.progressed.connect(self._show_progress)
 
     def show_lecture_view(self, on: bool) -> None:
         """Switch between the lecture view and the full view."""
@@ -298,43 +344,49 @@ class TimelineRow(QWidget):
         self.slider.is_lecture_view = on
         self.slider.update()
 
-    def _on_value(self, value: int) -> None:
-        self.session.request("go_to", value)
-        self._say(value)
+    def _on_slider_moved(self, position: int) -> None:
+        self.session.request("go_to", position)
+        self._show_step_number(position)
 
-    def _on_progress(self, position: int) -> None:
-        """Show how far a jump has come."""
-        slider = self.slider
-        if slider.isSliderDown():
+    def _show_progress(self, position: int) -> None:
+        """Show how far a long jump has come, unless the user is holding the knob."""
+        if self.slider.isSliderDown():
             return
-        with QSignalBlocker(slider):
-            slider.setMaximum(max(slider.maximum(), position))
-            slider.setValue(position)
-        self._say(position)
+        with QSignalBlocker(self.slider):
+            self.slider.setMaximum(max(self.slider.maximum(), position))
+            self.slider.setValue(position)
+        self._show_step_number(position)
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        story, slider = self.session.story, self.slider
-        steps = next(view.steps for view in snapshot.branches if view.number == snapshot.branch)
-        if not slider.isSliderDown():
-            slider.blockSignals(True)
-            last = max(steps, snapshot.position, *(caption.step for caption in snapshot.captions))
-            slider.setRange(story.steps[0].number if story else 0, last)
-            slider.setValue(snapshot.position)
-            slider.blockSignals(False)
-            self._has_end = snapshot.end == slider.maximum()
-            self._say(snapshot.position)
+        """Show the new step, but leave the knob alone while the user is holding it."""
+        if not self.slider.isSliderDown():
+            story = self.session.story
+            first_step = 0 if story is None else story.steps[0].number
+            with QSignalBlocker(self.slider):
+                self.slider.setRange(first_step, _find_last_known_step(snapshot))
+                self.slider.setValue(snapshot.position)
+            self._slider_includes_end = snapshot.end == self.slider.maximum()
+            self._show_step_number(snapshot.position)
+        # The minimum width keeps the slider from changing its length with every step.
         self.clock.setMinimumWidth(self.fontMetrics().horizontalAdvance("round 000"))
-        self.clock.setText(clock_of(snapshot.step))
-        slider.update()
+        self.clock.setText(get_clock_text(snapshot.step))
+        self.slider.update()
 
-    def _say(self, position: int) -> None:
-        """Say how many steps there are where that is known: after the end, and after going back.
-
-        The end is a place of the slider, but no step.
-        """
-        most = self.slider.maximum() - self._has_end
-        is_known = self._has_end or self.session.story is not None or position < most
+    def _show_step_number(self, position: int) -> None:
+        """Show "step 4", or "step 4 of 9" if the run has ended or is known to go further."""
+        step_count = self.slider.maximum()
+        if self._slider_includes_end:  # The end has a position on the slider, but is not a step.
+            step_count -= 1
+        is_complete = self._slider_includes_end or self.session.story is not None
         self.label.setMinimumWidth(self.fontMetrics().horizontalAdvance("step 000 of 000"))
-        self.label.setText(
-            f"step {min(position, most)} of {most}" if is_known else f"step {position}"
-        )
+        if is_complete or position < step_count:
+            self.label.setText(f"step {min(position, step_count)} of {step_count}")
+        else:
+            self.label.setText(f"step {position}")
+
+
+def _find_last_known_step(snapshot: Snapshot) -> int:
+    """Return the last step that the current branch has reached, or at which it has a caption."""
+    branch = next(branch for branch in snapshot.branches if branch.number == snapshot.branch)
+    caption_steps = [caption.step for caption in snapshot.captions]
+    return max(branch.steps, snapshot.position, *caption_steps)

@@ -1,4 +1,4 @@
-"""An explanation as rich text: its steps in order of time, each with its code and its output."""
+"""Formats the answer to a "why" question as HTML: its steps, each with its code and its output."""
 
 from __future__ import annotations
 
@@ -12,136 +12,171 @@ from PyQt6.QtGui import QFont, QFontInfo, QFontMetrics
 
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.window.views.rich_text import (
+    NO_BREAK_SPACE,
     format_breakable,
+    format_colored,
     format_link,
     format_paragraph,
     make_monospace_font,
 )
-from emulators.window.views.syntax_colors import code_as_html, find_spans
+from emulators.window.views.syntax_colors import (
+    TAB_SIZE,
+    find_spans,
+    format_code_line,
+    measure_indent,
+)
 from emulators.window.widgets.theme import Theme
 
-NO_STEP = -1
-_NO_BREAK_SPACE = "\u00a0"
+# The start window uses this module too, and should not have to import the model for this constant.
+_NO_STEP = -1
+
+# The target of a link is one of these kinds, a slash and a number, such as "step/7".
+STEP_LINK = "step"
+MESSAGE_LINK = "message"
+
+# These are in columns of the monospace font.
 _CODE_INDENT = 2
-"""Columns by which code and output stand further in than their step."""
-_SPARE_COLUMNS = 6
-"""Columns for margins and a scroll bar."""
-_NUMBER_WIDTH = 3
+_WRAP_INDENT = 2
+_MARGINS_AND_SCROLL_BAR = 6
+_LINE_NUMBER_WIDTH = 3
+_GUTTER_WIDTH = _LINE_NUMBER_WIDTH + len("▸ ")
 
 
-class Row(NamedTuple):
-    """A paragraph of an explanation. It `is_marked` if it shows a marked line of code."""
+class WhyRow(NamedTuple):
+    """A paragraph of an explanation."""
 
     html: str
     is_marked: bool = False
+    """Whether it shows a line of code that the explanation singles out."""
 
 
 @dataclass(frozen=True)
 class WhyHtml:
-    """Formats explanations for a view with a `font` and a `width` in pixels.
-
-    The step at which the run stands, `position`, is highlighted. `end` is the number of the run's
-    end. Only if the view `can_ask` does a step offer to ask why its message was sent.
-    """
+    """Formats explanations for a view that has a `font`, and a `width` in pixels."""
 
     theme: Theme
     font: QFont
     width: int
-    position: int = NO_STEP
-    end: int = NO_STEP
+    position: int = _NO_STEP
+    """The step at which the run is, which is highlighted."""
+    end: int = _NO_STEP
+    """The position of the run's end, which is called "End" instead of having a number."""
     can_ask: bool = False
+    """Whether a step with a message has a link that asks why it was sent."""
 
-    def format_rows(self, why: Why) -> Iterator[Row]:
-        """Yield the paragraphs of an explanation."""
+    def format_rows(self, why: Why) -> Iterator[WhyRow]:
+        """Yield the paragraphs of an explanation: its summary, its steps, and its notes."""
         if why.sentence:
-            yield Row(format_paragraph(escape(why.sentence), 0, 0))
-        names_files = len({line.file for line in why.lines}) > 1
-        number = 0
-        for step, lines in why.timeline():
-            if step is not None:
-                number += 1
-                yield self._step_row(number, step)
-            for _, of_function in groupby(lines, lambda line: (line.file, line.function)):
-                yield from self._code_rows(list(of_function), names_files)
-            if step is not None:
-                yield from map(self._printed_row, step.printed)
+            yield WhyRow(format_paragraph(escape(why.sentence)))
+        yield from self._format_timeline(why)
         for note in why.notes:
-            yield Row(format_paragraph(escape(note), 0, self._em))
+            yield WhyRow(format_paragraph(escape(note), hanging_indent=self._em))
         if why.problem:
-            yield Row(format_paragraph(escape(why.problem), 0, 0, f"color:{self.theme.muted}"))
+            yield WhyRow(format_paragraph(escape(why.problem), style=f"color:{self.theme.muted}"))
 
     @property
     def _em(self) -> int:
+        """The font size in pixels."""
         return QFontInfo(self.font).pixelSize()
 
     @property
     def _column_width(self) -> int:
+        """The width of a character of code, in pixels."""
         return QFontMetrics(make_monospace_font(self.font)).horizontalAdvance("0")
 
-    def _step_row(self, number: int, step: WhyStep) -> Row:
+    def _format_timeline(self, why: Why) -> Iterator[WhyRow]:
+        """Yield each step as a numbered heading, followed by its code and what it has printed."""
+        shows_file_names = len({line.file for line in why.lines}) > 1
+        item_number = 0
+        for step, lines in why.timeline():
+            if step is not None:  # Some lines belong to no step.
+                item_number += 1
+                yield self._format_step(item_number, step)
+            for _, function_lines in groupby(lines, key=lambda line: (line.file, line.function)):
+                yield from self._format_function_lines(list(function_lines), shows_file_names)
+            if step is not None:
+                for text in step.printed:
+                    yield self._format_printed_text(text)
+
+    def _format_step(self, item_number: int, step: WhyStep) -> WhyRow:
+        """Return the heading of a step, which links to that step and says what happened in it."""
         theme = self.theme
         color = theme.bad if step.is_fault else theme.device(step.device)
-        title = name_of_step(step.step, self.end).removeprefix("the ").capitalize()
-        parts = [
-            format_link(f"step/{step.step}", f"<b><u>{title}</u></b>  {escape(step.text)}", color)
-        ]
+        title = name_step(step.step, self.end).removeprefix("the ").capitalize()
+        heading = f"<b><u>{title}</u></b>  {escape(step.text)}"
+        parts = [format_link(f"{STEP_LINK}/{step.step}", heading, color)]
         if step.effect:
             parts.append(format_breakable(step.effect))
         if step.message and self.can_ask:
-            parts.append(format_link(f"message/{step.message}", "<u>why?</u>", theme.muted))
+            parts.append(format_link(f"{MESSAGE_LINK}/{step.message}", "<u>why?</u>", theme.muted))
+
+        html = f"{item_number}. " + "  ".join(parts)
         style = f"background:{theme.lit}" if step.step == self.position else ""
-        return Row(format_paragraph(f"{number}. {'  '.join(parts)}", 0, self._em, style))
+        return WhyRow(format_paragraph(html, hanging_indent=self._em, style=style))
 
-    def _code_rows(self, lines: Sequence[WhyLine], names_files: bool) -> Iterator[Row]:
-        """Yield lines of one function. Values stand beside a line if they fit, else below it."""
+    def _format_function_lines(
+        self, lines: Sequence[WhyLine], shows_file_names: bool
+    ) -> Iterator[WhyRow]:
+        """Yield some lines of one function, without the indentation that they have in common."""
+        indents = [measure_indent(line.code.expandtabs(TAB_SIZE)) for line in lines]
+        common_indent = min(indents)
+        for line, indent in zip(lines, indents, strict=True):
+            gutter = _format_gutter(line, indent - common_indent, shows_file_names)
+            yield self._format_line(line, gutter)
+
+    def _format_line(self, line: WhyLine, gutter: str) -> WhyRow:
+        """Return a line of code that links to its step. Its values go beside it, or else below."""
         theme = self.theme
-        columns = self.width // self._column_width - _CODE_INDENT - _SPARE_COLUMNS
-        least_indent = min(map(_indent_of, lines))
-        for line in lines:
-            gutter = _gutter(line, _indent_of(line) - least_indent, names_files)
-            code = line.code.strip()
-            code_html = code_as_html(code, find_spans((code,))[0], theme)
-            if line.is_marked:
-                code_html = f"<b>{code_html}</b>"
-            html = format_link(
-                f"step/{line.step}", _colored(gutter, theme.muted) + code_html, theme.text
-            )
-            if line.values:
-                fits = len(f"{gutter}{code}  # {line.values}") <= columns
-                html += "  " if fits else "<br>"
-                html += _colored(f"#{_NO_BREAK_SPACE}{line.values}", theme.inside)
-            yield Row(self._monospaced(html, len(gutter) + 2), line.is_marked)
+        code = line.code.strip()
+        [spans] = find_spans((code,))
+        code_html = format_code_line(code, spans, theme)
+        if line.is_marked:
+            code_html = f"<b>{code_html}</b>"
+        gutter_html = format_colored(gutter, theme.muted)
+        html = format_link(f"{STEP_LINK}/{line.step}", gutter_html + code_html, theme.text)
 
-    def _printed_row(self, text: str) -> Row:
-        label = f"{_NO_BREAK_SPACE * (_NUMBER_WIDTH + 2)}prints: "
-        return Row(self._monospaced(_colored(label, self.theme.muted) + escape(text), len(label)))
+        if line.values:
+            column_count = self.width // self._column_width - _CODE_INDENT - _MARGINS_AND_SCROLL_BAR
+            fits_beside = len(f"{gutter}{code}  # {line.values}") <= column_count
+            html += "  " if fits_beside else "<br>"
+            html += format_colored(f"#{NO_BREAK_SPACE}{line.values}", theme.inside)
+        paragraph = self._format_code_paragraph(html, hanging_columns=len(gutter) + _WRAP_INDENT)
+        return WhyRow(paragraph, line.is_marked)
 
-    def _monospaced(self, html: str, hanging_columns: int) -> str:
+    def _format_printed_text(self, text: str) -> WhyRow:
+        """Return a line of output, aligned with the code above it."""
+        label = NO_BREAK_SPACE * _GUTTER_WIDTH + "prints: "
+        html = format_colored(label, self.theme.muted) + escape(text)
+        return WhyRow(self._format_code_paragraph(html, hanging_columns=len(label)))
+
+    def _format_code_paragraph(self, html: str, hanging_columns: int) -> str:
+        """Return an indented monospace paragraph, whose wrapped rows get `hanging_columns` more."""
         family = make_monospace_font(self.font).family()
-        html = f"<span style=\"font-family:'{family}', monospace\">{html}</span>"
-        width = self._column_width
-        return format_paragraph(html, _CODE_INDENT * width, hanging_columns * width)
+        monospace_html = f"<span style=\"font-family:'{family}', monospace\">{html}</span>"
+        column_width = self._column_width
+        return format_paragraph(
+            monospace_html,
+            indent=_CODE_INDENT * column_width,
+            hanging_indent=hanging_columns * column_width,
+        )
 
 
-def name_of_step(step: int, end: int) -> str:
-    """Return ``the start``, ``the end``, or a phrase such as ``step 7``."""
+def name_step(step: int, end: int) -> str:
+    """Return "the start", a phrase such as "step 7", or "the end" if the step is `end`."""
     if step == end:
         return "the end"
-    return f"step {step}" if step else "the start"
+    if step == 0:
+        return "the start"
+    return f"step {step}"
 
 
-def _colored(text: str, color: str) -> str:
-    return f"<span style='color:{color}'>{escape(text)}</span>"
-
-
-def _indent_of(line: WhyLine) -> int:
-    code = line.code.expandtabs(4)
-    return len(code) - len(code.lstrip())
-
-
-def _gutter(line: WhyLine, indent: int, names_file: bool) -> str:
-    """Return the number of a line, its marker, and its indentation, halved to leave room."""
-    file_name = line.file.rpartition("/")[2]
-    number = f"{file_name}:{line.line}" if names_file else f"{line.line:{_NUMBER_WIDTH}}"
+def _format_gutter(line: WhyLine, indent: int, shows_file_name: bool) -> str:
+    """Return what precedes a line of code: its number, its marker, and half of its indentation."""
+    if shows_file_name:
+        _, _, file_name = line.file.rpartition("/")
+        location = f"{file_name}:{line.line}"
+    else:
+        location = f"{line.line:{_LINE_NUMBER_WIDTH}}"
     marker = "▸" if line.is_marked else " "
-    return f"{number}{marker} {' ' * (indent // 2)}".replace(" ", _NO_BREAK_SPACE)
+    indentation = " " * (indent // 2)
+    return f"{location}{marker} {indentation}".replace(" ", NO_BREAK_SPACE)

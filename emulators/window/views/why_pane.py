@@ -1,184 +1,211 @@
-"""Pane with the answer to the question why: its steps, and the program's lines with values."""
+"""The pane with the answer to a "why" question: its steps, and the program's lines with values."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from msgspec.structs import replace
 from PyQt6.QtCore import QEvent, Qt, QUrl
 from PyQt6.QtGui import QFont
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidget
 
+from emulators.explanation.answer import Why
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.visualization.why_questions.question_parser import format_question
 from emulators.window.actions import Actions
 from emulators.window.model.answers import WhyAnswer
 from emulators.window.model.session import Session
+from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
-from emulators.window.views.code_view import hidden_code_note, show_code_button
+from emulators.window.views.code_view import create_show_code_button, get_hidden_code_note
 from emulators.window.views.paragraph_view import ParagraphView
-from emulators.window.views.why_html import WhyHtml, name_of_step
+from emulators.window.views.why_html import MESSAGE_LINK, STEP_LINK, WhyHtml, name_step
 from emulators.window.widgets.basic import FlatButton, changes_room, describe_widget, signal
 
-_SMALLER = 0.875
-"""Size of the type of the buttons, which only the one at the keyboard reads."""
+_BUTTON_FONT_SCALE = 0.875
+"""The buttons have a smaller font, because only the person at the keyboard reads them."""
+_WRAPPED_QUESTION_SCALE = 0.6
+"""About how much of its width a question needs if it wraps once."""
 _SPACING = 6
-_TIPS = {"step": "Go to this step", "message": "Ask why this message was sent"}
+_LEFT_MARGIN = 4
+_LINK_TOOLTIPS = {STEP_LINK: "Go to this step", MESSAGE_LINK: "Ask why this message was sent"}
+
+
+class _ButtonLabels(NamedTuple):
+    """The usual label of a button, and a shorter one for a narrow pane."""
+
+    long: str
+    short: str
+
+
+_FOLLOW_LABELS = _ButtonLabels("Follow the message (Y)", "Follow (Y)")
+_SHOW_CODE_LABELS = _ButtonLabels("Show the code", "Show code")
+_OTHER_END_LABELS = {
+    subjects.IGNORED: _ButtonLabels("What became of it?", "Its fate?"),
+    subjects.MESSAGE: _ButtonLabels("Why was it sent?", "Why sent?"),
+}
+"""The labels for the two kinds of question about a message: its receipt, and its sending."""
 
 
 class WhyPane(QWidget):
-    """Pane with a question and its answer. A click on a step or a line goes to that step.
+    """Shows a question and its answer. A click on a step or a line goes to that step.
 
-    While the session hides the code, each step only tells what its lines have done.
-    It is `laid_out` anew for another answer, width or type, and may then need another height.
+    While the session hides the code, each step only says what its lines have done.
     """
 
     laid_out = signal()
+    """Emitted when the pane may need another height, because of a new answer, width or font."""
 
     def __init__(self, session: Session, questions: WhyNavigator, actions: Actions) -> None:
         super().__init__()
-        self._session, self._questions = session, questions
-        self._room: tuple[object, ...] = ()
-        self._reader_has_scrolled = False
+        self._session = session
+        self._questions = questions
+        self._layout_key: tuple[int, int, int] | None = None
+        """The question's number, the width and the font size when `laid_out` was last emitted."""
+        self._has_user_scrolled = False
         describe_widget(self, "Why", "The answer to the last question")
-        self.question = QLabel()
-        self.question.setTextFormat(Qt.TextFormat.PlainText)
-        self.question.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        self.question.setWordWrap(True)
+
+        self.question = _create_question_label()
         self.steps = ParagraphView(
             "Answer", "The steps that matter. Up and Down select one; Shift+Return goes there"
         )
-        self.reveal = show_code_button(session)
-        self.again = FlatButton("Follow the message (Y)", "Ask why that message was sent")
-        self.again.is_strong = True
-        self.other = FlatButton("Why was it sent?", "Ask about the other end of this message")
-        self.back = FlatButton("Back", actions["why-back"].toolTip())
-        self.more = FlatButton(
+        self.steps.describe_link = _describe_link
+        self.steps.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
+        self._create_buttons(back_tooltip=actions["why-back"].toolTip())
+        self._lay_out()
+        self._connect_signals()
+
+    def _create_buttons(self, back_tooltip: str) -> None:
+        self.show_code_button = create_show_code_button(self._session)
+        self.follow_button = FlatButton(_FOLLOW_LABELS.long, "Ask why that message was sent")
+        self.follow_button.is_strong = True
+        self.other_end_button = FlatButton(
+            _OTHER_END_LABELS[subjects.MESSAGE].long, "Ask about the other end of this message"
+        )
+        self.back_button = FlatButton("Back", back_tooltip)
+        self.enlarge_button = FlatButton(
             "Enlarge", "Show the answer in place of the diagrams, or bring them back"
         )
-        self.more.setCheckable(True)
-        self.away = FlatButton("✕", "Close (Esc)")
-        self.away.setAccessibleName("Close the answer")
-        self._buttons = self.back, self.again, self.other, self.reveal, self.more, self.away
-        self.more.toggled.connect(self._enlarge)
-        self.again.clicked.connect(self._follow)
-        self.other.clicked.connect(self._ask_about_other_end)
-        self.back.clicked.connect(questions.back)
-        self.away.clicked.connect(questions.close)
-        self._lay_out()
-        self.steps.anchorClicked.connect(self._on_link)
-        if (bar := self.steps.verticalScrollBar()) is not None:
-            bar.actionTriggered.connect(self._on_scrolled_by_reader)
-        self.steps.describe_link = lambda target: _TIPS[target.partition("/")[0]]
-        questions.changed.connect(self._show_anew)
-        session.moved.connect(lambda snapshot: self.refresh())
-        session.theme_changed.connect(lambda theme: self.refresh())
-        session.code_toggled.connect(lambda on: self._show_anew())
+        self.enlarge_button.setCheckable(True)
+        self.close_button = FlatButton("✕", "Close (Esc)")
+        self.close_button.setAccessibleName("Close the answer")
+
+        self._toolbar_buttons = (
+            self.back_button,
+            self.follow_button,
+            self.other_end_button,
+            self.show_code_button,
+        )
+        self._corner_buttons = (self.enlarge_button, self.close_button)
 
     def _lay_out(self) -> None:
+        """Put the question, the toolbar and the corner buttons in a row above the steps."""
         self._toolbar = QWidget()
         toolbar_layout = QHBoxLayout(self._toolbar)
         toolbar_layout.setContentsMargins(0, 0, 0, 0)
         toolbar_layout.setSpacing(_SPACING)
-        for button in (self.back, self.again, self.other, self.reveal):
+        for button in self._toolbar_buttons:
             toolbar_layout.addWidget(button)
-        self._top = QHBoxLayout()
-        self._top.setSpacing(_SPACING)
-        self._top.addWidget(self.question, 1)
-        for widget in (self._toolbar, self.more, self.away):
-            self._top.addWidget(widget)
-        self.steps.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
-        self.question.setIndent(4)
+
+        self._top_row = QHBoxLayout()
+        self._top_row.setSpacing(_SPACING)
+        self._top_row.addWidget(self.question, stretch=1)
+        self._top_row.addWidget(self._toolbar)
+        for button in self._corner_buttons:
+            self._top_row.addWidget(button)
+
         # The buttons adapt to the width of the pane, so they must not set its minimum.
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
         self._layout = QVBoxLayout(self)
-        self._layout.setContentsMargins(4, 0, 0, 0)
+        self._layout.setContentsMargins(_LEFT_MARGIN, 0, 0, 0)
         self._layout.setSpacing(0)
-        self._layout.addLayout(self._top)
-        self._layout.addWidget(self.steps, 1)
+        self._layout.addLayout(self._top_row)
+        self._layout.addWidget(self.steps, stretch=1)
 
-    def _fit_buttons(self, other_kind: str) -> None:
-        """Put the buttons beside the question if there is room, or else in a row below it."""
-        labels = {
-            self.again: ("Follow the message (Y)", "Follow (Y)"),
-            self.other: _OTHER_END[other_kind],
-            self.reveal: ("Show the code", "Show code"),
-        }
-        for button, (label, _) in labels.items():
-            button.setText(label)
-        toolbar_width = _width_of([self.back, *labels])
-        question_width = self.question.fontMetrics().horizontalAdvance(self.question.text())
-        # A question may wrap once before the buttons give way.
-        needed = question_width * 0.6 + toolbar_width + _width_of([self.more, self.away])
-        is_stacked = needed > self.width()
-        if toolbar_width > self.width():
-            for button, (_, short_label) in labels.items():
-                button.setText(short_label)
-        if is_stacked != (self._layout.indexOf(self._toolbar) >= 0):
-            self._top.removeWidget(self._toolbar)
-            self._layout.removeWidget(self._toolbar)
-            if is_stacked:
-                self._layout.insertWidget(1, self._toolbar, alignment=Qt.AlignmentFlag.AlignLeft)
-            else:
-                self._top.insertWidget(1, self._toolbar)
+    def _connect_signals(self) -> None:
+        self.enlarge_button.toggled.connect(self._on_enlarge_toggled)
+        self.follow_button.clicked.connect(self._follow_message)
+        self.other_end_button.clicked.connect(self._ask_about_other_end)
+        self.back_button.clicked.connect(self._questions.back)
+        self.close_button.clicked.connect(self._questions.close)
+        self.steps.anchorClicked.connect(self._on_link_clicked)
+        self.steps.scroll_bar.actionTriggered.connect(self._on_user_scrolled)
+        self._questions.changed.connect(self._show_new_answer)
+        self._session.moved.connect(lambda snapshot: self.refresh())
+        self._session.theme_changed.connect(lambda theme: self.refresh())
+        self._session.code_toggled.connect(lambda shows_code: self._show_new_answer())
 
     @property
     def needed_height(self) -> int:
-        """The height at which the whole answer is seen."""
-        height = self._top.heightForWidth(self.width()) + self.steps.whole_height
-        if self._layout.indexOf(self._toolbar) >= 0:
+        """The height at which the whole answer is visible."""
+        height = self._top_row.heightForWidth(self.width()) + self.steps.whole_height
+        if self._has_toolbar_row:
             height += self._toolbar.sizeHint().height()
         return height
 
     def event(self, event: QEvent | None) -> bool:
-        """Adapt the texts to another size of the pane or of its type."""
-        result = super().event(event)
+        """Lay out the answer again when the size or the font of the pane changes."""
+        is_handled = super().event(event)
         if changes_room(event):
-            if not self._reader_has_scrolled:
+            if not self._has_user_scrolled:
                 self.steps.scroll_to_top()
             self.refresh()
-        return result
+        return is_handled
 
-    def _on_scrolled_by_reader(self) -> None:
-        """Stop scrolling to the marked line, until there is a new answer."""
-        bar = self.steps.verticalScrollBar()
-        # Qt reports an action before it applies it, and also one that moves nothing.
-        if bar is None or bar.sliderPosition() == bar.value():
-            return
-        self._reader_has_scrolled = True
-        self.steps.marked = ()
+    # -- showing the answer
 
-    def _show_anew(self) -> None:
-        self._room = ()
-        self._reader_has_scrolled = False
+    def _show_new_answer(self) -> None:
+        """Show the current answer from scratch, without the scroll position of the last one."""
+        self._layout_key = None
+        self._has_user_scrolled = False
         if self._questions.answer is None:
-            self.more.setChecked(False)
+            self.enlarge_button.setChecked(False)
         self.steps.show_html("")
         self.refresh()
 
     def refresh(self) -> None:
-        """Show the answer, with the step at which the run stands lit."""
+        """Show the question, its buttons and its answer, with the current step highlighted."""
         answer = self._questions.answer
         snapshot = self._session.snapshot
         if answer is None or snapshot is None:
             return
-        why, subject, other = answer.why, answer.subject, _other_end(answer)
-        self._set_fonts()
-        self.question.setText(
-            format_question(subject, why.device_names) if subject else "Why did the run fail?"
-        )
-        self.again.setVisible(bool(why.message))
-        self.other.setVisible(other is not None)
-        self.back.setVisible(self._questions.can_go_back)
-        home = name_of_step(answer.position, snapshot.end)
-        self.back.setText(f"Back to {home}" if self._questions.is_away else "Previous answer")
-        hides_code = bool(why.lines) and not self._session.shows_code
-        self.reveal.setVisible(hides_code)
-        self._fit_buttons(other.kind if other else subjects.MESSAGE)
-        if hides_code:
-            note = " ".join([hidden_code_note(self._session), why.problem])
-            why = replace(why.without_code(), problem=note.strip())
+        self._update_fonts()
+        if answer.subject is None:
+            self.question.setText("Why did the run fail?")
+        else:
+            self.question.setText(format_question(answer.subject, answer.why.device_names))
+
+        hides_code = bool(answer.why.lines) and not self._session.shows_code
+        self.show_code_button.setVisible(hides_code)
+        self._update_buttons(answer, snapshot)
+        why = self._remove_code(answer.why) if hides_code else answer.why
+        self._show_explanation(why, snapshot)
+
+        layout_key = (answer.question_number, self.width(), self.steps.fontInfo().pixelSize())
+        if layout_key != self._layout_key:
+            self._layout_key = layout_key
+            self.laid_out.emit()
+
+    def _update_fonts(self) -> None:
+        """Derive the fonts of the question, the steps and the buttons from that of the pane."""
+        question_font = QFont(self.font())
+        question_font.setBold(True)
+        self.question.setFont(question_font)
+        self.steps.setFont(self.font())
+        button_font = QFont(self.font())
+        button_font.setPointSizeF(_BUTTON_FONT_SCALE * button_font.pointSizeF())
+        for button in self._toolbar_buttons + self._corner_buttons:
+            button.setFont(button_font)
+
+    def _remove_code(self, why: Why) -> Why:
+        """Return an explanation without its lines of code, and with a note that says so."""
+        note = f"{get_hidden_code_note(self._session)} {why.problem}".strip()
+        return replace(why.without_code(), problem=note)
+
+    def _show_explanation(self, why: Why, snapshot: Snapshot) -> None:
+        """Show the steps, and scroll to the first marked line unless the user has scrolled."""
         formatter = WhyHtml(
             self._session.theme,
             self.steps.font(),
@@ -188,61 +215,134 @@ class WhyPane(QWidget):
             can_ask=True,
         )
         rows = list(formatter.format_rows(why))
-        marked = [number for number, row in enumerate(rows) if row.is_marked]
-        in_view = [] if self._reader_has_scrolled else marked[:1]
-        self.steps.show_html("".join(row.html for row in rows), in_view)
-        room = answer.question_number, self.width(), self.steps.fontInfo().pixelSize()
-        if room != self._room:
-            self._room = room
-            self.laid_out.emit()
+        html = "".join(row.html for row in rows)
+        marked_indices = [index for index, row in enumerate(rows) if row.is_marked]
+        if marked_indices and not self._has_user_scrolled:
+            self.steps.show_html(html, marked=[marked_indices[0]])
+        else:
+            self.steps.show_html(html)
 
-    def _set_fonts(self) -> None:
-        bold, small = QFont(self.font()), QFont(self.font())
-        bold.setBold(True)
-        small.setPointSizeF(_SMALLER * small.pointSizeF())
-        self.question.setFont(bold)
-        self.steps.setFont(self.font())
-        for button in self._buttons:
-            button.setFont(small)
+    # -- the buttons
 
-    def _enlarge(self, on: bool) -> None:
-        self.more.setText("Shrink" if on else "Enlarge")
-        self._reader_has_scrolled = False  # the old position means nothing at the new size
+    def _update_buttons(self, answer: WhyAnswer, snapshot: Snapshot) -> None:
+        """Show the buttons that make sense for an answer, and fit them into the pane."""
+        other_end = _find_other_end(answer)
+        self.follow_button.setVisible(bool(answer.why.message))
+        self.other_end_button.setVisible(other_end is not None)
+        self.back_button.setVisible(self._questions.can_go_back)
+        if self._questions.is_away:
+            self.back_button.setText(f"Back to {name_step(answer.position, snapshot.end)}")
+        else:
+            self.back_button.setText("Previous answer")
+        other_end_kind = subjects.MESSAGE if other_end is None else other_end.kind
+        self._fit_toolbar(_OTHER_END_LABELS[other_end_kind])
+
+    def _fit_toolbar(self, other_end_labels: _ButtonLabels) -> None:
+        """Put the toolbar beside the question or below it, and shorten its labels if need be."""
+        labels_by_button = {
+            self.follow_button: _FOLLOW_LABELS,
+            self.other_end_button: other_end_labels,
+            self.show_code_button: _SHOW_CODE_LABELS,
+        }
+        for button, labels in labels_by_button.items():
+            button.setText(labels.long)
+        toolbar_width = _measure_buttons(self._toolbar_buttons)
+        if toolbar_width > self.width():
+            for button, labels in labels_by_button.items():
+                button.setText(labels.short)
+
+        # The question may wrap once before the toolbar moves out of its way.
+        question_width = self.question.fontMetrics().horizontalAdvance(self.question.text())
+        corner_width = _measure_buttons(self._corner_buttons)
+        row_width = question_width * _WRAPPED_QUESTION_SCALE + toolbar_width + corner_width
+        self._move_toolbar(to_own_row=row_width > self.width())
+
+    @property
+    def _has_toolbar_row(self) -> bool:
+        """Whether the toolbar has a row of its own, below the question."""
+        return self._layout.indexOf(self._toolbar) >= 0
+
+    def _move_toolbar(self, *, to_own_row: bool) -> None:
+        """Put the toolbar into a row below the question, or else directly beside the question."""
+        if to_own_row == self._has_toolbar_row:
+            return
+        if to_own_row:
+            self._top_row.removeWidget(self._toolbar)
+            self._layout.insertWidget(1, self._toolbar, alignment=Qt.AlignmentFlag.AlignLeft)
+        else:
+            self._layout.removeWidget(self._toolbar)
+            self._top_row.insertWidget(1, self._toolbar)
+
+    # -- what the user does
+
+    def _on_user_scrolled(self) -> None:
+        """Stop scrolling to the marked line, until there is a new answer."""
+        scroll_bar = self.steps.scroll_bar
+        # Qt reports an action before it applies it, and also reports one that moves nothing.
+        if scroll_bar.sliderPosition() != scroll_bar.value():
+            self._has_user_scrolled = True
+            self.steps.marked = ()
+
+    def _on_enlarge_toggled(self, is_enlarged: bool) -> None:
+        self.enlarge_button.setText("Shrink" if is_enlarged else "Enlarge")
+        self._has_user_scrolled = False  # The old scroll position means nothing at the new size.
         self.laid_out.emit()
 
-    def _follow(self) -> None:
-        if (answer := self._questions.answer) is not None:
+    def _follow_message(self) -> None:
+        """Ask why the message was sent to which the current answer leads."""
+        answer = self._questions.answer
+        if answer is not None:
             self._questions.follow_up(subjects.message(answer.why.message))
 
     def _ask_about_other_end(self) -> None:
-        if (subject := _other_end(self._questions.answer)) is not None:
-            self._questions.follow_up(subject)
+        """Go from why a message was sent to what became of it, or the other way around."""
+        answer = self._questions.answer
+        if answer is None:
+            return
+        other_end = _find_other_end(answer)
+        if other_end is not None:
+            self._questions.follow_up(other_end)
 
-    def _on_link(self, target: QUrl) -> None:
-        kind, _, number = target.toString().partition("/")
-        if kind == "step":
+    def _on_link_clicked(self, url: QUrl) -> None:
+        """Go to the step of a link, or ask why its message was sent."""
+        kind, _, number = url.toString().partition("/")
+        if kind == STEP_LINK:
             self._session.request("go_to", int(number))
         else:
             self._questions.follow_up(subjects.message(int(number)))
 
 
-_OTHER_END = {
-    subjects.IGNORED: ("What became of it?", "Its fate?"),
-    subjects.MESSAGE: ("Why was it sent?", "Why sent?"),
-}
-"""The label of the button for each kind of question about a message, and a shorter one."""
+def _create_question_label() -> QLabel:
+    label = QLabel()
+    label.setTextFormat(Qt.TextFormat.PlainText)
+    label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+    label.setWordWrap(True)
+    label.setIndent(_LEFT_MARGIN)
+    return label
 
 
-def _width_of(buttons: Iterable[QWidget]) -> int:
-    """Return the width that those of some buttons need that are not hidden."""
+def _describe_link(target: str) -> str:
+    """Return the tooltip for a link with a target such as "step/7"."""
+    kind, _, _ = target.partition("/")
+    return _LINK_TOOLTIPS[kind]
+
+
+def _measure_buttons(buttons: Iterable[QWidget]) -> int:
+    """Return the width that a row of buttons needs. Hidden ones do not count."""
     return sum(button.sizeHint().width() + _SPACING for button in buttons if not button.isHidden())
 
 
-def _other_end(answer: WhyAnswer | None) -> Subject | None:
-    """Return the question about the other end of the message that an answer is about."""
-    subject = answer.subject if answer else None
-    if answer is None or subject is None or subject.kind not in _OTHER_END:
+def _find_other_end(answer: WhyAnswer) -> Subject | None:
+    """For an answer about the sending of a message, return the question about its receipt.
+
+    The same goes the other way around. Return None for an answer that is not about a message.
+    """
+    subject = answer.subject
+    if subject is None or subject.kind not in _OTHER_END_LABELS:
         return None
+    serial = subject.path[0]
     if subject.kind == subjects.MESSAGE:
-        return subjects.ignored(subject.path[0])
-    return None if answer.why.message == subject.path[0] else subjects.message(subject.path[0])
+        return subjects.ignored(serial)
+    if answer.why.message == serial:  # The button "Follow the message" already asks this.
+        return None
+    return subjects.message(serial)

@@ -107,7 +107,7 @@ def test_a_click_on_a_button_leaves_the_keys_to_the_window(shown):
 
 
 def test_more_opens_from_the_keyboard(shown):
-    shown.footer.more.setFocus()
+    shown.footer.more_button.setFocus()
     type_key(shown, Key.Key_Return, SHIFT)
     assert QApplication.activePopupWidget() is shown.footer.more_menu
 

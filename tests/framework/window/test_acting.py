@@ -62,13 +62,15 @@ def test_the_menu_opens_by_a_button_a_second_click_a_key_and_in_the_diagram(show
 
     QTest.mouseClick(shown.network, LEFT, pos=device(shown, 2))
     assert QApplication.activePopupWidget() is None
-    for place in (device(shown, 2), at(shown, *shown.network.menu_buttons()[2].center)):
+    for place in (device(shown, 2), at(shown, *shown.network.locate_menu_buttons()[2].center)):
         QTest.mouseClick(shown.network, LEFT, pos=place)
         assert opened_menu() == "device 2"
     shown.actions_table["device"].trigger()
     assert opened_menu() == "device 2"
     diagram = shown.spacetime
-    right_click(diagram.surface, QPoint(10, round(diagram.em * diagram.grid().device_to_y(3))))
+    right_click(
+        diagram.surface, QPoint(10, round(diagram.em * diagram.compute_grid().device_to_y(3)))
+    )
     assert opened_menu() == "device 3"
 
 
@@ -121,7 +123,7 @@ def test_a_loop_is_a_partition_even_before_the_first_step_and_one_click_heals(sh
 
 def test_the_groups_are_named_while_drawing_and_escape_cancels(shown):
     draw(shown, *loop_around(shown, 3), release=False)
-    assert "partition 0 1 2 | 3" in [shape.text for shape in shown.network._overlay([])]
+    assert "partition 0 1 2 | 3" in [shape.text for shape in shown.network._draw_overlay([])]
     QTest.keyClick(shown.network, Key.Key_Escape)
     QTest.mouseRelease(shown.network, LEFT)
     settled(shown.session)

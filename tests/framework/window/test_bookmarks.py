@@ -17,8 +17,8 @@ Key, Buttons = Qt.Key, QMessageBox.StandardButton
 def type_caption(shown, step, text, answer=""):
     go_to(shown, step)
     shown.actions_table["bookmark"].trigger()
-    QTest.keyClicks(shown.editor.text, text)
-    QTest.keyClicks(shown.editor.answer, answer)
+    QTest.keyClicks(shown.editor.caption_field, text)
+    QTest.keyClicks(shown.editor.answer_field, answer)
 
 
 @pytest.fixture
@@ -26,7 +26,7 @@ def shown(opened):
     shown = opened()
     for caption in ((3, "It <b>begins</b>."), (8, "Who is next?", "Device 1.")):
         type_caption(shown, *caption)
-        QTest.keyClick(shown.editor.text, Key.Key_Return)
+        QTest.keyClick(shown.editor.caption_field, Key.Key_Return)
     go_to(shown, 12)
     go_to(shown, 0)
     yield shown
@@ -87,7 +87,7 @@ def test_a_caption_is_kept_at_its_step_when_the_run_moves_while_it_is_typed(show
 @pytest.mark.slow
 def test_escape_leaves_a_caption_as_it_was_and_remove_takes_the_bookmark_away(shown):
     type_caption(shown, 3, " Or not")
-    QTest.keyClick(shown.editor.text, Key.Key_Escape)
+    QTest.keyClick(shown.editor.caption_field, Key.Key_Escape)
     go_to(shown, 8)
     shown.actions_table["unbookmark"].trigger()
     settled(shown.session)
@@ -112,7 +112,7 @@ def test_the_slider_names_bookmarks_and_coming_faults_and_a_click_goes_there(sho
     request(shown, "act", "crash", 1)
     go_to(shown, 9)  # after the question
     slider = shown.footer.slider
-    *_, question, crash = slider.labels()
+    *_, question, crash = slider.get_labels()
     assert (question.text, crash.text) == ("★ Who is next?", "✗ crash device 1")
     QTest.mouseClick(slider, Qt.MouseButton.LeftButton, pos=QPoint(round(crash.left) + 9, 5))
     settled(shown.session)
@@ -122,7 +122,7 @@ def test_the_slider_names_bookmarks_and_coming_faults_and_a_click_goes_there(sho
 @pytest.mark.slow
 def test_a_caption_and_the_lists_do_not_make_the_window_grow_beyond_a_small_screen(shown):
     shown.resize(1260, 660)
-    shown.footer.listening.show()
+    shown.footer.remote_indicator.show()
     shown.show_queue()
     go_to(shown, 3)
     for _ in range(5):  # each layout tells the one around it

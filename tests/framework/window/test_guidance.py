@@ -73,7 +73,7 @@ def test_the_field_offers_roles_and_messages_that_are_still_to_come(opened):
     wait(shown.isActiveWindow)
     press(shown, Qt.Key.Key_U)
     assert [*found.values[0]][:3] == ["old hand", "Hello", "failure"]
-    offers = shown.footer.until.offers
+    offers = shown.footer.until_field.suggestions
     first = offers.visualRect(offers.model().index(0, 0)).center()
     QTest.mouseClick(offers.viewport(), Qt.MouseButton.LeftButton, pos=first)
     settled(shown.session)
@@ -90,7 +90,7 @@ def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened,
     request(shown, "save", str(tmp_path / "run.jsonl"))
     shown.actions_table["present"].setChecked(True)
     go_to(shown, 2)
-    assert [label.text for label in shown.footer.slider.labels()] == ["★", "★"]
+    assert [label.text for label in shown.footer.slider.get_labels()] == ["★", "★"]
     assert "It ends badly" in shown.headline.lead.text()
     assert "seed" not in shown.header.title.text()
 

@@ -13,7 +13,12 @@ from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.window.views.code_view import CodeView
 from emulators.window.views.rich_text import make_monospace_font
-from emulators.window.views.syntax_colors import MIN_CONTRAST, contrast, find_spans, token_colors
+from emulators.window.views.syntax_colors import (
+    MIN_CONTRAST,
+    choose_token_colors,
+    compute_contrast,
+    find_spans,
+)
 from emulators.window.widgets.theme import NAMES, theme
 from tests.framework.offers import FAILS
 from tests.framework.window.walking import SOLUTIONS, config, go_to, press, settled, window
@@ -61,7 +66,7 @@ def test_an_exception_is_explained_without_code_until_a_button_asks_for_it(solut
     assert SECRET not in all_text(solution)
     assert "The solution's code is hidden" in solution.why.steps.toPlainText()
     assert "Offer" in solution.why.steps.toPlainText()
-    QTest.mouseClick(solution.why.reveal, Qt.MouseButton.LeftButton)
+    QTest.mouseClick(solution.why.show_code_button, Qt.MouseButton.LeftButton)
     settled(solution.session)
     assert SECRET in all_text(solution)
     solution.session.show_code(False)
@@ -126,5 +131,8 @@ def test_a_string_of_several_lines_and_unfinished_code_have_their_colors():
 @pytest.mark.parametrize("name", NAMES)
 def test_the_colors_of_code_can_be_read_in_every_theme(name):
     colors = theme(name)
-    for ink in token_colors(colors).values():
-        assert min(contrast(ink, colors.surface), contrast(ink, colors.lit)) >= MIN_CONTRAST
+    for ink in choose_token_colors(colors).values():
+        assert (
+            min(compute_contrast(ink, colors.surface), compute_contrast(ink, colors.lit))
+            >= MIN_CONTRAST
+        )

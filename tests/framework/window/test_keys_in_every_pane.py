@@ -94,7 +94,7 @@ def test_escape_brings_back_the_list_that_tab_has_replaced(shown):
 @pytest.mark.slow
 def test_return_in_a_text_field_is_for_that_field(shown):
     type_in(shown, Key.Key_U)
-    shown.footer.until.setText("step 4")
+    shown.footer.until_field.setText("step 4")
     type_in(shown, Key.Key_Return)
     assert shown.session.snapshot.position == 4
 
@@ -108,6 +108,6 @@ def test_return_finishes_even_while_a_value_is_selected(shown):
 
 def test_the_buttons_of_a_caption_keep_the_keys_of_a_form(shown):
     type_in(shown, Key.Key_F2, Key.Key_Tab, Key.Key_Tab, Key.Key_Tab)
-    assert shown.focusWidget() is shown.editor.removal
+    assert shown.focusWidget() is shown.editor.remove_button
     type_in(shown, Key.Key_Return)
     assert (shown.editor.isVisible(), shown.session.snapshot.position) == (False, 0)

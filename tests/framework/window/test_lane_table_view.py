@@ -46,7 +46,7 @@ def raft(app):
 
 
 def assert_lanes_continue_rows(view, diagram, top_level):
-    grid = diagram.grid()
+    grid = diagram.compute_grid()
     for index, center in enumerate(view.picture.centers):
         row_end = view.mapTo(top_level, QPoint(view.width(), round(view.em * center.y)))
         lane_y = round(diagram.em * grid.device_to_y(index))

@@ -12,7 +12,7 @@ from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
 from emulators.visualization.description import KeyMoment, Part
 from emulators.window.views.bookmark_menu import BookmarkMenu
-from emulators.window.views.open_questions import HIDDEN
+from emulators.window.views.open_questions import HIDDEN_TEXT
 from tests.framework.window.walking import SOLUTIONS, TALK, go_to, press, settled, window
 
 Key, CONTROL = Qt.Key, Qt.KeyboardModifier.ControlModifier
@@ -147,7 +147,7 @@ def test_only_show_the_code_reveals_a_reference_solution(token_run):
 @pytest.mark.slow
 def test_the_slider_names_the_device_of_a_request_and_a_correct_run_ends_in_green(token_run):
     request(token_run, "act_as_typed", "request 2 enter")
-    (label,) = token_run.footer.slider.labels()
+    (label,) = token_run.footer.slider.get_labels()
     assert label.text == "● device 2: enter the critical section"
     press(token_run, Key.Key_Return)
     assert token_run.header.indicator.label.tone == token_run.session.snapshot.step.tone == "good"
@@ -186,7 +186,7 @@ def what_lies_ahead(shown):
     """Return all that the slider, the menus, History and the indicator say."""
     menu, slider = shown.findChild(BookmarkMenu), shown.footer.slider
     menu.fill()
-    texts = [label.text for label in slider.labels()]
+    texts = [label.text for label in slider.get_labels()]
     texts += [action.text() for action in menu.actions()]
     texts += [
         shown.header.indicator.text(),
@@ -207,14 +207,14 @@ def test_nothing_gives_away_the_answer(quiz, position):
     go_to(quiz, position)
     text = what_lies_ahead(quiz)
     assert [word for word in ("gone", "crash", "run fails") if word in text] == []
-    assert f"Step 8: {HIDDEN}" in text
+    assert f"Step 8: {HIDDEN_TEXT}" in text
     assert quiz.footer.slider.failure is None
 
 
 @pytest.mark.slow
 def test_later_marks_are_hidden_until_the_answer_is_shown(quiz):
     go_to(quiz, 3)
-    assert list(quiz.footer.slider.marks()) == [3]
+    assert list(quiz.footer.slider.get_tick_colors()) == [3]
     press(quiz, Key.Key_PageDown)
-    assert {8, 9} <= set(quiz.footer.slider.marks())
+    assert {8, 9} <= set(quiz.footer.slider.get_tick_colors())
     assert all(word in what_lies_ahead(quiz) for word in ("gone", "crash", "run fails"))

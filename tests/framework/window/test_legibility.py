@@ -47,7 +47,7 @@ def check_text(widget):
 
 def check_slider(slider):
     end = 0
-    for label in slider.labels():
+    for label in slider.get_labels():
         assert label.left >= end - 0.01, label
         assert slider.fontMetrics().horizontalAdvance(label.text) <= label.width, label
         end = label.left + label.width

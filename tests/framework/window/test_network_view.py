@@ -100,11 +100,11 @@ def test_hovering_tells_everything(at):
     long = "<b>" + "x" * 100
     shown = at(3, sending((0, 2, long), (3, 2, long), looks="a < b"), 4)
     (waiting,) = shown.session.waiting
-    text = shown.network.tip_at(QPointF(message(shown, waiting.serial)))
+    text = shown.network.format_tooltip(QPointF(message(shown, waiting.serial)))
     assert "&lt;b&gt;" + "x" * 100 in text
     assert "can be received now" in text
-    assert "a &lt; b" in shown.network.tip_at(QPointF(device(shown, 0)))
-    assert shown.network.tip_at(QPointF(1, 1)) == ""
+    assert "a &lt; b" in shown.network.format_tooltip(QPointF(device(shown, 0)))
+    assert shown.network.format_tooltip(QPointF(1, 1)) == ""
 
 
 @pytest.mark.slow
@@ -206,10 +206,10 @@ def test_devices_stand_where_the_network_has_them(at):
 def test_zoom_keeps_the_view_filled(at):
     view = at(1).network
     press(view, *[Key.Key_Plus] * 30)
-    assert view._transform().map(QPointF(0, 0)).x() <= 0
-    assert view._transform().m11() == 8
+    assert view._zoom_transform.map(QPointF(0, 0)).x() <= 0
+    assert view._zoom_transform.m11() == 8
     view.zoom(0)
-    assert view._transform().isIdentity()
+    assert view._zoom_transform.isIdentity()
 
 
 @pytest.mark.slow

@@ -37,7 +37,7 @@ def play(shown, speed=0.1):
 def shares(shown):
     """Return how far each message is on its way."""
     centers, rows, found = shown.network.picture.centers, shown.session.events, []
-    for piece in shown.network.pieces():
+    for piece in shown.network.list_pieces():
         if piece.row >= 0:
             ends = rows[piece.row].source, rows[piece.row].destination
             behind, ahead = (math.dist(piece.box.center, centers[end]) for end in ends)
@@ -63,7 +63,7 @@ def test_above_a_table_the_texts_of_messages_are_a_legend_with_their_signs():
     shown = window(RunConfig(18, "Replication", "async", 6, seed=1, exercises=SOLUTIONS))
     go_to(shown, 8)
     play(shown)
-    pieces = [[shape.kind for shape in piece.shapes] for piece in shown.network.pieces()]
+    pieces = [[shape.kind for shape in piece.shapes] for piece in shown.network.list_pieces()]
     assert shown.session.close()
     assert shown.network.picture.is_table
     assert ["polygon", "text"] in pieces
@@ -88,7 +88,7 @@ def test_a_ring_runs_down_between_two_steps(opened):
     playback, lengths = play(shown, 1), []
     for _ in range(3):
         playback.pass_time(0.5)
-        lines = [shape for piece in shown.network.pieces() for shape in piece.shapes]
+        lines = [shape for piece in shown.network.list_pieces() for shape in piece.shapes]
         lengths.append(max(len(shape.at) for shape in lines))
     assert lengths[0] > lengths[1] > lengths[2]
     assert shown.session.snapshot.position == 4

@@ -69,7 +69,7 @@ def in_window(exercises, recording):
     assert not problems.values
     headline = to_plain_text(session.snapshot.step.failure.sentence)
     explanation = f"{headline} {window.why.steps.toPlainText()}"
-    events = " ".join(window.spacetime.event_text(row.row) for row in session.events)
+    events = " ".join(window.spacetime.describe_event(row.row) for row in session.events)
     window.close()
     assert session.close()
     return explanation, events

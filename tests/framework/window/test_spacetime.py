@@ -74,7 +74,7 @@ def test_messages_are_arrows_with_their_fates(at):
     shown.session.request("act", "pick", 1)
     shown.session.step()
     settled(shown.session)
-    picture, view = painted(shown), shown.spacetime.grid()
+    picture, view = painted(shown), shown.spacetime.compute_grid()
     fates = {line.arrow.message: line.fate for line in picture.lines}
     assert fates == {1: "received", 2: "lost", 3: "flying"}
     lines = {line.arrow.message: line for line in picture.lines}
@@ -146,7 +146,7 @@ def test_all_arrows_in_sight_are_there(at):
     view = shown.spacetime
     for left in (0, 300, 900):
         view.horizontalScrollBar().setValue(left)
-        grid = view.grid()
+        grid = view.compute_grid()
         found = {line.arrow.message for line in painted(shown).lines}
         for arrow in shown.session.history.arrows:
             end = arrow.start if arrow.end is None else arrow.end
@@ -164,7 +164,9 @@ def test_a_click_selects_an_event_or_a_device_and_nothing_deselects(at):
     beside = QPoint(view.viewport().width() - 2, 2)
     QTest.mouseClick(view.viewport(), LEFT, pos=beside)
     assert (session.selected_row, set(relations(shown).values())) == (-1, {""})
-    QTest.mouseClick(view.viewport(), LEFT, pos=pixel(shown, 0.5, view.grid().device_to_y(3)))
+    QTest.mouseClick(
+        view.viewport(), LEFT, pos=pixel(shown, 0.5, view.compute_grid().device_to_y(3))
+    )
     assert session.selected_device == 3
 
 
@@ -241,14 +243,16 @@ def test_the_keyboard_goes_from_event_to_event(at):
 def test_zooming_keeps_what_is_under_the_mouse(at):
     view = at(110).spacetime
     view.horizontalScrollBar().setValue(300)
-    before, place = view.grid().axis.x_to_position(400 / view.em), QPointF(400, 100)
+    before, place = view.compute_grid().axis.x_to_position(400 / view.em), QPointF(400, 100)
     for turned in (120, 240, -120, -240):
         event = QWheelEvent(
             place, view.mapToGlobal(place), QPoint(), QPoint(0, turned), Qt.MouseButton.NoButton,
             Qt.KeyboardModifier.ControlModifier, Qt.ScrollPhase.NoScrollPhase, False,
         )  # fmt: skip
         QApplication.sendEvent(view.viewport(), event)
-        assert view.grid().axis.x_to_position(400 / view.em) == pytest.approx(before, abs=0.05)
+        assert view.compute_grid().axis.x_to_position(400 / view.em) == pytest.approx(
+            before, abs=0.05
+        )
 
 
 @pytest.mark.slow
@@ -292,10 +296,10 @@ def test_a_double_click_goes_to_the_event(at):
 def test_hovering_and_clocks_tell_more_of_an_event(at):
     shown = at(2, sending((0, 1, "x" * 200)), 2)
     view = shown.spacetime
-    tip = view.tip_at(QPointF(place_of(shown, 1)))
+    tip = view.format_tooltip(QPointF(place_of(shown, 1)))
     assert "x" * 200 in tip
     assert "Lamport clock 1" in tip
-    assert view.tip_at(QPointF(700, 2)) == ""
+    assert view.format_tooltip(QPointF(700, 2)) == ""
     for kind, clocks in (("none", []), ("lamport", ["1", "2"]), ("vector", ["1·0", "1·1"])):
         view.show_clocks(kind)
         assert [text for text in labels(shown) if text[0].isdigit()][::-1] == clocks

@@ -186,7 +186,7 @@ def test_a_fault_of_the_window_is_told_in_it_and_the_run_goes_on(app, tmp_path, 
 
     def trouble(shown):
         shown.session.failed.connect(said.append)
-        monkeypatch.setattr(shown.footer.timeline, "_say", lambda value: 1 / 0)
+        monkeypatch.setattr(shown.footer.timeline, "_show_step_number", lambda value: 1 / 0)
         finish(shown)
 
     when_shown(app, MainWindow, trouble)

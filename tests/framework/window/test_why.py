@@ -89,12 +89,12 @@ def test_a_value_leads_to_its_line_then_to_the_sender_and_back(at):
     moves = Heard(shown.session.moved)
     click_text(shown, shown.inspector.state, "apples")
     assert blames(shown, 6, STORES)
-    click(shown, shown.why.again)
+    click(shown, shown.why.follow_button)
     assert blames(shown, 4, PASSES_ON)
     press(shown, Key.Key_Y)
     assert blames(shown, 1, "Offer(0, 1, 5)")
     press(shown, Key.Key_Backspace)
-    click(shown, shown.why.back)
+    click(shown, shown.why.back_button)
     assert blames(shown, 6, STORES)
     assert {snapshot.position for snapshot in moves.values} == {7}
 
@@ -105,9 +105,9 @@ def test_there_is_a_way_back_from_a_step_of_an_answer(at, is_closed):
     shown.session.ask("1 best")
     settled(shown.session)
     click_text(shown, shown.why.steps, "Step 3")
-    assert (shown.session.snapshot.position, shown.why.back.text()) == (3, "Back to the end")
+    assert (shown.session.snapshot.position, shown.why.back_button.text()) == (3, "Back to the end")
     if is_closed:
-        click(shown, shown.why.away)
+        click(shown, shown.why.close_button)
     press(shown, Key.Key_Backspace)
     assert (shown.session.snapshot.position, shown.why.isVisible()) == (7, not is_closed)
 
@@ -128,7 +128,7 @@ def test_a_mark_says_that_it_can_be_clicked_and_leads_to_its_line(at):
     shown = at(6)
     view = shown.network
     place = pixel(view, next(box for box, at, _ in view.picture.mark_areas() if at == 1).center)
-    assert "Why does “price” have this value at device 1?" in view.tip_at(QPointF(place))
+    assert "Why does “price” have this value at device 1?" in view.format_tooltip(QPointF(place))
     click_at(shown, view, place)
     assert blames(shown, 3, STORES)
     assert shown.session.snapshot.position == 6
@@ -309,7 +309,7 @@ def test_an_answer_stays_where_it_was_scrolled_to_while_one_steps(at):
 @pytest.mark.slow
 def test_an_enlarged_answer_returns_the_room_of_the_diagrams_when_it_is_closed(at):
     shown = at(7, FAILS)
-    shown.why.more.setChecked(True)
+    shown.why.enlarge_button.setChecked(True)
     assert not shown.network.isVisible()
     QTest.keyClick(shown.why.steps, Key.Key_Escape)
     assert (shown.network.isVisible(), shown.why.isVisible()) == (True, False)

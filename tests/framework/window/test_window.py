@@ -78,7 +78,7 @@ def test_fast_forward_while_its_key_is_held(shown, session):
 @pytest.mark.slow
 def test_keys_in_a_line_of_text_are_text(shown, session):
     press(shown, Key.Key_U)
-    line = shown.footer.until
+    line = shown.footer.until_field
     assert shown.focusWidget() is line
     QTest.keyClicks(line, "round 2 besf")
     assert line.text() == "round 2 besf"
@@ -202,7 +202,7 @@ def test_events_can_be_narrowed(shown, session):
     view.kind.setCurrentIndex(0)
     view.device.setCurrentIndex(0)
     view.text.setText("hello(text=3) TO device 2")
-    view._narrow()
+    view._apply_filter()
     assert view.filtered.rowCount() == 1
     view.list.activated.emit(view.filtered.index(0, 0))
     settled(session)
@@ -222,14 +222,14 @@ def test_the_history_travels_and_compares(shown, session):
     assert root.child(0).text(0).startswith("● drop message")
     history.show_miniature(1)
     assert not history.miniature.pixmap().isNull()
-    history._travel(root)
+    history._go_to_branch(root)
     settled(session)
     assert (session.snapshot.branch, session.snapshot.position) == (1, 6)
     root.setSelected(True)
     root.child(0).setSelected(True)
-    history.button.click()
+    history.compare_button.click()
     settled(session)
-    assert history.pairs.topLevelItemCount() >= len(session.events)
+    assert history.comparison_list.topLevelItemCount() >= len(session.events)
     assert shown.spacetime.is_comparing
     assert not shown.inspector.isVisible()  # both diagrams have room
     session.back()
@@ -331,7 +331,7 @@ def test_a_theme_colours_everything_and_the_edges_of_fields_are_seen(app, shown,
     assert shown.network.grab().toImage().pixelColor(3, 3).name() == theme.surface
     shown.footer.ask_until()
     app.processEvents()
-    image = shown.footer.until.grab().toImage()
+    image = shown.footer.until_field.grab().toImage()
     middle = image.width() // 2
     column = [image.pixelColor(middle, y).lightnessF() for y in range(image.height() // 4)]
     assert max(column) - min(column) > 0.15
