@@ -2155,6 +2155,18 @@ RENAMED = {
     "lectures.lecture04_mutual_exclusion.workload": {
         "OF_CANDIDATES": "ELECTION_WORKLOAD",
     },
+    "lectures.lecture06_consensus.original_properties": {
+        "OF_ALL": "LENIENT_PROPERTIES",
+        "Observed": "ObservedConsensus",
+        "most_liars": "count_tolerated_liars",
+        "seen_to_lie": "find_liars",
+    },
+    "lectures.lecture06_consensus.properties": {
+        "OF_ALL": "COMMON_PROPERTIES",
+        "OF_A_FAULTY_FIRST_KING": "FAULTY_KING_PROPERTIES",
+        "OF_GENERALS": "GENERALS_PROPERTIES",
+        "OF_KINGS": "KING_PROPERTIES",
+    },
     "lectures.lecture07_bully.original": {
         "announcements": "list_announcements",
         "switched_off": "find_silent_devices",

@@ -1,4 +1,8 @@
-"""Declaration of lecture 6, consensus."""
+"""The declaration of lecture 6, consensus: all correct devices must decide the same value.
+
+Properties and workloads are imported late, by the `_load_…` functions, since many commands need
+neither.
+"""
 
 from __future__ import annotations
 
@@ -12,70 +16,71 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _properties() -> Sequence[Declared]:
-    from lectures.lecture06_consensus.properties import OF_ALL
+def _load_common_properties() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.properties import COMMON_PROPERTIES
 
-    return OF_ALL
-
-
-def _of_generals() -> Sequence[Declared]:
-    from lectures.lecture06_consensus.properties import OF_GENERALS
-
-    return OF_GENERALS
+    return COMMON_PROPERTIES
 
 
-def _of_kings() -> Sequence[Declared]:
-    from lectures.lecture06_consensus.properties import OF_KINGS
+def _load_generals_properties() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.properties import GENERALS_PROPERTIES
 
-    return OF_KINGS
-
-
-def _of_a_faulty_first_king() -> Sequence[Declared]:
-    from lectures.lecture06_consensus.properties import OF_A_FAULTY_FIRST_KING
-
-    return OF_A_FAULTY_FIRST_KING
+    return GENERALS_PROPERTIES
 
 
-def _of_paxos() -> Sequence[Declared]:
+def _load_king_properties() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.properties import KING_PROPERTIES
+
+    return KING_PROPERTIES
+
+
+def _load_faulty_king_properties() -> Sequence[Declared]:
+    from lectures.lecture06_consensus.properties import FAULTY_KING_PROPERTIES
+
+    return FAULTY_KING_PROPERTIES
+
+
+def _load_paxos_properties() -> Sequence[Declared]:
     from lectures.lecture06_consensus.properties import DecisionOfAMajority
 
     return (DecisionOfAMajority,)
 
 
-def _workload() -> Workload:
-    from lectures.lecture06_consensus.workload import IN_ROUNDS
+def _load_default_workload() -> Workload:
+    from lectures.lecture06_consensus.workload import ROUNDS_WORKLOAD
 
-    return IN_ROUNDS
-
-
-def _workload_of_generals() -> Workload:
-    from lectures.lecture06_consensus.workload import OF_GENERALS
-
-    return OF_GENERALS
+    return ROUNDS_WORKLOAD
 
 
-def _workload_with_fixed_values() -> Workload:
-    from lectures.lecture06_consensus.workload import WITH_FIXED_VALUES
+def _load_generals_workload() -> Workload:
+    from lectures.lecture06_consensus.workload import GENERALS_WORKLOAD
 
-    return WITH_FIXED_VALUES
-
-
-def _workload_of_paxos() -> Workload:
-    from lectures.lecture06_consensus.workload import OF_PAXOS
-
-    return OF_PAXOS
+    return GENERALS_WORKLOAD
 
 
-def _traitor_or_all(devices: int, constant: Constant) -> Sequence[int]:
+def _load_fixed_values_workload() -> Workload:
+    from lectures.lecture06_consensus.workload import FIXED_VALUES_WORKLOAD
+
+    return FIXED_VALUES_WORKLOAD
+
+
+def _load_paxos_workload() -> Workload:
+    from lectures.lecture06_consensus.workload import PAXOS_WORKLOAD
+
+    return PAXOS_WORKLOAD
+
+
+def _list_possible_traitors(devices: int, constant: Constant) -> Sequence[int]:
+    """Return the devices that the adversary may corrupt: the program's `TRAITOR`, or else any."""
     traitor = constant("TRAITOR", -1)
     return [traitor] if traitor in range(devices) else range(devices)
 
 
 _FEW_LIARS = Assumptions(
-    most_liars=lambda devices: (devices - 1) // 4,
+    most_liars=lambda devices: (devices - 1) // 4,  # King needs n > 4f.
     plausible_lies=True,
     devices=(5, 10),
-    constants={"NUMBER_OF_VALUES": (2,)},  # close votes
+    constants={"NUMBER_OF_VALUES": (2,)},  # With few values, votes are close.
     corners={
         "three_values": Corner(constants={"NUMBER_OF_VALUES": 3}, share=0.2),
         "two_digit_indices": Corner(devices=13, share=0.03),
@@ -86,30 +91,35 @@ _NO_ROUNDS = Assumptions(
     devices=(5, 6),
     constants={"NUMBER_OF_VALUES": (10, 2)},
     corners={
-        "equal_values": Corner(constants={"NUMBER_OF_VALUES": 2}, share=0.2),  # half of them are 0
+        # Half of the proposals are then 0, which is easily mistaken for "no value".
+        "equal_values": Corner(constants={"NUMBER_OF_VALUES": 2}, share=0.2),
         "two_digit_indices": Corner(devices=11, share=0.03),
     },
 )
 
 _CONSENSUS = ("agreement", "validity", "termination")
-_LOYAL = ("agreement", "byzantine_integrity")
+_BYZANTINE_CONSENSUS = ("agreement", "byzantine_integrity", "termination")
 _KING = Algorithm(
-    (*_LOYAL, "termination", "validity", "own_vote", "king_rules"),
-    ("byzantine",),
+    promises=(*_BYZANTINE_CONSENSUS, "validity", "own_vote", "king_rules"),
+    survives=("byzantine",),
     in_rounds=True,
-    properties=_of_kings,
+    properties=_load_king_properties,
     assumes=_FEW_LIARS,
 )
 _FAULTY_KING = _KING._replace(
-    promises=(*_LOYAL, "termination", "king_rules"),
-    properties=_of_a_faulty_first_king,
+    promises=(*_BYZANTINE_CONSENSUS, "king_rules"),
+    properties=_load_faulty_king_properties,
     assumes=_FIRST_KING_LIES,
 )
 
 
-def _without_rounds(king: Algorithm) -> Algorithm:
-    """Return a King that waits for everybody, and so survives no liar that is silent."""
-    promises = tuple(name for name in king.promises or () if name != "king_rules")
+def _make_asynchronous(king: Algorithm) -> Algorithm:
+    """Return the declaration of a variant of King that works without rounds.
+
+    Such a variant waits for every device, so it survives delays, but not a silent Byzantine device.
+    """
+    assert king.promises is not None
+    promises = tuple(name for name in king.promises if name != "king_rules")
     return king._replace(
         promises=promises, in_rounds=False, survives=("delay",), assumes=_NO_ROUNDS
     )
@@ -120,48 +130,61 @@ LECTURE = Lecture(
     algorithms={
         "ConsensusDevice": Algorithm(only_extended=True),
         "FResilientConsensus": Algorithm(
-            _CONSENSUS,
-            ("crash",),
+            promises=_CONSENSUS,
+            survives=("crash",),
             in_rounds=True,
             assumes=Assumptions(most_crashes=2, devices=(3, 6)),
         ),
         "CrashingFResilient": Algorithm(
-            ("agreement",),
+            promises=("agreement",),
             in_rounds=True,
             assumes=Assumptions(devices=(5, 7)),
-            workload=_workload_with_fixed_values,
+            workload=_load_fixed_values_workload,
         ),
         "SingleByzantine": Algorithm(
-            (*_LOYAL, "termination"),
-            ("byzantine",),
+            promises=_BYZANTINE_CONSENSUS,
+            survives=("byzantine",),
             in_rounds=True,
-            properties=_of_generals,
-            assumes=Assumptions(_traitor_or_all, most_liars=1, devices=(4, 7)),
-            workload=_workload_of_generals,
+            properties=_load_generals_properties,
+            assumes=Assumptions(victims=_list_possible_traitors, most_liars=1, devices=(4, 7)),
+            workload=_load_generals_workload,
         ),
         "King": _KING._replace(laws={"messages": "at most ⌈n/4⌉(n² + n)"}),
         "ByzantineKing": _FAULTY_KING._replace(devices=(5, 9)),
         "SlowKing": _FAULTY_KING,
-        "AsyncKing": _without_rounds(_KING),
-        "ByzantineAsyncKing": _without_rounds(_FAULTY_KING),
-        "SlowByzantineAsyncKing": _without_rounds(_FAULTY_KING),
+        "AsyncKing": _make_asynchronous(_KING),
+        "ByzantineAsyncKing": _make_asynchronous(_FAULTY_KING),
+        "SlowByzantineAsyncKing": _make_asynchronous(_FAULTY_KING),
         "PAXOS": Algorithm(
-            (*_CONSENSUS, "one_value_chosen", "own_numbers", "proposer_rules", "acceptor_rules"),
-            ("delay", "crash"),
-            properties=_of_paxos,
-            workload=_workload_of_paxos,
+            promises=(
+                *_CONSENSUS,
+                "one_value_chosen",
+                "own_numbers",
+                "proposer_rules",
+                "acceptor_rules",
+            ),
+            survives=("delay", "crash"),
+            properties=_load_paxos_properties,
+            workload=_load_paxos_workload,
             assumes=_NO_ROUNDS._replace(devices=(3, 5)),
         ),
     },
     devices=(3, 13),
     limits=Limits(rounds=200, time=100.0, messages=1_000_000),
-    properties=_properties,
+    properties=_load_common_properties,
     harness=("SimpleRequester",),
     editable=("PAXOSNetwork", "Learner"),
     reads=(
-        *("initial_value", "consensus_reached", "value", "NUMBER_OF_VALUES", "TRAITOR"),
-        *("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage"),
+        "initial_value",
+        "consensus_reached",
+        "value",
+        "NUMBER_OF_VALUES",
+        "TRAITOR",
+        "PrepareMessage",
+        "PromiseMessage",
+        "RequestAcceptMessage",
+        "AcceptMessage",
     ),
-    workload=_workload,
+    workload=_load_default_workload,
     picture=PICTURE,
 )

@@ -1,4 +1,4 @@
-"""Key moments of lecture 6: rejected proposals, adopted and chosen values, and decisions."""
+"""The key moments of lecture 6: rejected proposals, adopted and chosen values, and decisions."""
 
 from __future__ import annotations
 
@@ -9,60 +9,82 @@ from typing import Any, NamedTuple
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
 Moments = Iterator[tuple[Event, str]]
+"""Events, each with its caption."""
 
-_ANSWERS = {
-    "PrepareMessage": ("Prepare", "PromiseMessage"),
-    "RequestAcceptMessage": ("Accept", "AcceptMessage"),
-}
-"""By class of a proposer's message: its label, and the class of an acceptor's answer."""
+_COMMANDER = 0
 
 
-class _State(NamedTuple):
-    promised: int | None
+class _RequestKind(NamedTuple):
+    """A kind of message that a proposer sends to the acceptors."""
+
+    class_name: str
+    label: str
+    answer_class_name: str
+
+
+_REQUEST_KINDS = (
+    _RequestKind("PrepareMessage", "Prepare", "PromiseMessage"),
+    _RequestKind("RequestAcceptMessage", "Accept", "AcceptMessage"),
+)
+
+
+class _DeviceState(NamedTuple):
+    """What the captions need to know about a device before and after its turn."""
+
+    promised_number: int | None
     preference: int | None
     decision: Any
 
 
-def _number(event: Event) -> int | None:
-    """Return the proposal number of a message of Paxos."""
+def _peek_number(event: Event) -> int | None:
+    """Return the proposal number in the Paxos message of an event, if it is an integer."""
     return peek.whole(event.envelope.field("uid"))
 
 
-def _decision(device: object) -> Any:
-    return peek.attribute(peek.attribute(device, "application"), "decision")
+def _peek_decision(device: object) -> Any:
+    """Return the value that a device has decided, or None."""
+    application = peek.attribute(device, "application")
+    return peek.attribute(application, "decision")
 
 
 class ConsensusMoments(KeyMoments):
     """Finds the key moments of Paxos, and the decisions of the algorithms that work in rounds."""
 
     def __init__(self) -> None:
-        self._promises: defaultdict[int | None, list[Event]] = defaultdict(list)  # by number
+        self._promises_by_number: defaultdict[int | None, list[Event]] = defaultdict(list)
+        # The devices that have accepted each proposal, by its number and its value.
         self._acceptors: defaultdict[tuple[int | None, str], set[int]] = defaultdict(set)
         self._chosen_values: set[str] = set()
 
-    def read(self, device: Any) -> _State:
+    def read(self, device: Any) -> _DeviceState:
         """Return what a device has promised, prefers and has decided."""
-        return _State(
-            peek.attribute(peek.attribute(device, "acceptor"), "promised_id", int),
-            peek.attribute(peek.attribute(device, "proposer"), "preference", int),
-            _decision(device),
+        acceptor = peek.attribute(device, "acceptor")
+        proposer = peek.attribute(device, "proposer")
+        return _DeviceState(
+            promised_number=peek.attribute(acceptor, "promised_id", int),
+            preference=peek.attribute(proposer, "preference", int),
+            decision=_peek_decision(device),
         )
 
     def describe(self, turn: Turn) -> Moments:
-        """Yield the key moments of the algorithm that the device runs."""
-        if peek.has(turn.device, "acceptor"):
+        """Yield the key moments in one turn of a device."""
+        is_paxos = peek.has(turn.device, "acceptor")
+        if is_paxos:
             yield from _describe_rejections(turn)
+            self._record_promises(turn)
             yield from self._describe_adoption(turn)
             yield from self._describe_choice(turn)
         elif turn.before.decision is None and turn.after.decision is not None:
-            sentence = _explain_decision(turn)
-            if sentence:
-                yield turn.last, sentence
+            caption = _explain_decision(turn)
+            if caption:
+                yield turn.last, caption
+
+    def _record_promises(self, turn: Turn) -> None:
+        for promise in turn.received("PromiseMessage"):
+            self._promises_by_number[_peek_number(promise)].append(promise)
 
     def _describe_adoption(self, turn: Turn) -> Moments:
-        """Say why a proposer asks for another value than its own."""
-        for promise in turn.received("PromiseMessage"):
-            self._promises[_number(promise)].append(promise)
+        """If a proposer gives up its own value for one in a promise, say who has accepted that."""
         requests = turn.sent("RequestAcceptMessage")
         if not requests:
             return
@@ -71,19 +93,19 @@ class ConsensusMoments(KeyMoments):
         own_value = turn.before.preference
         if own_value is None or value == own_value:
             return
-        for promise in self._promises[_number(request)]:
+        for promise in self._promises_by_number[_peek_number(request)]:
             if promise.device == turn.actor and promise.envelope.field("prev_value") == value:
                 sender = promise.envelope.sender
                 acceptor = "it" if sender == turn.actor else f"device {sender}"
-                adopts = f"device {turn.actor} adopts value {value}, not its own {own_value}"
-                yield request, f"{adopts}: {acceptor} has accepted {value}"
+                action = f"device {turn.actor} adopts value {value}, not its own {own_value}"
+                yield request, f"{action}: {acceptor} has accepted {value}"
                 return
 
     def _describe_choice(self, turn: Turn) -> Moments:
-        """Say when a majority has accepted a value for the first time."""
+        """If an acceptor completes the first majority for a value, say that the value is chosen."""
         device_count = len(turn.devices)
-        answers = {_number(answer): answer for answer in turn.sent("AcceptMessage")}
-        requests = {_number(request): request for request in turn.received("RequestAcceptMessage")}
+        answers = {_peek_number(event): event for event in turn.sent("AcceptMessage")}
+        requests = {_peek_number(event): event for event in turn.received("RequestAcceptMessage")}
         for number, answer in answers.items():
             value = str(answer.envelope.field("value"))
             acceptors = self._acceptors[number, value]
@@ -91,43 +113,68 @@ class ConsensusMoments(KeyMoments):
             if 2 * len(acceptors) > device_count and value not in self._chosen_values:
                 self._chosen_values.add(value)
                 reason = f"{len(acceptors)} of {device_count} devices have accepted it"
-                sentence = f"value {value} is chosen: {reason} under #{number}"
-                yield requests.get(number, answer), sentence
+                caption = f"value {value} is chosen: {reason} under #{number}"
+                yield requests.get(number, answer), caption
 
 
 def _describe_rejections(turn: Turn) -> Moments:
-    """Say which messages an acceptor leaves unanswered because it has promised a larger number."""
-    promised = turn.before.promised
-    if promised is None or turn.after.promised is None:
+    """Say which requests an acceptor leaves unanswered because it has promised a larger number."""
+    promised_number = turn.before.promised_number
+    final_number = turn.after.promised_number
+    if promised_number is None or final_number is None:
         return
     for receipt in turn.received():
-        for class_name, (label, answer_class) in _ANSWERS.items():
-            number = _number(receipt) if receipt.envelope.is_a(class_name) else None
+        for kind in _REQUEST_KINDS:
+            if not receipt.envelope.is_a(kind.class_name):
+                continue
+            number = _peek_number(receipt)
             if number is None:
                 continue
-            if any(_number(answer) == number for answer in turn.sent(answer_class)):
-                promised = max(promised, number)
-            elif number < promised <= turn.after.promised:
-                rejects = f"device {turn.actor} rejects {label} #{number}"
-                yield receipt, f"{rejects}: it has promised #{promised}"
+            answers = turn.sent(kind.answer_class_name)
+            if any(_peek_number(answer) == number for answer in answers):
+                promised_number = max(promised_number, number)  # An answer is also a promise.
+            elif number < promised_number <= final_number:
+                action = f"device {turn.actor} rejects {kind.label} #{number}"
+                yield receipt, f"{action}: it has promised #{promised_number}"
 
 
 def _explain_decision(turn: Turn) -> str:
-    """Say why a device decides as it does, or else how many devices agree with it."""
+    """Return a caption that says why a device decides its value, or else how many devices agree.
+
+    The caption is empty if the reason is unknown and no other device has decided that value.
+    """
     decision = turn.after.decision
-    decides = f"device {turn.actor} decides {decision}"
-    known = peek.attribute(turn.device, "v", set)
-    if known and all(isinstance(value, int) for value in known) and decision == min(known):
-        return f"{decides}: that is the smallest value it has heard of"
+    action = f"device {turn.actor} decides {decision}"
+    if _is_smallest_known_value(turn.device, decision):
+        return f"{action}: that is the smallest value it has heard of"
 
-    heard = peek.attribute(turn.device, "heard", dict) or {}
-    reports = [value for sender, value in heard.items() if sender != 0]
-    if reports and peek.is_a(turn.device, "SingleByzantine"):
-        votes = reports.count(decision)
-        if 2 * votes > len(reports):
-            return f"{decides}: {votes} of {len(reports)} lieutenants report that order"
-        if all(2 * reports.count(report) <= len(reports) for report in reports):
-            return f"{decides}, the default: no order has a majority"
+    if orders := _list_relayed_orders(turn.device):
+        votes = orders.count(decision)
+        if 2 * votes > len(orders):
+            return f"{action}: {votes} of {len(orders)} lieutenants report that order"
+        if all(2 * orders.count(order) <= len(orders) for order in orders):
+            return f"{action}, the default: no order has a majority"
 
-    agreeing = sum(_decision(device) == decision for device in turn.devices)
-    return f"{decides}: {agreeing} of {len(turn.devices)} devices now agree" if agreeing > 1 else ""
+    supporters = [device for device in turn.devices if _peek_decision(device) == decision]
+    if len(supporters) > 1:
+        return f"{action}: {len(supporters)} of {len(turn.devices)} devices now agree"
+    return ""
+
+
+def _is_smallest_known_value(device: object, decision: object) -> bool:
+    """Return whether a decision is the minimum of the values that `FResilientConsensus` knows."""
+    known_values = peek.attribute(device, "v", set)
+    if not known_values or not all(isinstance(value, int) for value in known_values):
+        return False
+    return bool(decision == min(known_values))
+
+
+def _list_relayed_orders(device: object) -> list[Any]:
+    """Return the orders that lieutenants have relayed to a device of `SingleByzantine`.
+
+    The list is empty for a device of any other algorithm.
+    """
+    if not peek.is_a(device, "SingleByzantine"):
+        return []
+    orders_by_sender = peek.attribute(device, "heard", dict) or {}
+    return [order for sender, order in orders_by_sender.items() if sender != _COMMANDER]

@@ -1,4 +1,8 @@
-"""What is special about files that rest on the original course or on an earlier release."""
+"""The allowances of lecture 6 for files that are based on an earlier template.
+
+That is the template of the original course, or of an earlier release. The lenient properties for
+such files are in `original_properties`.
+"""
 
 from __future__ import annotations
 
@@ -11,14 +15,14 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared
 
 
-def _properties() -> Sequence[Declared]:
-    from lectures.lecture06_consensus.original_properties import OF_ALL
+def _load_properties() -> Sequence[Declared]:
+    """Return the lenient properties that replace the lecture's own for such a file."""
+    from lectures.lecture06_consensus.original_properties import LENIENT_PROPERTIES
 
-    return OF_ALL
+    return LENIENT_PROPERTIES
 
 
-_ODD = "with an odd number of devices"
-_ALIKE = "if all devices propose the same value"
+_IF_UNANIMOUS = "if all devices propose the same value"
 
 EARLIER = EarlierTemplates(
     left_open={
@@ -39,13 +43,14 @@ EARLIER = EarlierTemplates(
             "another king's round."
         ),
         "paxos_chooses_one_value": (
-            f"PAXOS: only one value is ever accepted by a majority, {_ODD}."
+            "PAXOS: only one value is ever accepted by a majority, with an odd number of devices."
         ),
-        "paxos_decides": f"PAXOS: every device eventually decides, {_ALIKE}.",
-        "paxos_decides_among_many": f"PAXOS: 20 and 30 devices in async decide, {_ALIKE}.",
+        "paxos_decides": f"PAXOS: every device eventually decides, {_IF_UNANIMOUS}.",
+        "paxos_decides_among_many": f"PAXOS: 20 and 30 devices in async decide, {_IF_UNANIMOUS}.",
         "paxos_survives_a_crash": (
-            f"PAXOS: when one of five devices fails, at any time, the others decide, {_ALIKE}."
+            "PAXOS: when one of five devices fails, at any time, the others decide, "
+            f"{_IF_UNANIMOUS}."
         ),
     },
-    properties=_properties,
+    properties=_load_properties,
 )

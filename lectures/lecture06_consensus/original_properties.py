@@ -1,14 +1,16 @@
-"""Properties of consensus for files on the template of the original course.
+"""Lenient properties of consensus, for files that are based on the original course's template.
 
-There a King need not ask the application for its value, nor tell it the decision, and the text asks
-to try a liar in the same class. So proposals and liars are taken from the messages.
+In that course, a King need not ask the application for its proposal, nor report its decision to it.
+Students were also asked to try out a Byzantine device in the same class. These properties therefore
+infer proposals and liars from the messages, and can read decisions from what the devices print.
 """
 
 from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Collection, Hashable, Iterator
+from collections import Counter
+from collections.abc import Collection, Hashable, Mapping
 from contextlib import redirect_stdout
 from dataclasses import replace
 from io import StringIO
@@ -22,28 +24,33 @@ if TYPE_CHECKING:
     from emulators.api.students import Device
     from emulators.api.suites import GradedRun
 
-_OF_PAXOS = ("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage")
+_PAXOS_MESSAGES = ("PrepareMessage", "PromiseMessage", "RequestAcceptMessage", "AcceptMessage")
+_COMMANDER = 0
 
 
-def most_liars(number_of_devices: int) -> int:
-    """Return how many liars the King algorithm survives."""
+def count_tolerated_liars(number_of_devices: int) -> int:
+    """Return how many Byzantine devices King tolerates: the largest f with n > 4f."""
     return (number_of_devices - 1) // 4
 
 
-def _vote(event: Event) -> Hashable:
-    """Return the value of a message that is sent; of several, the last one."""
+def _read_vote(event: Event) -> Hashable:
+    """Return the field `value` of an event's message, or None. Of a list, the last item counts."""
     value = event.envelope.field("value")
-    return frozen(value[-1] if isinstance(value, (list, tuple)) and value else value)
+    if isinstance(value, (list, tuple)) and value:
+        return frozen(value[-1])
+    return frozen(value)
 
 
-def _is_plain(value: object) -> bool:
-    return isinstance(value, (int, float, str))
+def _extract_scalars(event: Event) -> tuple[int | float | str, ...]:
+    """Return all numbers and strings in the message of an event, except its addresses."""
+    return tuple(part for part in event.envelope.carried() if isinstance(part, (int, float, str)))
 
 
-class Observed(consensus.Consensus):
-    """Base class of these properties. `liars` were seen to lie in another run.
+class ObservedConsensus(consensus.Consensus):
+    """The base class of the lenient properties, which infer from a run what devices do not report.
 
-    With `reads_output`, decisions that nobody tells the application are read from what is printed.
+    `liars` are devices that were seen to lie in another run. If `reads_output` is true and no
+    device calls `consensus_reached`, the decisions are read from what the devices print.
     """
 
     clock_optional = True
@@ -53,112 +60,161 @@ class Observed(consensus.Consensus):
         self, faulty: Collection[int] = (), liars: Collection[int] = (), reads_output: bool = False
     ) -> None:
         super().__init__(faulty=faulty)
-        self._liars, self._reads_output = set(liars), reads_output
-        self._said: dict[tuple[int, int], dict[int, Hashable]] = {}
-        self._votes: dict[str, Hashable] = {}
-        self._senders: set[int] = set()
-        self._has_told = False
+        self._known_liars = set(liars)
+        self._reads_output = reads_output
+        # For each sender and time, the content of its first message to each destination.
+        self._broadcasts: dict[tuple[int, int], dict[int, Hashable]] = {}
+        self._votes_by_text: dict[str, Hashable] = {}
+        self._voters: set[int] = set()
+        self._has_reported_decision = False
         self._is_paxos = False
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind matter. A search has no rounds to compare votes in."""
+        """Return whether events of a kind matter to a search.
+
+        Sends do not, because a search has no rounds in which votes could be compared.
+        """
         return kind != "send" and super().hears(kind)
 
     def on_call(self, event: Event) -> None:
-        """Note a proposal or a decision."""
+        """Record a proposal or a decision."""
         method, _ = event.subject
-        self._has_told |= method == "consensus_reached"
+        if method == "consensus_reached":
+            self._has_reported_decision = True
         super().on_call(event)
 
     def on_send(self, event: Event) -> None:
-        """Note what a device tells each other one in a round, and what it sends first."""
+        """Record what a device sends to each destination, and infer its proposal from that."""
         super().on_send(event)
-        time, device, envelope = event.time, event.device, event.envelope
-        if envelope.is_a(*_OF_PAXOS):
+        if event.envelope.is_a(*_PAXOS_MESSAGES):
             self._is_paxos = True
             return
-        vote = _vote(event)
-        self._votes[str(vote)] = vote
-        said = tuple(filter(_is_plain, envelope.carried()))
-        self._said.setdefault((device, time), {}).setdefault(envelope.destination, said)
-        if vote is not None and device not in self._senders:
-            self._senders.add(device)
-            self._propose(device, vote, event)
+        vote = _read_vote(event)
+        self._votes_by_text[str(vote)] = vote
+        broadcast = self._broadcasts.setdefault((event.device, event.time), {})
+        broadcast.setdefault(event.envelope.destination, _extract_scalars(event))
+        if vote is not None and event.device not in self._voters:
+            self._voters.add(event.device)
+            self._infer_proposal(event, vote)
 
-    def _propose(self, device: int, vote: Hashable, event: Event) -> None:
-        """Take a first vote for the proposal, unless its message has that of the application."""
-        asked = self.proposals.get(device)
-        if asked is None or asked not in map(frozen, event.envelope.carried()):
-            self.proposals[device] = vote
+    def _infer_proposal(self, send: Event, vote: Hashable) -> None:
+        """Take a device's first vote as its proposal, unless it sends the application's value."""
+        application_value = self.proposals.get(send.device)
+        parts = (frozen(part) for part in send.envelope.carried())
+        if application_value is None or application_value not in parts:
+            self.proposals[send.device] = vote
 
     def end(self, run: RunView) -> None:
-        """Leave out the liars of the file, and read the decisions that are printed."""
-        self._leave_out_liars()
-        if self._reads_output and not self._has_told:
-            self._read_output(run)
+        """Exempt the program's own liars, read any printed decisions, and check the run."""
+        self._exempt_liars()
+        if self._reads_output and not self._has_reported_decision:
+            self._read_printed_decisions(run)
         super().end(run)
-        if self.violation and not self._has_told and not self.decisions and not run.standing:
+
+        has_any_decision = self._has_reported_decision or bool(self.decisions)
+        have_all_ended = not run.standing
+        if self.violation and have_all_ended and not has_any_decision:
             hint = "call self._application.consensus_reached(value), or print it in print_result"
             self.violation = replace(self.violation, hint=hint)
 
     def deciding(self, *deciders: int) -> list[about.Subject]:
-        """Return the calls by which some devices have told their decisions, or printed them."""
-        printing = [about.call(device, "print_result") for device in deciders]
-        return super().deciding(*deciders) or printing
+        """Return the calls in which these devices report their decisions, or else print them."""
+        if calls := super().deciding(*deciders):
+            return calls
+        return [about.call(device, "print_result") for device in deciders]
 
-    def _leave_out_liars(self) -> None:
-        said = self._said.items()
-        own = self._liars | {device for (device, _), told in said if len({*told.values()}) > 1}
-        most = most_liars(self.number_of_devices)
-        if 0 < len(own - self.faulty) <= most:
-            are_too_many = len(own | self.faulty) > most
-            for device in own:
-                self.leave_out(device, "it was observed lying")
-            for device in self.correct if are_too_many else ():
+    def _find_equivocators(self) -> set[int]:
+        """Return the devices that have sent different things to different devices at once."""
+        return {
+            sender
+            for (sender, _), contents in self._broadcasts.items()
+            if len(set(contents.values())) > 1
+        }
+
+    def _exempt_liars(self) -> None:
+        """Exempt the devices that the program itself makes lie, provided that they are few.
+
+        If they and the faulty devices of the run are more than King tolerates, nothing is checked.
+        """
+        liars = self._known_liars | self._find_equivocators()
+        max_liars = count_tolerated_liars(self.number_of_devices)
+        new_liars = liars - self.faulty
+        if not new_liars or len(new_liars) > max_liars:
+            return
+        for device in liars:
+            self.leave_out(device, "it was observed lying")
+        if len(self.faulty) > max_liars:
+            for device in self.correct:
                 self.leave_out(device, "counting the file's own liar, too many devices lie")
 
-    def _read_output(self, run: RunView) -> None:
+    def _read_printed_decisions(self, run: RunView) -> None:
+        """Record the decision of each device that prints one."""
         for device in run.devices:
             try:
-                decided = list(_printed(device, self._votes))
+                candidates = _list_printed_decisions(device, self._votes_by_text)
             except Exception:
                 if not run.failures:
                     raise
-                continue  # it has no result to print, and the failure says why
-            for value in decided[:1]:
-                self.note_decision(index_of(device), value)
+                continue  # It has no result to print, and the run's failure says why.
+            if candidates:
+                self.note_decision(index_of(device), candidates[0])
 
 
-def _printed(device: Device, votes: dict[str, Hashable]) -> Iterator[Hashable]:
-    """Return the decision that a device prints, if any: a number, or a word among the `votes`.
+def _list_printed_decisions(device: Device, votes: Mapping[str, Hashable]) -> list[Hashable]:
+    """Return the values that a device may have printed as its decision, the likeliest first.
 
-    It stands in `print_result`, or else in a line of the run that begins with the device's index.
+    `votes` has all values that were voted for, by their text. The output of `print_result` counts
+    for more than what the device has printed during the run.
+    """
+    index = index_of(device)
+    logged_lines = _find_logged_decisions(index)
+    with redirect_stdout(StringIO()) as result:
+        device.print_result()
+    candidates = _parse_decisions(result.getvalue(), index, votes)
+    if logged_lines:
+        candidates += _parse_decisions(logged_lines[-1], index, votes)
+    return candidates
+
+
+def _find_logged_decisions(index: int) -> list[str]:
+    """Return the lines of the run's output in which a device seems to announce its decision.
+
+    The first number in such a line is the device's index, and a word such as "decides" follows.
+    """
+    if not hasattr(sys.stdout, "getvalue"):  # The output of the run is not being captured.
+        return []
+    pattern = rf"(?im)^[^\d\n]*{index}\b.*(?:deci[ds]|agree|consensus|final|result|chose).*"
+    return re.findall(pattern, sys.stdout.getvalue())
+
+
+def _parse_decisions(text: str, index: int, votes: Mapping[str, Hashable]) -> list[Hashable]:
+    """Return the values that a text printed by device `index` may name as its decision.
+
+    These are the number that it reports, and then its last word that is a key of `votes`.
     """
     from emulators.api.suites import result_in
 
-    decides = (
-        rf"(?im)^[^\d\n]*{index_of(device)}\b.*(?:deci[ds]|agree|consensus|final|result|chose).*"
-    )
-    during = re.findall(decides, getattr(sys.stdout, "getvalue", str)())
-    result = StringIO()
-    with redirect_stdout(result):
-        device.print_result()
-    for text in (result.getvalue(), *during[-1:]):
-        rest = re.sub(rf"\b{index_of(device)}\b", "", text, count=1)
-        if re.search(r"\d", rest) and (number := result_in(text, index_of(device))) is not None:
-            yield number
-        yield from [votes[word] for word in re.findall("[A-Za-z]+", rest) if word in votes][-1:]
+    candidates: list[Hashable] = []
+    text_without_index = re.sub(rf"\b{index}\b", "", text, count=1)
+    if re.search(r"\d", text_without_index):
+        number = result_in(text, index)
+        if number is not None:
+            candidates.append(number)
+    vote_words = [word for word in re.findall("[A-Za-z]+", text_without_index) if word in votes]
+    if vote_words:
+        candidates.append(votes[vote_words[-1]])
+    return candidates
 
 
-class Agreement(Observed, consensus.Agreement):
+class Agreement(ObservedConsensus, consensus.Agreement):
     """Agreement among the devices that are not seen to lie."""
 
 
-class ByzantineIntegrity(Observed, consensus.ByzantineIntegrity):
+class ByzantineIntegrity(ObservedConsensus, consensus.ByzantineIntegrity):
     """Integrity, where a device proposes what it sends first."""
 
 
-class Validity(Observed, consensus.Validity):
+class Validity(ObservedConsensus, consensus.Validity):
     """Validity of Paxos. The other algorithms decide a default value where votes are split."""
 
     def __init__(self) -> None:
@@ -166,85 +222,113 @@ class Validity(Observed, consensus.Validity):
         self._or_default = True
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind matter: the messages say which algorithm it is."""
+        """Return whether events of a kind matter to a search. Sends show whether this is Paxos."""
         return kind == "send" or super().hears(kind)
 
     def on_send(self, event: Event) -> None:
-        """Note whether the run is one of Paxos."""
+        """Stop allowing a default value once a message shows that the algorithm is Paxos."""
         super().on_send(event)
         self._or_default = not self._is_paxos
 
 
-class Decision(Observed, consensus.Decision):
+class Decision(ObservedConsensus, consensus.Decision):
     """Termination, as far as the decisions can be known."""
 
-    _is_unknown = False
+    _are_decisions_unknown = False
 
     def end(self, run: RunView) -> None:
-        """Report the devices that have not decided. A commander only gives the order."""
-        spoke = [time for device, time in self._said if device == 0]
-        later = all(time > spoke[0] for device, time in self._said if device) if spoke else False
-        if len(spoke) == 1 and later and self.decisions and 0 not in self.decisions:
-            self.leave_out(0, "it only gives the order")
-        self._is_unknown = not (self._has_told or self._reads_output or run.standing)
-        if not self._is_unknown:
+        """Report the devices that have not decided. A commander only has to give the order."""
+        if self._has_commander() and self.decisions and _COMMANDER not in self.decisions:
+            self.leave_out(_COMMANDER, "it only gives the order")
+        can_see_decisions = self._has_reported_decision or self._reads_output
+        have_all_ended = not run.standing
+        self._are_decisions_unknown = have_all_ended and not can_see_decisions
+        if not self._are_decisions_unknown:
             super().end(run)
 
+    def _has_commander(self) -> bool:
+        """Return whether device 0 acts as a commander: it sends once, before any other device."""
+        order_times = [time for sender, time in self._broadcasts if sender == _COMMANDER]
+        if len(order_times) != 1:
+            return False
+        [order_time] = order_times
+        return all(time > order_time for sender, time in self._broadcasts if sender != _COMMANDER)
+
     def not_judged(self) -> str:
-        """Return that the decisions are not known, where that is so."""
-        return "nobody calls consensus_reached" if self._is_unknown else super().not_judged()
+        """Return why the run had nothing to check, or an empty string if it had."""
+        if self._are_decisions_unknown:
+            return "nobody calls consensus_reached"
+        return super().not_judged()
 
 
 class OwnVote(Property):
-    """Stands for a property that is not asked: these devices may choose what they vote for."""
+    """Replaces `own_vote` and checks nothing, since these devices may choose their votes freely."""
 
-    name, sentence = properties.OwnVote.name, properties.OwnVote.sentence
+    name = properties.OwnVote.name
+    sentence = properties.OwnVote.sentence
 
     def not_judged(self) -> str:
-        """Return that this is not asked."""
+        """Return why the property does not apply."""
         return "the original course lets a device choose its value"
 
 
 class KingRules(Property):
-    """Stands for a property that is not asked: any of these devices may be a liar of the file."""
+    """Replaces `king_rules` and checks nothing, since any of these devices may lie on purpose."""
 
-    name, sentence = king_rules.KingRules.name, king_rules.KingRules.sentence
+    name = king_rules.KingRules.name
+    sentence = king_rules.KingRules.sentence
 
     def not_judged(self) -> str:
-        """Return that this is not asked."""
+        """Return why the property does not apply."""
         return "the original course lets a device lie"
 
 
 class ProposerRules(paxos_rules.ProposerRules):
-    """The rules of a proposer whose numbers need not grow: the original course does not ask it."""
+    """The rules of a proposer, except that the original course does not ask for growing numbers."""
 
-    events_only, is_strict = True, False
+    events_only = True
+    is_strict = False
 
 
 class AcceptorRules(paxos_rules.AcceptorRules):
-    """The rules of an acceptor that may promise any number: the student has not written it."""
+    """The rules of an acceptor, except that the original template's may promise any number."""
 
-    events_only, is_strict = True, False
+    events_only = True
+    is_strict = False
 
 
-OF_ALL = (
-    *(Agreement, ByzantineIntegrity, Validity, Decision),
-    *(OwnVote, KingRules, ProposerRules, AcceptorRules),
+LENIENT_PROPERTIES = (
+    Agreement,
+    ByzantineIntegrity,
+    Validity,
+    Decision,
+    OwnVote,
+    KingRules,
+    ProposerRules,
+    AcceptorRules,
 )
 
 
-def seen_to_lie(run: GradedRun) -> set[int]:
-    """Return the few devices that say nothing, or later something else, where the rest are agreed.
+def find_liars(run: GradedRun) -> set[int]:
+    """Return the devices that the program itself makes lie in a run of King with equal proposals.
 
-    After a first round in which all the others have sent one value, no honest King sends another.
+    If all but f devices vote for one value in the first round, no honest device ever sends another.
+    A device that does, or that skips the first round, is a liar. If there would be more than f
+    liars, the program is simply wrong, and the result is empty.
     """
-    sends = [event for event in run.trace.of("send") if _vote(event) is not None]
+    sends = [event for event in run.trace.of("send") if _read_vote(event) is not None]
+    if not sends:
+        return set()
     size = run.config.devices
-    first = {event.device: _vote(event) for event in sends if event.time == sends[0].time}
-    for value in set(first.values()):
-        if [*first.values()].count(value) >= size - most_liars(size):
-            later = (event for event in sends if event.time > sends[0].time)
-            strays = {event.device for event in later if _vote(event) != value}
-            liars = {device for device in range(size) if device in strays or device not in first}
-            return liars if len(liars) <= most_liars(size) else set()
-    return set()
+    max_liars = count_tolerated_liars(size)
+    start_time = sends[0].time
+    first_votes = {send.device: _read_vote(send) for send in sends if send.time == start_time}
+    [(common_value, vote_count)] = Counter(first_votes.values()).most_common(1)
+    if vote_count < size - max_liars:
+        return set()
+
+    later_sends = [send for send in sends if send.time > start_time]
+    dissenters = {send.device for send in later_sends if _read_vote(send) != common_value}
+    silent_devices = set(range(size)) - first_votes.keys()
+    liars = dissenters | silent_devices
+    return liars if len(liars) <= max_liars else set()

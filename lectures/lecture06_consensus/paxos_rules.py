@@ -1,54 +1,83 @@
-"""The rules of proposers and acceptors, as properties (Lamport, "Paxos made simple", section 2.2).
+"""The rules of proposers and acceptors as properties (Lamport, "Paxos made simple", section 2.2).
 
-A device that breaks one is often lucky: only in rare runs are two values chosen because of it.
+Checking the rules finds mistakes much sooner than checking agreement does, because a broken rule
+leads to two chosen values only in rare runs.
+
+Proposal numbers need not be integers: a student may use tuples, or a class that defines only `<`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, Property, about, frozen
 
-Attempt = tuple[int, Hashable]
-"""A proposer and its number."""
+
+class Attempt(NamedTuple):
+    """One attempt of a proposer to get a value chosen."""
+
+    proposer: int
+    number: Hashable
 
 
-def _uid(event: Event) -> Any:
+class Proposal(NamedTuple):
+    """A value, and the proposal number under which it is proposed or accepted."""
+
+    number: Any
+    value: Any
+
+
+Report = Proposal | None
+"""What an acceptor says that it has last accepted, or None if it has accepted nothing."""
+
+
+def get_number(event: Event) -> Any:
+    """Return the proposal number in the Paxos message of an event."""
     return event.envelope.required("uid")
 
 
-def _proposal(event: Event) -> tuple[Any, Any]:
-    return _uid(event), event.envelope.required("value")
+def _get_attempt(event: Event) -> Attempt:
+    """Return the attempt to which a message belongs, given the event at its proposer."""
+    return Attempt(event.device, frozen(get_number(event)))
 
 
-def _told(promise: Event) -> tuple[Any, Any] | None:
-    """Return the number and the value that a promise tells of; numbers may be of any kind."""
-    uid, value = (promise.envelope.required(name) for name in ("prev_uid", "prev_value"))
-    is_nothing = None in (uid, value) or (isinstance(uid, int) and uid < 0)
-    return None if is_nothing else (uid, value)
+def _get_proposal(event: Event) -> Proposal:
+    """Return the proposal in the `RequestAcceptMessage` or `AcceptMessage` of an event."""
+    return Proposal(get_number(event), event.envelope.required("value"))
 
 
-def _is_justified(value: Any, promised: Sequence[tuple[Any, Any] | None], majority: int) -> bool:
-    """Return whether a value may be proposed, given what some majority of promises has reported.
+def _get_report(promise: Event) -> Report:
+    """Return the accepted proposal that a `PromiseMessage` reports, or None if it reports none."""
+    number = promise.envelope.required("prev_uid")
+    value = promise.envelope.required("prev_value")
+    is_negative = isinstance(number, int) and number < 0
+    if number is None or value is None or is_negative:
+        return None
+    return Proposal(number, value)
 
-    Any majority is safe, and a proposer need not handle its promises in the order of arrival.
+
+def _is_justified(value: Any, reports: Sequence[Report], majority: int) -> bool:
+    """Return whether any `majority` of the acceptors' reports allow a proposer to propose `value`.
+
+    They do if all of them are empty, or if the newest has that value. Any majority is safe, and a
+    proposer need not handle its promises in the order of their arrival.
     """
-    reports = [report for report in promised if report is not None]
-    without_report = len(promised) - len(reports)
-    if without_report >= majority:
+    proposals = [report for report in reports if report is not None]
+    empty_count = len(reports) - len(proposals)
+    if empty_count >= majority:
         return True
-    for number, reported_value in reports:
-        # A student's class of numbers may define only `<`.
-        not_newer = sum(not number < other for other, _ in reports)
-        if reported_value == value and without_report + not_newer >= majority:
+    for candidate in proposals:
+        newer_proposals = [other for other in proposals if candidate.number < other.number]
+        if candidate.value == value and len(reports) - len(newer_proposals) >= majority:
             return True
     return False
 
 
-def _news(promise: Event) -> str:
-    told = _told(promise)
-    return "" if told is None else f"learns of {told[1]}"
+def _describe_promise(promise: Event) -> str:
+    """Return the note that a diagram shows beside the receipt of a promise."""
+    report = _get_report(promise)
+    return "" if report is None else f"learns of {report.value}"
 
 
 class ProposerRules(Property):
@@ -60,114 +89,161 @@ class ProposerRules(Property):
 
     name = "proposer_rules"
     sentence = "A proposer sends one value per number: the newest that a majority has reported."
-    vacuous = ("proposed", "no value was proposed to the acceptors")
+    vacuous = ("proposed_values", "no value was proposed to the acceptors")
     events_only = True
     is_strict = True
-    """Whether its requests for promises are judged, too."""
+    """Whether the proposer's `PrepareMessage`s are checked, too."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.heard: dict[Attempt, dict[int, Hashable]] = {}
-        self.proposed: dict[Attempt, Hashable] = {}
-        self.numbers: dict[int, Any] = {}
-        self.asks_itself: set[int] = set()
-        self._events: dict[Attempt, tuple[Event, ...]] = {}
-        self._prepares: dict[int, Event] = {}
-        self._last_accepted: dict[int, tuple[Any, Any]] = {}
-        self._accepted_at_prepare: dict[Attempt, tuple[Any, Any] | None] = {}
+        # A search compares the public attributes, so these have no events, which contain times.
+        self.reports: dict[Attempt, dict[int, Hashable]] = {}  # by acceptor
+        self.proposed_values: dict[Attempt, Hashable] = {}
+        self.latest_numbers: dict[int, Hashable] = {}
+        self.self_asking_proposers: set[int] = set()  # They send themselves a `PrepareMessage`.
+
+        # The promises for an attempt, until its first accept request replaces them.
+        self._evidence: dict[Attempt, tuple[Event, ...]] = {}
+        self._latest_prepares: dict[int, Event] = {}
+        self._last_accepted: dict[int, Proposal] = {}
+        self._accepted_at_prepare: dict[Attempt, Report] = {}
+
+    @property
+    def _majority(self) -> int:
+        """The smallest number of acceptors that is more than half."""
+        return self.number_of_devices // 2 + 1
 
     def on_receive(self, event: Event) -> None:
-        """Note the first promise of each acceptor for a number, until a value is proposed."""
+        """Record the first promise of each acceptor for an attempt, until a value is proposed."""
         if not event.envelope.is_a("PromiseMessage"):
             return
-        attempt, acceptor = (event.device, frozen(_uid(event))), event.envelope.sender
-        if attempt not in self.proposed and acceptor not in self.heard.setdefault(attempt, {}):
-            self.heard[attempt][acceptor] = frozen(_told(event))
-            self._events[attempt] = (*self._events.get(attempt, ()), event)
+        attempt = _get_attempt(event)
+        if attempt in self.proposed_values:
+            return
+        acceptor = event.envelope.sender
+        reports = self.reports.setdefault(attempt, {})
+        if acceptor not in reports:
+            reports[acceptor] = frozen(_get_report(event))
+            earlier_promises = self._evidence.get(attempt, ())
+            self._evidence[attempt] = (*earlier_promises, event)
 
     def on_send(self, event: Event) -> None:
-        """Judge a request to promise a number, or to accept a value."""
-        if self.is_strict and event.envelope.is_a("PrepareMessage"):
-            self._judge_number(event)
-        if self.is_strict and event.envelope.is_a("AcceptMessage"):
-            self._last_accepted[event.device] = _proposal(event)
-        if not event.envelope.is_a("RequestAcceptMessage"):
-            return
-        attempt, value = (event.device, frozen(_uid(event))), event.envelope.required("value")
-        if attempt not in self.proposed:
-            self.proposed[attempt] = frozen(value)
-            self.heard.pop(attempt, None)
-            self._judge(event, value, self._events.get(attempt, ()))
-            self._events[attempt] = (event,)
-        elif self.proposed[attempt] != frozen(value):
-            self.violated(
-                f"device {event.device} proposes {value} under number {_uid(event)}, under "
-                f"which it already proposed {self.proposed[attempt]}",
-                *self._events[attempt],
-                event,
-                hint="rule 4: propose only once per number",
-                about=about.message(event),
-                notes=[f"proposes {self.proposed[attempt]}", f"proposes {value}"],
-            )
+        """Check a proposer's request, or record what the acceptor on its device has accepted."""
+        envelope = event.envelope
+        if self.is_strict and envelope.is_a("PrepareMessage"):
+            self._check_number_grows(event)
+            self._record_prepare(event)
+        if self.is_strict and envelope.is_a("AcceptMessage"):
+            self._last_accepted[event.device] = _get_proposal(event)
+        if envelope.is_a("RequestAcceptMessage"):
+            self._check_accept_request(event)
 
-    def _judge_number(self, event: Event) -> None:
-        device, uid = event.device, _uid(event)
-        if event.envelope.destination == device:
-            self.asks_itself.add(device)
-        self._accepted_at_prepare.setdefault((device, frozen(uid)), self._last_accepted.get(device))
-        before = self._prepares.setdefault(device, event)
-        if uid < _uid(before):
+    def _check_number_grows(self, prepare: Event) -> None:
+        """Report a `PrepareMessage` whose number is smaller than in the proposer's previous one."""
+        previous_prepare = self._latest_prepares.get(prepare.device, prepare)
+        number = get_number(prepare)
+        previous_number = get_number(previous_prepare)
+        if number < previous_number:
             self.violated(
-                f"device {device} tries number {uid} after number {_uid(before)}",
-                before,
-                event,
+                f"device {prepare.device} tries number {number} after number {previous_number}",
+                previous_prepare,
+                prepare,
                 hint="rule 3: each number must be larger than any that the proposer has used "
                 "before",
-                about=about.message(event, "uid"),
-                notes=[f"tries {_uid(before)}", f"tries {uid}"],
+                about=about.message(prepare, "uid"),
+                notes=[f"tries {previous_number}", f"tries {number}"],
             )
-        self.numbers[device], self._prepares[device] = frozen(uid), event
 
-    def _possible_reports(
-        self, request: Event, promises: Sequence[Event]
-    ) -> list[list[tuple[Any, Any] | None]]:
-        """Return each list of reports that a proposer may have had when it sent its request."""
-        reports = [_told(promise) for promise in promises]
-        if not self.is_strict or request.device in self.asks_itself:
-            return [reports]
-        # It may have consulted its own acceptor at the start of this try, or just now.
-        at_start = self._accepted_at_prepare.get((request.device, frozen(_uid(request))))
-        return [[*reports, at_start], [*reports, self._last_accepted.get(request.device)]]
+    def _record_prepare(self, prepare: Event) -> None:
+        """Record that a proposer has sent a `PrepareMessage`, and what it had accepted by then."""
+        attempt = _get_attempt(prepare)
+        proposer = attempt.proposer
+        if prepare.envelope.destination == proposer:
+            self.self_asking_proposers.add(proposer)
+        self._accepted_at_prepare.setdefault(attempt, self._last_accepted.get(proposer))
+        self.latest_numbers[proposer] = attempt.number
+        self._latest_prepares[proposer] = prepare
 
-    def _judge(self, event: Event, value: Any, promises: Sequence[Event]) -> None:
-        """Judge the first request. It may rest on any majority of the promises so far."""
-        majority = self.number_of_devices // 2 + 1
-        unseen = {event.device} - self.asks_itself
-        if len({promise.envelope.sender for promise in promises} | unseen) < majority:
+    def _check_accept_request(self, request: Event) -> None:
+        """Check an attempt's first accept request. Any later one must have the same value."""
+        attempt = _get_attempt(request)
+        number, value = _get_proposal(request)
+        if attempt not in self.proposed_values:
+            promises = self._evidence.get(attempt, ())
+            self._check_majority(request, promises)
+            self._check_value(request, promises)
+            self.proposed_values[attempt] = frozen(value)
+            self.reports.pop(attempt, None)
+            self._evidence[attempt] = (request,)
+            return
+
+        first_value = self.proposed_values[attempt]
+        if first_value != frozen(value):
             self.violated(
-                f"device {event.device} asks to accept number {_uid(event)} after promises "
+                f"device {request.device} proposes {value} under number {number}, under "
+                f"which it already proposed {first_value}",
+                *self._evidence[attempt],
+                request,
+                hint="rule 4: propose only once per number",
+                about=about.message(request),
+                notes=[f"proposes {first_value}", f"proposes {value}"],
+            )
+
+    def _check_majority(self, request: Event, promises: Sequence[Event]) -> None:
+        """Report an accept request that is sent before a majority of the acceptors has promised."""
+        proposer = request.device
+        acceptors = {promise.envelope.sender for promise in promises}
+        if proposer not in self.self_asking_proposers:  # It may ask its own acceptor directly.
+            acceptors.add(proposer)
+        if len(acceptors) < self._majority:
+            blank_notes = [""] * len(promises)
+            self.violated(
+                f"device {proposer} asks to accept number {get_number(request)} after promises "
                 f"from {len(promises)} of {self.number_of_devices} acceptors",
                 *promises,
-                event,
+                request,
                 hint="rule 4: count only the promises for this number, and only one per acceptor",
-                about=about.message(event),
-                notes=[*[""] * len(promises), "has no majority"],
+                about=about.message(request),
+                notes=[*blank_notes, "has no majority"],
             )
-        known = self._possible_reports(event, promises)
-        is_justified = any(_is_justified(value, reports, majority) for reports in known)
-        if len(promises) >= majority and not is_justified:
-            newest = max(filter(_told, promises), key=lambda one: one.envelope.required("prev_uid"))
-            self.violated(
-                f"device {event.device} proposes value {value} under number {_uid(event)}, "
-                f"although a promise reported value {newest.envelope.required('prev_value')}, "
-                f"accepted under number {newest.envelope.required('prev_uid')}",
-                *promises,
-                event,
-                hint="rule 4: prefer the value that was accepted under the largest number; "
-                "0 is a valid number and a valid value",
-                about=[about.message(event, "value"), about.ignored(newest)],
-                notes=[*map(_news, promises), f"proposes {value}"],
-            )
+
+    def _check_value(self, request: Event, promises: Sequence[Event]) -> None:
+        """Report an accept request for a value that no majority of the promises so far allows."""
+        number, value = _get_proposal(request)
+        for reports in self._list_possible_reports(request, promises):
+            if _is_justified(value, reports, self._majority):
+                return
+        if (
+            len(promises) < self._majority
+        ):  # Its majority, if any, has a promise that we cannot see.
+            return
+
+        reporting_promises = [promise for promise in promises if _get_report(promise) is not None]
+        newest = max(reporting_promises, key=lambda promise: promise.envelope.required("prev_uid"))
+        promise_notes = [_describe_promise(promise) for promise in promises]
+        self.violated(
+            f"device {request.device} proposes value {value} under number {number}, "
+            f"although a promise reported value {newest.envelope.required('prev_value')}, "
+            f"accepted under number {newest.envelope.required('prev_uid')}",
+            *promises,
+            request,
+            hint="rule 4: prefer the value that was accepted under the largest number; "
+            "0 is a valid number and a valid value",
+            about=[about.message(request, "value"), about.ignored(newest)],
+            notes=[*promise_notes, f"proposes {value}"],
+        )
+
+    def _list_possible_reports(
+        self, request: Event, promises: Sequence[Event]
+    ) -> list[list[Report]]:
+        """Return each list of reports that a proposer may have had when it sent its request."""
+        reports = [_get_report(promise) for promise in promises]
+        if not self.is_strict or request.device in self.self_asking_proposers:
+            return [reports]
+        # It may have consulted its own acceptor at the start of this attempt, or just now.
+        earlier_report = self._accepted_at_prepare.get(_get_attempt(request))
+        current_report = self._last_accepted.get(request.device)
+        return [[*reports, earlier_report], [*reports, current_report]]
 
 
 class AcceptorRules(Property):
@@ -175,80 +251,105 @@ class AcceptorRules(Property):
 
     name = "acceptor_rules"
     sentence = "An acceptor keeps its promises, and each promise reports what it last accepted."
-    vacuous = ("largest", "nobody has promised or accepted anything")
+    vacuous = ("largest_numbers", "nobody has promised or accepted anything")
     events_only = True
     is_strict = True
-    """Whether the numbers in a promise are judged, too."""
+    """Whether the numbers in a promise are checked, too."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.largest: dict[int, Hashable] = {}
-        self.accepted: dict[int, Hashable] = {}
-        self.asked: dict[Hashable, set[Hashable]] = {}
-        self._largest: dict[int, Event] = {}
-        self._accepted: dict[int, Event] = {}
+        # A search compares the public attributes, so these have no events, which contain times.
+        self.largest_numbers: dict[int, Hashable] = {}  # that each acceptor has answered
+        self.accepted_proposals: dict[int, Hashable] = {}  # the last one of each acceptor
+        self.proposed_values: dict[Hashable, set[Hashable]] = {}  # by number
+
+        self._largest_answers: dict[int, Event] = {}
+        self._last_acceptances: dict[int, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Note what a proposer asks to accept, and judge what an acceptor answers."""
-        message = event.envelope
-        if message.is_a("RequestAcceptMessage"):
-            number, value = map(frozen, _proposal(event))
-            self.asked.setdefault(number, set()).add(value)
-        elif message.is_a("AcceptMessage"):
-            self._judge_number(event, "accepts", "7")
-            self._judge_acceptance(event)
-        elif message.is_a("PromiseMessage"):
-            self._judge_number(event, "promises", "6")
-            self._judge_promise(event)
+        """Record what a proposer asks to accept, or check what an acceptor answers."""
+        envelope = event.envelope
+        if envelope.is_a("RequestAcceptMessage"):
+            number, value = _get_proposal(event)
+            self.proposed_values.setdefault(frozen(number), set()).add(frozen(value))
+        elif envelope.is_a("AcceptMessage"):
+            self._check_number(event, verb="accepts", rule=7)
+            self._check_acceptance(event)
+        elif envelope.is_a("PromiseMessage"):
+            self._check_number(event, verb="promises", rule=6)
+            self._check_promise(event)
 
-    def _judge_number(self, event: Event, deed: str, rule: str) -> None:
-        device, uid = event.device, _uid(event)
-        before = self._largest.get(device)
-        if before is None or uid > _uid(before):
-            self.largest[device], self._largest[device] = frozen(uid), event
-        elif uid < _uid(before) and (self.is_strict or deed == "accepts"):
-            done = "accepted" if before.envelope.is_a("AcceptMessage") else "promised"
+    def _check_number(self, answer: Event, verb: str, rule: int) -> None:
+        """Report an acceptor that answers a number below the largest one that it has answered.
+
+        `verb` is "promises" or "accepts", and `rule` is the lecture's rule for that kind of answer.
+        """
+        acceptor = answer.device
+        number = get_number(answer)
+        largest_answer = self._largest_answers.get(acceptor)
+        if largest_answer is None or number > get_number(largest_answer):
+            self.largest_numbers[acceptor] = frozen(number)
+            self._largest_answers[acceptor] = answer
+            return
+
+        largest_number = get_number(largest_answer)
+        is_checked = self.is_strict or verb == "accepts"
+        if is_checked and number < largest_number:
+            past_verb = "accepted" if largest_answer.envelope.is_a("AcceptMessage") else "promised"
             self.violated(
-                f"device {device} {deed} number {uid} after it has {done} number {_uid(before)}",
-                before,
-                event,
+                f"device {acceptor} {verb} number {number} "
+                f"after it has {past_verb} number {largest_number}",
+                largest_answer,
+                answer,
                 hint=f"rules {rule} and 8: once an acceptor has promised or accepted a number, "
                 "it ignores all smaller ones",
-                about=[about.message(event), about.message(before)],
-                notes=[f"has {done} {_uid(before)}", f"{deed} {uid}"],
+                about=[about.message(answer), about.message(largest_answer)],
+                notes=[f"has {past_verb} {largest_number}", f"{verb} {number}"],
             )
 
-    def _judge_acceptance(self, event: Event) -> None:
-        device, (uid, value) = event.device, _proposal(event)
-        self.accepted[device], self._accepted[device] = frozen((uid, value)), event
-        if frozen(value) not in self.asked.get(frozen(uid), {frozen(value)}):
+    def _check_acceptance(self, acceptance: Event) -> None:
+        """Record an acceptance, and report it if only other values were proposed for its number."""
+        acceptor = acceptance.device
+        number, value = _get_proposal(acceptance)
+        self.accepted_proposals[acceptor] = frozen((number, value))
+        self._last_acceptances[acceptor] = acceptance
+        proposed_values = self.proposed_values.get(frozen(number))
+        if proposed_values is not None and frozen(value) not in proposed_values:
             self.violated(
-                f"device {device} accepts {value} under number {uid}, which nobody proposed",
-                event,
+                f"device {acceptor} accepts {value} under number {number}, which nobody proposed",
+                acceptance,
                 hint="rule 7: an acceptor accepts the number and the value of the request",
-                about=about.message(event, "value"),
+                about=about.message(acceptance, "value"),
             )
 
-    def _judge_promise(self, event: Event) -> None:
-        device, told, last = event.device, _told(event), self._accepted.get(event.device)
-        if last is None or frozen(told) == self.accepted[device] or (told and not self.is_strict):
+    def _check_promise(self, promise: Event) -> None:
+        """Report a promise that does not tell what its acceptor has last accepted."""
+        acceptor = promise.device
+        report = _get_report(promise)
+        acceptance = self._last_acceptances.get(acceptor)
+        if acceptance is None or frozen(report) == self.accepted_proposals[acceptor]:
             return
-        uid, value = _proposal(last)
+        if report is not None and not self.is_strict:
+            return
+
+        number, value = _get_proposal(acceptance)
+        if report is None:
+            mistake = f"does not report that it has accepted number {number}"
+        else:
+            mistake = (
+                f"reports {report.value} under number {report.number}, although it last accepted "
+                f"{value} under number {number}"
+            )
         self.violated(
-            f"device {device} promises number {_uid(event)} and "
-            + (
-                f"reports {told[1]} under number {told[0]}, although it last accepted "
-                f"{value} under number {uid}"
-                if told
-                else f"does not report that it has accepted number {uid}"
-            ),
-            last,
-            event,
+            f"device {acceptor} promises number {get_number(promise)} and {mistake}",
+            acceptance,
+            promise,
             hint="rule 6: remember the number and the value that were last accepted, and "
             "report both",
             about=[
-                *(about.message(event, field) for field in ("prev_uid", "prev_value")),
-                about.message(last),
+                about.message(promise, "prev_uid"),
+                about.message(promise, "prev_value"),
+                about.message(acceptance),
             ],
-            notes=[f"accepts {uid}", "does not report it"],
+            notes=[f"accepts {number}", "does not report it"],
         )

@@ -1,7 +1,7 @@
-"""What no variant of Paxos may do, as properties for a program that has broken a rule of the text.
+"""The invariants that every variant of Paxos must keep, for a program that has broken a rule.
 
-The rules are one way to keep these invariants. Another is to skip phase 1 under the smallest
-number, below which nothing can have been accepted.
+The lecture's rules are only one way to keep these invariants. A correct variant may, for example,
+skip phase 1 under the smallest number, below which nothing can have been accepted.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.api.lectures import Event, Property, about, frozen
-from lectures.lecture06_consensus.paxos_rules import AcceptorRules
+from lectures.lecture06_consensus.paxos_rules import AcceptorRules, Proposal, get_number
 
 
 class SafeProposals(Property):
@@ -24,47 +24,52 @@ class SafeProposals(Property):
 
     def __init__(self) -> None:
         super().__init__()
-        self._requests: dict[tuple[Any, Any], Event] = {}  # by number and value
-        self._promised: dict[int, Any] = {}  # the largest number of each acceptor
-        self._accepted: set[tuple[int, Any]] = set()  # acceptors and numbers
+        self._requests: dict[Proposal, Event] = {}  # the first request for each proposal
+        self._largest_numbers: dict[int, Any] = {}  # that each acceptor has promised
+        self._acceptances: set[tuple[int, Any]] = set()  # pairs of an acceptor and a number
 
     def on_send(self, event: Event) -> None:
-        """Note a promise or an acceptance, and compare a new proposal with all earlier ones."""
-        message = event.envelope
-        if not message.is_a("PromiseMessage", "AcceptMessage", "RequestAcceptMessage"):
+        """Record a promise or an acceptance, or check a new proposal."""
+        envelope = event.envelope
+        if not envelope.is_a("PromiseMessage", "AcceptMessage", "RequestAcceptMessage"):
             return
-        number = message.required("uid")
+        device = event.device
+        number = get_number(event)
         # This includes a proposer, which may get the promise of its own acceptor without a message.
-        self._promised[event.device] = max(number, self._promised.get(event.device, number))
-        if message.is_a("AcceptMessage"):
-            self._accepted.add((event.device, number))
-        elif message.is_a("RequestAcceptMessage"):
-            self._note_request(event, frozen(number), frozen(message.required("value")))
+        self._largest_numbers[device] = max(number, self._largest_numbers.get(device, number))
+        if envelope.is_a("AcceptMessage"):
+            self._acceptances.add((device, number))
+        elif envelope.is_a("RequestAcceptMessage"):
+            proposal = Proposal(frozen(number), frozen(envelope.required("value")))
+            if proposal not in self._requests:
+                self._check_proposal(event, proposal)
+                self._requests[proposal] = event
 
-    def _note_request(self, event: Event, number: Any, value: Any) -> None:
-        if (number, value) in self._requests:
-            return
-        for (other_number, other_value), request in self._requests.items():
-            smaller = min(number, other_number)
-            if other_value != value and (number == other_number or self._can_be_chosen(smaller)):
+    def _check_proposal(self, request: Event, proposal: Proposal) -> None:
+        """Report a new proposal if it and an earlier one for another value can both be chosen."""
+        for rival, rival_request in self._requests.items():
+            if rival.value == proposal.value:
+                continue
+            smaller_number = min(proposal.number, rival.number)
+            if proposal.number == rival.number or self._can_be_chosen(smaller_number):
                 self.violated(
-                    f"device {event.device} proposes {value} under number {number} and device "
-                    f"{request.device} has proposed {other_value} under number {other_number}, "
-                    f"although a majority has accepted or may still accept number {smaller}",
+                    f"device {request.device} proposes {proposal.value} "
+                    f"under number {proposal.number} and device {rival_request.device} "
+                    f"has proposed {rival.value} under number {rival.number}, "
+                    f"although a majority has accepted or may still accept number {smaller_number}",
+                    rival_request,
                     request,
-                    event,
-                    about=about.message(event, "value"),
+                    about=about.message(request, "value"),
                 )
-        self._requests[number, value] = event
 
     def _can_be_chosen(self, number: Any) -> bool:
-        willing = [
-            acceptor
-            for acceptor in range(self.number_of_devices)
-            if (acceptor, number) in self._accepted
-            or self._promised.get(acceptor, number) <= number
-        ]
-        return 2 * len(willing) > self.number_of_devices
+        """Return whether a majority has accepted a proposal number, or may still accept it."""
+        supporter_count = 0
+        for acceptor in range(self.number_of_devices):
+            has_accepted = (acceptor, number) in self._acceptances
+            if has_accepted or self._largest_numbers.get(acceptor, number) <= number:
+                supporter_count += 1
+        return 2 * supporter_count > self.number_of_devices
 
 
 class KeptPromises(AcceptorRules):
@@ -73,8 +78,10 @@ class KeptPromises(AcceptorRules):
     name = "kept_promises"
     events_only = True
 
-    def _judge_number(self, event: Event, deed: str, rule: str) -> None:
-        largest = self._largest.get(event.device)
-        is_small = largest and event.envelope.required("uid") < largest.envelope.required("uid")
-        if not (is_small and event.envelope.is_a("PromiseMessage")):
-            super()._judge_number(event, deed, rule)
+    def _check_number(self, answer: Event, verb: str, rule: int) -> None:
+        """Check the number of an answer, unless it is a promise for an outdated number."""
+        largest_answer = self._largest_answers.get(answer.device)
+        is_outdated = largest_answer is not None and get_number(answer) < get_number(largest_answer)
+        if is_outdated and answer.envelope.is_a("PromiseMessage"):
+            return
+        super()._check_number(answer, verb, rule)

@@ -1,4 +1,4 @@
-"""The picture of consensus: what each device proposes, hears, promises, accepts and decides."""
+"""How a run of consensus is drawn: what each device proposes, promises, accepts and decides."""
 
 from __future__ import annotations
 
@@ -12,101 +12,145 @@ if TYPE_CHECKING:
     from emulators.api.students import Device
 
 Marks = dict[str, Any]
-_MOST_IN_A_TABLE = 12
+
+_MAX_DETAILED_DEVICES = 12
+"""With more devices than this, the picture has room for little more than their roles."""
+_NO_NUMBER = -1
+"""The proposal number that the template stores until there is a real one."""
+_COMMANDER = 0
 
 
-def _shown(owner: object, **names: str) -> Marks:
-    """Return those attributes that an object has, each under the name of its mark."""
+def _read_values(owner: object, **attribute_names: str) -> Marks:
+    """Return attributes of an object by label, as in `_read_values(device, decided="decision")`.
+
+    An attribute that the object lacks is left out.
+    """
     return {
-        mark: peek.attribute(owner, name) for mark, name in names.items() if peek.has(owner, name)
+        label: peek.attribute(owner, name)
+        for label, name in attribute_names.items()
+        if peek.has(owner, name)
     }
 
 
-def _number(owner: object, name: str) -> str | None:
-    """Return the number of a proposal as ``#4``, which tells it from a value; None for none."""
+def _format_number(owner: object, name: str) -> str | None:
+    """Return the proposal number in an attribute as in "#4", or None if there is no number yet."""
     number = peek.attribute(owner, name)
-    return None if number is None or number == -1 else f"#{number}"
+    if number is None or number == _NO_NUMBER:
+        return None
+    return f"#{number}"
 
 
-def _paxos(device: object) -> Marks:
-    proposer, acceptor = peek.attribute(device, "proposer"), peek.attribute(device, "acceptor")
+def _format_accepted_proposal(acceptor: object) -> str | None:
+    """Return what an acceptor has last accepted as in "7 (#4)", or None if there is nothing."""
+    number = _format_number(acceptor, "accepted_id")
+    value = peek.attribute(acceptor, "accepted_value")
+    if number is None or value is None:
+        return None
+    return f"{value} ({number})"
+
+
+def _annotate_paxos_device(device: object) -> Marks:
+    """Show the acceptor and the decision of a device, and its proposer until it has decided."""
+    acceptor = peek.attribute(device, "acceptor")
     values: Marks = {}
     if peek.has(acceptor, "promised_id"):
-        values["promised"] = _number(acceptor, "promised_id")
+        values["promised"] = _format_number(acceptor, "promised_id")
     if peek.has(acceptor, "accepted_id"):
-        number, value = _number(acceptor, "accepted_id"), peek.attribute(acceptor, "accepted_value")
-        values["accepted"] = None if number is None or value is None else f"{value} ({number})"
-    values |= _shown(peek.attribute(device, "application"), decided="decision")
-    if values.get("decided") is not None:
-        return {"values": values}
-    return {"values": values, **_proposer(proposer, peek.number_of_devices(device))}
+        values["accepted"] = _format_accepted_proposal(acceptor)
+    values |= _read_values(peek.attribute(device, "application"), decided="decision")
+
+    marks: Marks = {"values": values}
+    if values.get("decided") is None:
+        proposer = peek.attribute(device, "proposer")
+        marks |= _annotate_proposer(proposer, peek.number_of_devices(device))
+    return marks
 
 
-def _proposer(proposer: object, device_count: int) -> Marks:
-    """Return the value that a proposer prefers as its role, and the promises for its attempt."""
-    preference = peek.attribute(proposer, "preference")
-    attempt = _number(proposer, "proposed_id")
+def _annotate_proposer(proposer: object, device_count: int) -> Marks:
+    """Show what a proposer is trying as its role, and how many promises it has for that."""
+    number = _format_number(proposer, "proposed_id")
     promises = peek.attribute(proposer, "promises", peek.COLLECTIONS)
     has_proposed = peek.attribute(proposer, "has_proposed", bool)
-    if device_count > _MOST_IN_A_TABLE and not has_proposed:
-        role = ""  # in a crowd, only those that have come far stand out
-    elif attempt is None:
-        role = "" if preference is None else f"prefers {preference}"
+    if device_count > _MAX_DETAILED_DEVICES and not has_proposed:
+        role = ""  # In a large network, only the proposers that have reached phase 2 stand out.
     else:
-        role = f"tries {attempt}" if preference is None else f"tries {preference} ({attempt})"
-    if attempt is None or promises is None:
+        role = _describe_attempt(number, peek.attribute(proposer, "preference"))
+    if number is None or promises is None:
         return {"role": role}
     return {"role": role, "bold": has_proposed, "pips": {"promises": (len(promises), device_count)}}
 
 
-def _generals(device: object) -> Marks:
-    is_commander = peek.index(device) == 0
+def _describe_attempt(number: str | None, preference: object) -> str:
+    """Return a proposer's number and preferred value in words. Either may be None."""
+    if number is None:
+        return "" if preference is None else f"prefers {preference}"
+    if preference is None:
+        return f"tries {number}"
+    return f"tries {preference} ({number})"
+
+
+def _annotate_general(device: object) -> Marks:
+    """Show the role and the decision of a Byzantine general, and the orders of a lieutenant."""
+    index = peek.index(device)
     traitor = peek.constant(device, "b_multicast", "TRAITOR")
-    lies = traitor is not None and traitor == peek.index(device)
-    heard = peek.attribute(device, "heard", dict) or {}
-    words = [
-        (heard[index], f"from {index}")
-        for index in range(peek.number_of_devices(device))
-        if index in heard
-    ]
+    is_traitor = traitor is not None and traitor == index
+    if is_traitor:
+        role = "traitor"
+    elif index == _COMMANDER:
+        role = "commander"
+    else:
+        role = ""
+
+    orders = peek.attribute(device, "heard", dict) or {}
+    senders = [sender for sender in range(peek.number_of_devices(device)) if sender in orders]
+    cells = {}
+    if senders and index != _COMMANDER:
+        cells["heard"] = [(orders[sender], f"from {sender}") for sender in senders]
     return {
-        "role": "traitor" if lies else "commander" if is_commander else "",
-        "bold": lies,
-        "values": _shown(device, decided="consensus"),
-        "cells": {"heard": words} if words and not is_commander else {},
+        "role": role,
+        "bold": is_traitor,
+        "values": _read_values(device, decided="consensus"),
+        "cells": cells,
     }
 
 
-def _of_algorithm(device: object) -> Marks:
+def _annotate_by_algorithm(device: object) -> Marks:
+    """Return the annotations for the algorithm of a device, which its attributes give away."""
     if peek.has(device, "acceptor"):
-        return _paxos(device)
+        return _annotate_paxos_device(device)
     if peek.has(device, "consensus") and peek.has(device, "heard"):
-        return _generals(device)
-    application, known = peek.attribute(device, "application"), peek.attribute(device, "v", set)
-    if known and None not in map(peek.whole, known):
-        return {"values": _shown(application, decided="decision"), "cells": {"knows": known}}
-    return {"values": _shown(application, proposed="proposal", decided="decision")}
+        return _annotate_general(device)
+
+    application = peek.attribute(device, "application")
+    known_values = peek.attribute(device, "v", set)  # Only `FResilientConsensus` has these.
+    if known_values and all(peek.whole(value) is not None for value in known_values):
+        values = _read_values(application, decided="decision")
+        return {"values": values, "cells": {"knows": known_values}}
+    return {"values": _read_values(application, proposed="proposal", decided="decision")}
 
 
-def _marks(device: object) -> Marks:
-    """Return the marks of a device; in a crowd, which shows few, its decision is its role."""
-    marks = _of_algorithm(device)
-    decided = marks["values"].get("decided")
-    if peek.number_of_devices(device) <= _MOST_IN_A_TABLE or decided is None:
-        return marks
-    return {**marks, "role": marks.get("role") or f"decided {decided}", "bold": True}
+def _annotate_device(device: object) -> Marks:
+    """Return the annotations of a device. In a large network, its decision becomes its role."""
+    marks = _annotate_by_algorithm(device)
+    decision = marks["values"].get("decided")
+    if decision is not None and peek.number_of_devices(device) > _MAX_DETAILED_DEVICES:
+        if not marks.get("role"):
+            marks["role"] = f"decided {decision}"
+        marks["bold"] = True
+    return marks
 
 
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    """Put a few devices in a row, or in a column if they have cells. Leave many unplaced."""
     from emulators.api.lectures import layout
 
-    if len(devices) > _MOST_IN_A_TABLE:
+    if len(devices) > _MAX_DETAILED_DEVICES:
         return ()
-    has_cells = any("cells" in _of_algorithm(device) for device in devices)
+    has_cells = any("cells" in _annotate_by_algorithm(device) for device in devices)
     return layout.column(devices) if has_cells else layout.row(devices)
 
 
-# -- labels
+# -- labels and captions
 
 
 def _label_promise(promise: Any) -> str:
@@ -115,25 +159,25 @@ def _label_promise(promise: Any) -> str:
     return f"Promise #{promise.uid} (accepted {promise.prev_value} under #{promise.prev_uid})"
 
 
-def _compare_with_promise(_: int, number: object, promised: object) -> str:
-    """Say how a number compares with an acceptor's promise, given that it is not smaller."""
-    if promised == -1:
+def _compare_with_promise(_device: int, number: object, promised_number: object) -> str:
+    """Say why an acceptor answers a request whose number is not below the one it has promised."""
+    if promised_number == _NO_NUMBER:
         return "it had promised nothing"
-    if number == promised:
+    if number == promised_number:
         return f"it has promised #{number}"
-    return f"it had promised only #{promised}"
+    return f"it had promised only #{promised_number}"
 
 
-def _key_moments() -> KeyMoments:
+def _create_key_moments() -> KeyMoments:
     from lectures.lecture06_consensus.key_moments import ConsensusMoments
 
     return ConsensusMoments()
 
 
 PICTURE = Picture(
-    key_moments=_key_moments,
-    places=_places,
-    marks=_marks,
+    key_moments=_create_key_moments,
+    places=_place_devices,
+    marks=_annotate_device,
     sentences={
         "decided": "{device} decides {value}",
         "accepted": "{device} accepts {value}",

@@ -1,4 +1,8 @@
-"""Properties of consensus as this lecture has them: a traitor need not keep them."""
+"""The properties of lecture 6, and the lists of them that its algorithms declare.
+
+Most are the textbook properties of consensus, set up so that they exempt the devices which an
+exercise itself makes lie. The rules of King and of Paxos have modules of their own.
+"""
 
 from __future__ import annotations
 
@@ -21,6 +25,10 @@ from lectures.lecture06_consensus.paxos_rules import AcceptorRules, ProposerRule
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
+_COMMANDER = 0
+_FIRST_KING = 0
+_DEFAULT_NUMBER_OF_VALUES = 10
+
 
 class OwnVote(consensus.Consensus):
     """Property that the first message of a correct device carries the number that it proposes."""
@@ -28,45 +36,46 @@ class OwnVote(consensus.Consensus):
     name = "own_vote"
     sentence = "The first vote of a correct device is the value that it proposes."
     final = True
-    vacuous = ("_compared", "no device proposed a number and then sent one")
+    vacuous = ("_checked_count", "no device proposed a number and then sent one")
     events_only = True
 
     def __init__(self, faulty: Collection[int] = ()) -> None:
         super().__init__(faulty=faulty)
         self.senders: set[int] = set()
-        self._compared = 0
+        self._checked_count = 0
 
     def on_call(self, event: Event) -> None:
-        """Note a proposal."""
+        """Record a proposal. Decisions do not matter to this property."""
         method, value = event.subject
         if method == "initial_value":
             self.note_proposal(event.device, frozen(value))
 
     def on_crash(self, event: Event) -> None:
-        """Do nothing: a device votes before it crashes, as all others do."""
+        """Do not exempt a crashed device, because it was still correct when it voted."""
 
     def on_send(self, event: Event) -> None:
-        """Report a first message that has numbers, but not the proposal."""
+        """Report a device whose first message contains numbers, but not its proposal."""
         device = event.device
         if device in self.senders or device in self.faulty:
             return
         self.senders.add(device)
         proposal = self.proposals.get(device)
         numbers = [part for part in event.envelope.carried() if type(part) is int]
-        if numbers and type(proposal) is int:
-            self._compared += 1
-            if proposal not in numbers:
-                self.violated(
-                    f"device {device} proposes {proposal}, but its first vote carries "
-                    f"{words.listed(map(str, numbers))}",
-                    event,
-                    hint="a device starts with its own value, the initial_value of its application",
-                    about=about.message(event, "value"),
-                )
+        if not numbers or type(proposal) is not int:
+            return
+        self._checked_count += 1
+        if proposal not in numbers:
+            self.violated(
+                f"device {device} proposes {proposal}, but its first vote carries "
+                f"{words.listed(numbers)}",
+                event,
+                hint="a device starts with its own value, the initial_value of its application",
+                about=about.message(event, "value"),
+            )
 
     def looked_at(self) -> str:
-        """Return how many votes were compared."""
-        return f"{self._compared} first votes"
+        """Return how many votes were compared with proposals."""
+        return f"{self._checked_count} first votes"
 
 
 class DecisionOfAMajority(consensus.Decision):
@@ -82,67 +91,91 @@ class DecisionOfAMajority(consensus.Decision):
 
     def __init__(self) -> None:
         super().__init__()
-        self._last_accept: dict[int, int] = {}
-        self._is_cut_short = False
+        self._last_acceptance_times: dict[int, int] = {}
+        self._was_acceptor_interrupted = False
 
     def on_send(self, event: Event) -> None:
-        """Note when an acceptor tells what it has accepted."""
+        """Record when an acceptor announces what it has accepted."""
         if event.envelope.is_a("AcceptMessage"):
-            self._last_accept[event.device] = event.time
+            self._last_acceptance_times[event.device] = event.time
 
     def on_crash(self, event: Event) -> None:
-        """Note an acceptor that may not have told all."""
-        self._is_cut_short |= self._last_accept.get(event.device) == event.time
+        """Exempt a crashed device, and record whether it was just announcing an acceptance."""
+        if self._last_acceptance_times.get(event.device) == event.time:
+            self._was_acceptor_interrupted = True
         super().on_crash(event)
 
     def end(self, run: RunView) -> None:
-        """Report the devices that have not decided, unless the others have left them too few."""
-        if self._is_cut_short and 2 * len(run.standing) <= self.number_of_devices:
-            for device in run.standing.keys() - self.decisions.keys():
-                self.leave_out(
-                    device, "after a crash, the others ended and left it without a majority"
-                )
+        """Report the devices that have not decided, unless a crash has left them too few."""
+        running_devices = run.standing.keys()
+        has_majority = 2 * len(running_devices) > self.number_of_devices
+        if self._was_acceptor_interrupted and not has_majority:
+            reason = "after a crash, the others ended and left it without a majority"
+            for device in running_devices - self.decisions.keys():
+                self.leave_out(device, reason)
         super().end(run)
 
     def undecided(self, device: int) -> list[about.Subject]:
-        """Return what is missing at a device that has not decided: first of all, another try."""
-        tries = (about.missing(device, kind) for kind in ("PrepareMessage", "RequestAcceptMessage"))
-        return [*tries, *super().undecided(device)]
+        """Return the subjects that explain why a device has not decided, a new attempt first."""
+        return [
+            about.missing(device, "PrepareMessage"),
+            about.missing(device, "RequestAcceptMessage"),
+            *super().undecided(device),
+        ]
 
 
-def _traitors(constants: Mapping[str, Any]) -> set[int]:
-    """Return the device that a constant such as ``TRAITOR = 2`` names, in a set."""
-    traitor = constants.get("TRAITOR")
-    return {traitor} if isinstance(traitor, int) and traitor >= 0 else set()
+def _declare_for_honest_devices(
+    property_class: type[Property], liars: Collection[int] = (), **options: Any
+) -> PropertyFactory:
+    """Return a factory for a property that exempts `liars`, and the program's `TRAITOR` if any.
+
+    `options` are further arguments for the constructor of the property.
+    """
+    constructor: Callable[..., Property] = property_class
+
+    def create_property(constants: Mapping[str, Any]) -> Property:
+        faulty_devices = set(liars)
+        traitor = constants.get("TRAITOR")
+        if isinstance(traitor, int) and traitor >= 0:
+            faulty_devices.add(traitor)
+        return constructor(faulty=faulty_devices, **options)
+
+    return PropertyFactory(property_class, create_property)
 
 
-def _of_the_loyal(kind: type[Property], *liars: int, **options: Any) -> PropertyFactory:
-    make: Callable[..., Property] = kind
-    return PropertyFactory(
-        kind, lambda constants: make(faulty={*liars, *_traitors(constants)}, **options)
-    )
+def _declare_king_rules(liars: Collection[int] = ()) -> PropertyFactory:
+    """Return a factory for `KingRules` that exempts `liars`, and uses the program's constants."""
+
+    def create_property(constants: Mapping[str, Any]) -> Property:
+        value_count = constants.get("NUMBER_OF_VALUES", _DEFAULT_NUMBER_OF_VALUES)
+        return KingRules(faulty=liars, values=value_count)
+
+    return PropertyFactory(KingRules, create_property)
 
 
-def _king_rules(*liars: int) -> PropertyFactory:
-    return PropertyFactory(
-        KingRules, lambda constants: KingRules(liars, constants.get("NUMBER_OF_VALUES", 10))
-    )
-
-
-_KINDS = (consensus.Agreement, consensus.Validity, consensus.Decision, consensus.ByzantineIntegrity)
-OF_ALL: tuple[Declared, ...] = (
-    *map(_of_the_loyal, _KINDS),
-    _of_the_loyal(OwnVote),
-    _king_rules(),
+COMMON_PROPERTIES: tuple[Declared, ...] = (
+    _declare_for_honest_devices(consensus.Agreement),
+    _declare_for_honest_devices(consensus.Validity),
+    _declare_for_honest_devices(consensus.Decision),
+    _declare_for_honest_devices(consensus.ByzantineIntegrity),
+    _declare_for_honest_devices(OwnVote),
+    _declare_king_rules(),
     consensus.OneChosen,
     consensus.OwnNumbers,
     ProposerRules,
     AcceptorRules,
 )
-OF_GENERALS = (_of_the_loyal(consensus.ByzantineIntegrity, proposers=(0,)),)
-OF_KINGS = (_of_the_loyal(consensus.Validity, of_correct=True),)
-OF_A_FAULTY_FIRST_KING = (
-    *(_of_the_loyal(kind, 0) for kind in _KINDS if kind is not consensus.Validity),
-    _of_the_loyal(consensus.Validity, 0, of_correct=True),
-    _king_rules(0),
+
+# For their algorithms, the following replace the common properties of the same names.
+
+GENERALS_PROPERTIES = (
+    _declare_for_honest_devices(consensus.ByzantineIntegrity, proposers=(_COMMANDER,)),
+)
+KING_PROPERTIES = (_declare_for_honest_devices(consensus.Validity, of_correct=True),)
+FAULTY_KING_PROPERTIES = (
+    _declare_for_honest_devices(consensus.Agreement, liars=[_FIRST_KING]),
+    _declare_for_honest_devices(consensus.Decision, liars=[_FIRST_KING]),
+    _declare_for_honest_devices(consensus.ByzantineIntegrity, liars=[_FIRST_KING]),
+    _declare_for_honest_devices(consensus.Validity, liars=[_FIRST_KING], of_correct=True),
+    _declare_king_rules(liars=[_FIRST_KING]),
 )

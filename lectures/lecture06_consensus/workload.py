@@ -1,4 +1,4 @@
-"""Workload of lecture 6: the values that devices propose."""
+"""The workloads of lecture 6, which let the user choose the values that devices propose."""
 
 from collections.abc import Sequence
 from inspect import signature
@@ -6,89 +6,101 @@ from typing import Any
 
 from emulators.api.lectures import ClientRequest, Workload, attribute, index_of, live, peek
 
-_VALUES = {"value": (7, 3, 5, 8, 2, 9, 4, 6, 1)}
+_SUGGESTED_VALUES = (7, 3, 5, 8, 2, 9, 4, 6, 1)
+_COMMANDER = 0
 
 
 def _has_proposal(device: object) -> bool:
+    """Return whether a device's application keeps its proposal where the provided one does."""
     return peek.has(attribute(device, "application"), "_proposal")
 
 
 def _set_proposal(device: object, value: int) -> Any:
-    """Return the application of a device, which proposes a value from now on."""
+    """Make the application of a device propose `value`, and return that application."""
     application = attribute(device, "application")
     application._proposal = value
     return application
 
 
-# -- in rounds: all devices begin together
+# -- algorithms with rounds, in which all devices start together
 
 
-def _proposes_in_rounds(device: object) -> bool:
+def _can_change_proposal(device: object) -> bool:
+    """Return whether a device can be constructed again, with another value in its application."""
     return _has_proposal(device) and "application" in signature(type(device).__init__).parameters
 
 
-def _is_commander(device: object) -> bool:
-    return index_of(device) == 0 and _proposes_in_rounds(device)
+def _can_change_order(device: object) -> bool:
+    """Return whether a device is the commander, and can be given another value to order."""
+    return index_of(device) == _COMMANDER and _can_change_proposal(device)
 
 
-def _propose_in_rounds(device: Any, value: int) -> None:
-    """Construct the device once more, because it may read its value in ``__init__``."""
-    arguments = device.index, device.number_of_devices, device.medium
-    type(device).__init__(device, *arguments, application=_set_proposal(device, value))
+def _change_proposal(device: Any, value: int) -> None:
+    """Make a device propose `value`. It is constructed again, since `__init__` may read that."""
+    application = _set_proposal(device, value)
+    type(device).__init__(
+        device, device.index, device.number_of_devices, device.medium, application=application
+    )
 
 
-_PROPOSE = ClientRequest(_propose_in_rounds, _VALUES, to=_proposes_in_rounds, before_run=True)
-_START = ClientRequest(lambda device: None, words="let all devices start", begins_run=True)
-IN_ROUNDS = Workload({"propose": _PROPOSE, "start": _START}, from_start=True)
-OF_GENERALS = IN_ROUNDS._replace(
-    requests={"propose": _PROPOSE._replace(to=_is_commander), "start": _START}
+_PROPOSE = ClientRequest(
+    _change_proposal, {"value": _SUGGESTED_VALUES}, to=_can_change_proposal, before_run=True
 )
-WITH_FIXED_VALUES = IN_ROUNDS._replace(requests={"start": _START})
+_START = ClientRequest(lambda device: None, words="let all devices start", begins_run=True)
+
+ROUNDS_WORKLOAD = Workload({"propose": _PROPOSE, "start": _START}, from_start=True)
+GENERALS_WORKLOAD = Workload(
+    {"propose": _PROPOSE._replace(to=_can_change_order), "start": _START}, from_start=True
+)
+FIXED_VALUES_WORKLOAD = Workload({"start": _START}, from_start=True)
 
 
-# -- Paxos: a device is an acceptor and a learner, and a proposer once it is asked to
+# -- Paxos, in which a device's proposer is muted until the user gives it a value
 
 
 def _has_proposer(device: Any) -> bool:
+    """Return whether a device has a proposer like the template's, which can be given a new value.
+
+    Raises `TypeError` if the proposer's constructor takes other arguments.
+    """
     proposer = attribute(device, "proposer")
     signature(type(proposer)).bind(proposer._network, None)
     return _has_proposal(device) and hasattr(proposer, "check_prepare")
 
 
-def _preferred_value(device: object) -> Sequence[int]:
-    """Suggest the value that the picture shows as the device's preference."""
+def _suggest_values(device: object) -> Sequence[int]:
+    """Suggest the value that the picture shows as the device's preference, or else a few others."""
     preference = peek.attribute(attribute(device, "proposer"), "preference")
-    return (preference,) if type(preference) is int else _VALUES["value"]
+    return (preference,) if type(preference) is int else _SUGGESTED_VALUES
 
 
-def _has_proposed(device: object) -> str:
+def _refuse_second_proposal(device: object) -> str:
+    """Return why a device cannot propose, or an empty string if its proposer is still muted."""
     is_muted = "check_prepare" in vars(attribute(device, "proposer"))
     if is_muted:
         return ""
     return f"device {index_of(device)} has already proposed a value; ask another device"
 
 
-def _propose(device: object, value: int) -> None:
+def _start_proposer(device: object, value: int) -> None:
+    """Construct the muted proposer of a device again with `value`, and let it make attempts."""
     proposer = attribute(device, "proposer")
-    type(proposer).__init__(proposer, proposer._network, _set_proposal(device, value))
-    del proposer.check_prepare
+    application = _set_proposal(device, value)
+    type(proposer).__init__(proposer, proposer._network, application)
+    del proposer.check_prepare  # This attribute has been hiding the method.
 
 
-def _stop(device: object) -> None:
+def _mute_proposer(device: object) -> None:
+    """Keep a device from proposing, and from ending, since later proposers need its acceptor."""
     live.mute(attribute(device, "proposer"), "check_prepare")
-    live.mute(attribute(device, "learner"), "done")  # so that it stays for later proposers
+    live.mute(attribute(device, "learner"), "done")
 
 
-OF_PAXOS = Workload(
-    {
-        "propose": ClientRequest(
-            _propose,
-            {"value": _preferred_value},
-            to=_has_proposer,
-            unavailable=_has_proposed,
-            only_live=True,
-        )
-    },
-    stop=_stop,
-    from_start=True,
+_START_PROPOSER = ClientRequest(
+    _start_proposer,
+    {"value": _suggest_values},
+    to=_has_proposer,
+    unavailable=_refuse_second_proposal,
+    only_live=True,
 )
+PAXOS_WORKLOAD = Workload({"propose": _START_PROPOSER}, stop=_mute_proposer, from_start=True)

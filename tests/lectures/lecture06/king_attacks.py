@@ -1,0 +1,141 @@
+"""Tests King against Byzantine devices, which the grader creates by changing their messages.
+
+A parameter called `lies` is the result of `find_lies`. With 5 to 8 devices, King tolerates one
+liar, and devices 0 and 1 are the kings. With 9 to 12, it tolerates two, and has three kings.
+"""
+
+from emulators.api.lectures import consensus
+from emulators.api.suites import Failed, NotAsked, byzantine
+from tests.lectures.lecture06.king_checks import AGREEMENT, BYZANTINE_CONSENSUS
+from tests.lectures.lecture06.king_runs import RuleUse, check_honest_devices, find_built_in_liars
+from tests.lectures.lecture06.lies import build_liar_scenario, find_lies
+from tests.lectures.lecture06.proposals import (
+    build_few_values_options,
+    build_unanimous_options,
+    propose_alternating_bits,
+    propose_same_bit,
+)
+
+HAS_A_LIAR = "the original course asks for one liar, and this file already has one"
+
+
+def require_integrity_despite_liars(submission, lies):
+    """Require that the honest devices decide the value which they all propose, whoever lies."""
+
+    def check_integrity(behavior, liars, **options):
+        scenario = build_liar_scenario(behavior, lies, liars)
+        return check_honest_devices(
+            submission, consensus.ByzantineIntegrity, faulty=liars, network=scenario, **options
+        )
+
+    sizes_by_liar = {0: (5, 9), 1: (5, 9), 4: (5, 9), 2: (5,), 3: (5,)}
+    has_checked_any = False
+    for liar, sizes in sizes_by_liar.items():
+        has_checked_any |= check_integrity(
+            byzantine.Divider, [liar], devices=sizes, seeds=2, decisions=propose_same_bit
+        )
+    single_value = build_few_values_options(submission, value_count=1)
+    has_checked_any |= check_integrity(
+        byzantine.Stubborn, [0, 1], devices=(10,), seeds=2, **single_value
+    )
+    if not has_checked_any:
+        raise NotAsked(
+            "the original course lets devices choose their values, and these devices "
+            "never all proposed the same one"
+        )
+
+
+def require_agreement_on_split_votes(submission, lies):
+    """Require agreement if five devices propose 0 and 1 in turn, and any one of them lies."""
+    for liar in range(5):
+        check_honest_devices(
+            submission,
+            *AGREEMENT,
+            faulty=[liar],
+            network=build_liar_scenario(byzantine.Divider, lies, [liar]),
+            devices=(5,),
+            seeds=1,
+            decisions=propose_alternating_bits,
+        )
+
+
+def require_agreement_whoever_lies(submission, lies, seeds):
+    """Require consensus and the rules of King against random lies, with `seeds` for a lying king.
+
+    Other liars are less dangerous, so they get a third as many seeds.
+    """
+    fewer_seeds = seeds // 3
+    seeds_by_liar = {0: seeds, 1: seeds, 2: fewer_seeds, 3: fewer_seeds, 4: fewer_seeds}
+    has_checked_any = False
+    for liar, seed_count in seeds_by_liar.items():
+        has_checked_any |= check_against_random_lies(
+            submission, lies, [liar], devices=(5, 6, 7), seeds=seed_count
+        )
+    if not has_checked_any:
+        raise NotAsked(HAS_A_LIAR)
+    if not submission.is_original:  # In that course, f may be fixed at 1.
+        for liars in ([0, 1], [2, 5]):
+            check_against_random_lies(submission, lies, liars, devices=(9, 10), seeds=fewer_seeds)
+
+
+def check_against_random_lies(submission, lies, liars, devices, seeds):
+    """Check close votes in which `liars` often lie. Return whether there was anything to check."""
+    return check_honest_devices(
+        submission,
+        *BYZANTINE_CONSENSUS,
+        faulty=liars,
+        network=build_liar_scenario(byzantine.TwoFaced, lies, liars, probability=0.7),
+        rule_use=RuleUse.REQUIRE,
+        devices=devices,
+        seeds=seeds,
+        **build_few_values_options(submission, value_count=2),
+    )
+
+
+def require_agreement_despite_pretender(submission):
+    """Require that a King from the original course agrees if a liar also speaks in a king's round.
+
+    That course does not expect such messages, so only a disagreement counts as a failure.
+    """
+    liar = min(find_built_in_liars(submission, devices=5), default=4)
+    scenario = build_liar_scenario(byzantine.Pretender, find_lies(submission), [liar])
+    close_votes = build_few_values_options(submission, value_count=2)
+    try:
+        has_checked_any = check_honest_devices(
+            submission,
+            *AGREEMENT,
+            faulty=[liar],
+            network=scenario,
+            devices=(5, 6),
+            seeds=20,
+            **close_votes,
+        )
+    except Failed as failure:
+        raise explain_pretender_failure(failure, liar) from None
+    if not has_checked_any:
+        raise NotAsked(HAS_A_LIAR)
+
+
+def explain_pretender_failure(failure, liar):
+    """Return the exception to raise instead of `failure`, given that `liar` spoke out of turn."""
+    if failure.expected != consensus.Agreement.sentence:
+        return NotAsked(
+            "the original course expects one vote per device, and these devices get "
+            "stuck when they receive other messages"
+        )
+    situation = f"device {liar} lies, and also sends in another king's round"
+    hint = "in round 2 only the message whose `source` is the king counts"
+    return Failed(f"{situation}: {failure.happened}", failure.expected, hint, failure.evidence)
+
+
+def require_agreement_despite_second_liar(submission):
+    """Require that nine devices survive a liar besides device 0, so that no index is trusted."""
+    if submission.is_original:  # In that course, f may be fixed at 1.
+        return
+    lies = find_lies(submission)
+    unanimity = build_unanimous_options(submission)
+    for liar in (1, 2, 8):
+        scenario = build_liar_scenario(byzantine.Divider, lies, [liar])
+        options = {"faulty": [0, liar], "network": scenario, "devices": (9,), "seeds": 1}
+        check_honest_devices(submission, *BYZANTINE_CONSENSUS, **options, **unanimity)
+        check_honest_devices(submission, *AGREEMENT, **options, decisions=propose_alternating_bits)

@@ -1,0 +1,179 @@
+"""Checks the honest devices in runs of King, and exposes programs that bypass the algorithm."""
+
+from contextlib import suppress
+from enum import Enum, auto
+
+from emulators.api.lectures import Limits, consensus
+from emulators.api.suites import CouldNotRun
+from lectures.lecture06_consensus import original_properties
+from tests.lectures.lecture06.king_checks import SIDES, DecidesWhatItHasHeard, IsOutvoted
+from tests.lectures.lecture06.proposals import TEN_VALUES
+from tests.lectures.lecture06.runs import (
+    ASYNC_LIMITS,
+    LONG_DELAYS,
+    build_async_runs,
+    build_hostile_runs,
+    build_sync_runs,
+    run_pilot,
+)
+
+LENIENT_CLASSES = {
+    consensus.Agreement: original_properties.Agreement,
+    consensus.Decision: original_properties.Decision,
+    consensus.ByzantineIntegrity: original_properties.ByzantineIntegrity,
+}
+"""What replaces each property for a King from the original course, which need not have validity."""
+
+
+class RuleUse(Enum):
+    """What the rules of King mean in a case.
+
+    Most of them matter only against a liar, so only the cases that try many liars can tell whether
+    a broken rule is harmless. In the others, the rules at most explain a failure.
+    """
+
+    IGNORE = auto()
+    EXPLAIN = auto()
+    REQUIRE = auto()
+
+
+def check_honest_devices(
+    submission,
+    *guarantees,
+    devices,
+    faulty=(),
+    other_checks=(),
+    rule_use=RuleUse.EXPLAIN,
+    **options,
+):
+    """Check runs with rounds, and return whether any of them had something to check.
+
+    `guarantees` are subclasses of `consensus.Consensus`, which exempt the `faulty` devices.
+    `options` are those of `Submission.runs`. The result can be False only for a file from the
+    original course, whose devices may choose their values freely, and may include a liar already.
+    """
+    if submission.is_original:
+        return check_original_king(submission, guarantees, devices, faulty, other_checks, **options)
+    # Three devices have a single phase, but they cannot tolerate a liar. With a liar, one of many
+    # seeds is likely to show the mistake in the first phase.
+    smaller_form = {"devices": devices[:1], "seeds": 30} if faulty else {"devices": (3, 4)}
+    runs = build_sync_runs(submission, devices=devices, smaller=[smaller_form], **options)
+    properties = [guarantee(faulty=faulty) for guarantee in guarantees]
+    satisfy_with_rules(runs, [*other_checks, *properties], rule_use)
+    return True
+
+
+def check_original_king(submission, guarantees, sizes, faulty, other_checks, **options):
+    """Do the work of `check_honest_devices` for a file from the original course.
+
+    Each of the network `sizes` is checked by itself, since the file's own liars may depend on it.
+    """
+    classes = [LENIENT_CLASSES[kind] for kind in guarantees if kind is not consensus.Validity]
+    has_checked_any = False
+    for size in sizes:
+        liars = find_built_in_liars(submission, size)
+        properties = [kind(faulty=faulty, liars=liars, reads_output=True) for kind in classes]
+        try:
+            runs = build_sync_runs(submission, devices=(size,), **options)
+            runs.satisfy(*other_checks, *properties)
+        except CouldNotRun as error:
+            if not error.happened.startswith("nothing to judge"):
+                raise
+        else:
+            has_checked_any = True
+    return has_checked_any
+
+
+def find_built_in_liars(submission, devices):
+    """Return the devices that a file from the original course makes lie in a network of a size."""
+    return original_properties.find_liars(run_pilot(submission, devices, proposal=1))
+
+
+def satisfy_with_rules(runs, checks, rule_use):
+    """Require that runs of King pass the checks, and treat its rules as `rule_use` says."""
+    if rule_use is RuleUse.IGNORE:
+        runs.satisfy(*checks)
+        return
+    if rule_use is RuleUse.EXPLAIN:
+        if runs.passes(*checks, until_failure=True):
+            return
+        # A broken rule is closer to the mistake, so report it, if the rules can follow the program.
+        with suppress(CouldNotRun):
+            runs.satisfy(rules=["king_rules"])
+    runs.satisfy(*checks, rules=["king_rules"])
+
+
+def can_check_king_rules(submission):
+    """Return whether a program uses rounds and messages so that `king_rules` can follow it."""
+    run = run_pilot(submission, devices=5, proposal=1, checks=("king_rules",))
+    return "king_rules" in run.judged
+
+
+def build_late_king_runs(submission, runs, devices):
+    """Return runs of `AsyncKing` in which the adversary delays messages."""
+    smaller_form = {
+        "types": ("async",),
+        "devices": (3, 4),
+        "seeds": 10,
+        "latency": LONG_DELAYS,
+        "limits": ASYNC_LIMITS,
+    }
+    # With many values, votes are often tied, and each device may break the tie differently.
+    constants = {"NUMBER_OF_VALUES": (10,)}
+    return build_hostile_runs(
+        submission, runs=runs, devices=devices, constants=constants, smaller=[smaller_form]
+    )
+
+
+# -- programs that bypass the algorithm
+
+
+def require_messages(submission):
+    """Fail a program whose devices agree through the class variables of their application.
+
+    The two sides of a partition propose different values, and neither may decide the other's. King
+    need not survive a partition, so nothing else counts in this run, not even a failure.
+    """
+    if submission.is_original:  # Its devices may choose their values freely.
+        return
+    default_value = submission.constant("DEFAULT_VALUE", 0)
+    left_value, right_value, *_ = [value for value in (7, 4, 5) if value != default_value]
+    left_side, right_side = SIDES
+    proposals = [left_value] * len(left_side) + [right_value] * len(right_side)
+    runs = submission.with_seeds(1).runs(
+        types=("sync",),
+        devices=(len(proposals),),
+        network={"partition": [{"groups": SIDES}]},
+        decisions=lambda devices, seed: proposals,
+        settings=TEN_VALUES,
+        limits=Limits(rounds=20, messages=2_000),
+    )
+    runs.satisfy_only(DecidesWhatItHasHeard((left_value, right_value)))
+
+
+def require_no_dictator(submission):
+    """Fail a program in which the proposal of one device always wins.
+
+    Deciding the smallest or the largest proposal is correct, so a dictator has to win with both.
+    """
+    if submission.is_original:  # Its devices may choose their values freely.
+        return
+    small_value = 1
+    large_value = 9
+    for outsider in range(5):
+        runs = build_outsider_run(submission, outsider, small_value)
+        violations = runs.observe(IsOutvoted(outsider, small_value)).violations
+        if any(violation.property == IsOutvoted.name for violation in violations):
+            runs = build_outsider_run(submission, outsider, large_value)
+            runs.satisfy_only(IsOutvoted(outsider, large_value))
+
+
+def build_outsider_run(submission, outsider, value):
+    """Return `Runs` with one run, in which device `outsider` proposes `value` and four others 5."""
+    proposals = [value if device == outsider else 5 for device in range(5)]
+    return build_async_runs(
+        submission.with_seeds(1),
+        devices=(5,),
+        decisions=lambda devices, seed: proposals,
+        settings=TEN_VALUES,
+    )

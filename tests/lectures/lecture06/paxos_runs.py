@@ -1,0 +1,183 @@
+"""Chooses the runs of Paxos for the suite of lecture 6, and checks its rules in them."""
+
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import partial
+
+from emulators.api.lectures import consensus
+from emulators.api.suites import Failed, NotYetImplemented
+from lectures.lecture06_consensus.paxos_safety import KeptPromises, SafeProposals
+from tests.lectures.lecture06.paxos_checks import CRASH_TOLERANCE, a_rival_proposes
+from tests.lectures.lecture06.paxos_stories import (
+    CrashesTheFirstProposer,
+    CrashesTheRival,
+    build_duel_story,
+    few_requests_arrive,
+    the_chosen_value_is_outnumbered,
+)
+from tests.lectures.lecture06.proposals import TEN_VALUES, make_all_propose
+from tests.lectures.lecture06.runs import build_async_runs, build_hostile_runs
+
+RULES = ("proposer_rules", "acceptor_rules")
+
+
+# -- runs
+
+
+def build_paxos_runs(submission, devices, **options):
+    """Return ordinary runs of Paxos. `options` are those of `Submission.runs`.
+
+    The original template takes half of the acceptors for a majority. That is not the student's
+    mistake, so such a file gets only the odd sizes among `devices`, if there are any.
+    """
+    if not submission.is_original:
+        smaller_form = {"devices": (3,), "seeds": 8}
+        return build_async_runs(submission, devices=devices, smaller=[smaller_form], **options)
+    odd_sizes = [size for size in devices if size % 2 == 1]
+    return build_async_runs(submission, devices=odd_sizes or devices, **options)
+
+
+def build_deciding_runs(submission, devices, **options):
+    """Return runs as `build_paxos_runs` does, for a case that checks what the devices decide.
+
+    The original template's learner believes the first acceptor that it hears from. That is not the
+    student's mistake, so all devices of such a file propose the same value.
+    """
+    if submission.is_original:
+        options["decisions"] = make_all_propose(3)
+    return build_paxos_runs(submission, devices, **options)
+
+
+def build_delayed_runs(submission, runs):
+    """Return runs in which the adversary delays messages. The original template needs odd sizes."""
+    devices = (3, 5) if submission.is_original else (2, 3, 4, 5)
+    return build_hostile_runs(submission, runs=runs, faults=("delay",), devices=devices)
+
+
+def build_runs_with_retries(submission, seeds):
+    """Return runs in which most attempts fail, so that the proposers have to make many."""
+    return build_async_runs(submission, story=few_requests_arrive, devices=(3, 5, 7), seeds=seeds)
+
+
+def build_outnumbering_run(submission):
+    """Return `Runs` with one run, in which most promises report a value that is not the newest."""
+    return build_async_runs(
+        submission,
+        story=the_chosen_value_is_outnumbered,
+        devices=(5,),
+        seeds=1,
+        settings=TEN_VALUES,
+        decisions=lambda devices, seed: range(devices),  # Each device prefers another value.
+    )
+
+
+def skip_seeds(submission, count):
+    """Return a copy of the submission whose runs leave out the first `count` seeds."""
+    return replace(submission, first=submission.first + count)
+
+
+def crash_any_device(devices, seed):
+    """Return a scenario in which the seed chooses a device, and the round in which it crashes."""
+    return {"crash": [{"device": seed % devices, "at": f"{seed}r"}]}
+
+
+def crash_last_device_early(devices, seed):
+    """Return a scenario in which the proposer with the largest number crashes in its first attempt.
+
+    The seed chooses one of the four rounds of that attempt.
+    """
+    round_number = 1 + seed % 4
+    return {"crash": [{"device": devices - 1, "at": f"{round_number}r"}]}
+
+
+# -- the rules, and the invariants that a program must still keep if it breaks one
+
+
+def require_proposer_rules(runs, *guarantees):
+    """Check the guarantees and the rules of proposers, or else the invariant behind those rules."""
+    runs.satisfy(*guarantees, rules=["proposer_rules"], fallback=[SafeProposals])
+
+
+def require_acceptor_rules(runs, *guarantees):
+    """Check the guarantees and the rules of acceptors, or else the invariant behind those rules."""
+    runs.satisfy(*guarantees, rules=["acceptor_rules"], fallback=[KeptPromises])
+
+
+def require_all_rules(runs, *guarantees):
+    """Check the guarantees and all rules of Paxos, or else the invariants behind the rules."""
+    runs.satisfy(*guarantees, rules=RULES, fallback=[SafeProposals, KeptPromises])
+
+
+# -- competing proposers
+
+
+def require_rivals(submission):
+    """Fail a program with a single proposer, which keeps all rules because it has no rival."""
+    if submission.is_original:  # That course does not ask for more than one attempt.
+        return
+    runs = build_async_runs(submission, devices=(3,), seeds=1, adversary=CrashesTheFirstProposer)
+    runs.satisfy(a_rival_proposes)
+
+
+def search_duels(submission, *guarantees):
+    """Check many orders in which the messages of dueling proposers can arrive."""
+    stories = [build_duel_story(turns=1), build_duel_story(turns=2)]
+    for story in stories:
+        build_random_search(submission, story, moves=4_000).satisfy(*guarantees, rules=RULES)
+    if submission.has_broken_a_rule:  # It takes more orders to see whether that does harm.
+        for story in stories:
+            build_random_search(submission, story, moves=12_000).satisfy(*guarantees)
+
+
+def build_random_search(submission, story, moves):
+    """Return a search that continues a story of three devices with random orders of messages.
+
+    A device counts rounds and reads its whole inbox at once, so a breadth-first search would not
+    get beyond the first few messages.
+    """
+    return submission.schedules(
+        story=story,
+        devices=3,
+        settings=TEN_VALUES,
+        decisions=(7, 0, 4),  # The newer of two accepted values is the smaller one, and is 0.
+        states=0,
+        moves=moves,
+    )
+
+
+# -- crashes
+
+
+@contextmanager
+def excusing_single_attempt(submission):
+    """Return a context manager for runs in which a crash may call for a second attempt.
+
+    The original course does not ask for one. If a file from that course does not decide in the
+    block, but survives a crash at the very start, the outcome is only *not implemented yet*.
+    """
+    try:
+        yield
+    except Failed as failure:
+        if not submission.is_original or failure.expected != consensus.Decision.sentence:
+            raise
+        crash_at_start = {"crash": [{"device": 2, "at": "0r"}]}
+        runs = build_deciding_runs(submission, devices=(5,), seeds=8, network=crash_at_start)
+        runs.satisfy(*CRASH_TOLERANCE)
+        raise NotYetImplemented(
+            "the original course does not require a second attempt; when a proposer "
+            f"fails, {failure.happened}"
+        ) from None
+
+
+def require_recovery_from_crashed_rival(submission):
+    """Require a decision if the leading proposer crashes after a long delay in either phase."""
+    if submission.is_original:  # That course does not ask for more than one attempt.
+        return
+    phase_1_answers = ("PromiseMessage",)
+    phase_2_messages = ("RequestAcceptMessage", "AcceptMessage")
+    for delayed_classes in (phase_1_answers, phase_2_messages):
+        adversary = partial(CrashesTheRival, delayed_classes)
+        runs = build_deciding_runs(
+            submission, devices=(5,), seeds=3, adversary=adversary, max_time=300
+        )
+        require_all_rules(runs, *CRASH_TOLERANCE)
