@@ -711,6 +711,8 @@ MOVED = {
     "lectures.lecture11_chord.properties": "lectures.lecture11_chord.ring "
     "lectures.lecture11_chord.saved_data lectures.lecture11_chord.blame "
     "lectures.lecture11_chord.base_property lectures.lecture11_chord.request_properties",
+    "lectures.lecture12_aodv.original": "lectures.lecture12_aodv.hops "
+    "lectures.lecture12_aodv.offline_devices lectures.lecture12_aodv.original_checks",
     "lectures.lecture13_bank.properties": "lectures.lecture13_bank.snapshot_property "
     "lectures.lecture13_bank.bank_property",
     "lectures.lecture13_bank.rules": "lectures.lecture13_bank.record_rules",
@@ -2318,6 +2320,24 @@ RENAMED = {
         "pairs_in": "parse_items",
         "saved": "list_saved_items",
         "saved_guids": "list_saved_guids",
+    },
+    "lectures.lecture12_aodv.hops": {
+        "about_search": "locate_stalled_discovery",
+        "field_names": "infer_field_names",
+        "hops": "list_hops",
+        "neighbors": "get_neighbors",
+        "requests": "list_original_requests",
+        "returned": "find_early_quitters",
+    },
+    "lectures.lecture12_aodv.offline_devices": {
+        "offline": "exempt_offline_devices",
+        "unexcused": "drop_excused_hops",
+    },
+    "lectures.lecture12_aodv.original": {
+        "sizes": "choose_sizes",
+    },
+    "lectures.lecture12_aodv.original_checks": {
+        "need_not_end": "excuse_running_devices",
     },
     "lectures.lecture13_bank.properties": {
         "Snapshots": "SnapshotProperty",

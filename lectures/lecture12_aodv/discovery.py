@@ -1,6 +1,7 @@
 """Checks that routes are discovered by messages, although the template has a map of the network.
 
-They look only at who sends to whom and when, and at the fields that the template provides.
+The checks look only at who sends to whom and when, and at the fields that the template provides.
+Reports show the name of a check, and quote its docstring as what was expected.
 """
 
 from __future__ import annotations
@@ -9,108 +10,138 @@ from collections import defaultdict
 from typing import TYPE_CHECKING
 
 from emulators.api.lectures import Event, about
-from lectures.lecture12_aodv.hops import Hop, hops, neighbors, requests
+from lectures.lecture12_aodv.hops import (
+    DATA,
+    REPLY,
+    REQUEST,
+    Hop,
+    get_neighbors,
+    list_hops,
+    list_original_requests,
+)
 
 if TYPE_CHECKING:
     from emulators.api.suites import Answer, GradedRun
 
+_MAX_EXCUSED_ASKERS = 2
+"""This many devices may ask only one neighbor, because their other neighbor may be offline."""
+
 
 def requests_are_flooded(run: GradedRun) -> Answer:
     """A device that looks for a distant one asks its neighbors, and no other devices."""
-    for hop in hops(run, "send", "AodvRreqMessage"):
+    for hop in list_hops(run, "send", REQUEST):
         if _is_out_of_range(run, hop.event):
-            return _report_range(run, hop.event, "a request")
-    distant = [hop for hop in requests(run) if hop.last not in neighbors(run, hop.first)]
-    if not distant and not run.is_original:  # there, a single device may have data
+            return _describe_out_of_range(run, hop.event, "a request")
+    distant_requests = [
+        request
+        for request in list_original_requests(run)
+        if request.last not in get_neighbors(run, request.first)
+    ]
+    # In a file from the original course, only one device may have data at all.
+    if not distant_requests and not run.is_original:
         return run.nothing_to_judge("no device looks for one that is out of its range")
-    with_a_choice = [hop for hop in distant if len(neighbors(run, hop.first)) > 1]
-    asked = defaultdict(set)
-    for hop in with_a_choice:
-        asked[hop.first].add(hop.event.envelope.destination)
-    # One or two devices may have left out a neighbor that is offline.
-    if len(asked) > 2 and all(len(destinations) == 1 for destinations in asked.values()):
-        event = with_a_choice[0].event
-        return run.wrong(
-            f"device {event.device} sends its request to only one of its neighbors",
-            event,
-            hint="a device has no map, so it cannot know which neighbor leads to the destination",
-            at_end=True,
-            about=about.message(event, "destination"),
-        )
-    return None
+    return _check_several_neighbors_are_asked(run, distant_requests)
+
+
+def _check_several_neighbors_are_asked(run: GradedRun, requests: list[Hop]) -> Answer:
+    """Return a violation if every device with several neighbors sends its requests to just one."""
+    requests_with_choice = [hop for hop in requests if len(get_neighbors(run, hop.first)) > 1]
+    receivers_by_asker = defaultdict(set)
+    for request in requests_with_choice:
+        receivers_by_asker[request.first].add(request.receiver)
+    if len(receivers_by_asker) <= _MAX_EXCUSED_ASKERS:
+        return None
+    if any(len(receivers) > 1 for receivers in receivers_by_asker.values()):
+        return None
+    event = requests_with_choice[0].event
+    return run.wrong(
+        f"device {event.device} sends its request to only one of its neighbors",
+        event,
+        hint="a device has no map, so it cannot know which neighbor leads to the destination",
+        at_end=True,
+        about=about.message(event, "destination"),
+    )
 
 
 def routes_come_from_messages(run: GradedRun) -> Answer:
     """Data for a distant device goes to a neighbor from which its sender has had a message."""
-    heard = set()
-    has_relayed = False
+    senders_by_receiver = defaultdict(set)
+    is_any_data_relayed = False
     for event in run.trace.of("send", "receive"):
-        message = event.envelope
-        sender = message.sender
-        destination = message.destination
+        envelope = event.envelope
+        sender = envelope.sender
+        receiver = envelope.destination
         if event.kind == "receive":
-            heard.add((destination, sender))
-        elif message.is_a("DataMessage") and destination != sender:
-            if _is_out_of_range(run, event):
-                return _report_range(run, event, "data")
-            last = message.required("last")
-            if destination == last:
-                continue
-            has_relayed = True
-            if (sender, destination) not in heard:
-                return run.wrong(
-                    f"device {sender} sends data for device {last} to device {destination}, "
-                    "from which it has never had a message",
-                    event,
-                    hint="rule 4: the next hop is the neighbor from which a reply has come",
-                    about=about.message(event, "destination"),
-                )
-    if not has_relayed and not run.is_original:
+            senders_by_receiver[receiver].add(sender)
+            continue
+        if not envelope.is_a(DATA) or receiver == sender:
+            continue
+        if _is_out_of_range(run, event):
+            return _describe_out_of_range(run, event, "data")
+        last = envelope.required("last")
+        if receiver == last:  # A device knows its neighbors without asking.
+            continue
+        is_any_data_relayed = True
+        if receiver not in senders_by_receiver[sender]:
+            return run.wrong(
+                f"device {sender} sends data for device {last} to device {receiver}, "
+                "from which it has never had a message",
+                event,
+                hint="rule 4: the next hop is the neighbor from which a reply has come",
+                about=about.message(event, "destination"),
+            )
+    if not is_any_data_relayed and not run.is_original:
         return run.nothing_to_judge("no data takes more than one hop")
     return None
 
 
-def informed_replies(run: GradedRun) -> list[Hop]:
+def list_informed_replies(run: GradedRun) -> list[Hop]:
     """Return the replies whose senders can know a route to the destination.
 
     Such a sender is the destination or its neighbor, or a chain of messages has led to it from
     the destination.
     """
-    replies = {hop.event.envelope.serial: hop for hop in hops(run, "send", "AodvRrepMessage")}
-    heard_of: dict[int, frozenset[int]] = defaultdict(frozenset)
-    carried: dict[int, frozenset[int]] = {}
-    informed = []
+    replies_by_serial = {hop.event.envelope.serial: hop for hop in list_hops(run, "send", REPLY)}
+    # A device's informants are those from which a chain of messages leads to it. Those of a message
+    # are its sender, and the informants that the sender had at that time.
+    informants_by_device: dict[int, set[int]] = defaultdict(set)
+    informants_by_serial: dict[int, set[int]] = defaultdict(set)
+    informed_replies = []
     for event in run.trace.of("send", "receive"):
-        message = event.envelope
+        envelope = event.envelope
         if event.kind == "receive":
-            heard_of[message.destination] |= carried.get(message.serial, frozenset())
+            informants_by_device[envelope.destination] |= informants_by_serial[envelope.serial]
             continue
-        known = heard_of[message.sender] | {message.sender}
-        carried[message.serial] = known
-        reply = replies.get(message.serial)
-        if reply and (reply.last in known or reply.last in neighbors(run, message.sender)):
-            informed.append(reply)
-    return informed
+        informants = informants_by_device[envelope.sender] | {envelope.sender}
+        informants_by_serial[envelope.serial] = informants
+        reply = replies_by_serial.get(envelope.serial)
+        if reply is None:
+            continue
+        if reply.last in informants or reply.last in get_neighbors(run, envelope.sender):
+            informed_replies.append(reply)
+    return informed_replies
 
 
-def _is_out_of_range(run: GradedRun, event: Event) -> bool:
-    sender = event.envelope.sender
-    destination = event.envelope.destination
-    if sender == destination or destination not in range(run.config.devices):
+def _is_out_of_range(run: GradedRun, send: Event) -> bool:
+    """Return whether a message goes to another device of the network that is not a neighbor."""
+    sender = send.envelope.sender
+    receiver = send.envelope.destination
+    if sender == receiver or receiver not in range(run.config.devices):
         return False
-    near_sender = neighbors(run, sender)
-    near_destination = neighbors(run, destination)
-    if not near_sender or not near_destination:  # it was taken out of the network meanwhile
+    sender_neighbors = get_neighbors(run, sender)
+    receiver_neighbors = get_neighbors(run, receiver)
+    if not sender_neighbors or not receiver_neighbors:  # One has left the network since then.
         return False
-    return destination not in near_sender and sender not in near_destination
+    return receiver not in sender_neighbors and sender not in receiver_neighbors
 
 
-def _report_range(run: GradedRun, event: Event, what: str) -> Answer:
-    sender = event.envelope.sender
-    destination = event.envelope.destination
+def _describe_out_of_range(run: GradedRun, send: Event, message_name: str) -> Answer:
+    """Return the violation for a message, such as "a request", that does not go to a neighbor."""
+    sender = send.envelope.sender
+    receiver = send.envelope.destination
     return run.wrong(
-        f"device {sender} sends {what} to device {destination}, which is not its neighbor",
-        event,
-        hint=f"the neighbors of device {sender} are {sorted(neighbors(run, sender))}",
-        about=about.message(event, "destination"),
+        f"device {sender} sends {message_name} to device {receiver}, which is not its neighbor",
+        send,
+        hint=f"the neighbors of device {sender} are {sorted(get_neighbors(run, sender))}",
+        about=about.message(send, "destination"),
     )

@@ -1,56 +1,76 @@
-"""Key moments of lecture 12: a route request is answered, and the reply completes the route."""
+"""The key moments of lecture 12: a route request is answered, and the reply completes the route."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from emulators.api.lectures import Envelope, Event, KeyMoments, Turn, peek
+from emulators.api.lectures import Event, KeyMoments, Turn, peek
+
+_Moments = Iterator[tuple[Event, str]]
 
 
 class RouteMoments(KeyMoments):
     """Finds the two ends of a route discovery: where the flood turns back, and where it began."""
 
     def read(self, device: Any) -> dict[Any, Any]:
-        """Return the next hops of a device, by destination."""
-        return dict(peek.attribute(device, "forward_path", dict) or {})
+        """Return a copy of a device's next hops. A `Turn` has that in `before` and `after`."""
+        return dict(_peek_next_hops(device))
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report a new reply, and one that gives the device which has asked a new route."""
-        replies = turn.received("AodvRrepMessage")
-        requested = {_ends(event.envelope) for event in turn.received("AodvRreqMessage")}
-        passed_on = {_ends(event.envelope) for event in replies}
-        for event in turn.sent("AodvRrepMessage"):
-            _, last = ends = _ends(event.envelope)
-            if ends not in requested or ends in passed_on:
-                continue
-            if last == turn.actor:
-                way_back = f"device {event.envelope.destination}"
-                yield event, f"the RREQ has found device {last}, which replies to {way_back}"
-            elif last in turn.before:
-                yield event, f"device {turn.actor} replies for device {last}: it has a route there"
-
-        for event in replies:
-            first, last = _ends(event.envelope)
-            if first != turn.actor or last is None:
-                continue
-            is_new = turn.before.get(last) != turn.after.get(last) == event.envelope.sender
-            if is_new and (route := _route(turn.devices, turn.actor, last)):
-                path = " → ".join(map(str, route))
-                yield event, f"the RREP is back, so device {first} has a route: {path}"
+    def describe(self, turn: Turn) -> _Moments:
+        """Yield the key moments in one turn of a device, each with its caption."""
+        yield from _describe_new_replies(turn)
+        yield from _describe_completed_routes(turn)
 
 
-def _ends(envelope: Envelope) -> tuple[int | None, int | None]:
+def _describe_new_replies(turn: Turn) -> _Moments:
+    """Say why a device answers a request. Replies that it only forwards are left out."""
+    requested_ends = {_peek_ends(event) for event in turn.received("AodvRreqMessage")}
+    forwarded_ends = {_peek_ends(event) for event in turn.received("AodvRrepMessage")}
+    for reply in turn.sent("AodvRrepMessage"):
+        ends = _peek_ends(reply)
+        if ends not in requested_ends or ends in forwarded_ends:
+            continue
+        _, last = ends
+        if last == turn.actor:
+            receiver = reply.envelope.destination
+            yield reply, f"the RREQ has found device {last}, which replies to device {receiver}"
+        elif last in turn.before:
+            yield reply, f"device {turn.actor} replies for device {last}: it has a route there"
+
+
+def _describe_completed_routes(turn: Turn) -> _Moments:
+    """Spell out the route when a reply gives a new next hop to the device that asked for it."""
+    for reply in turn.received("AodvRrepMessage"):
+        first, last = _peek_ends(reply)
+        if first != turn.actor or last is None:
+            continue
+        next_hop = turn.after.get(last)
+        if next_hop == turn.before.get(last) or next_hop != reply.envelope.sender:
+            continue
+        if route := _follow_route(turn.devices, turn.actor, last):
+            route_text = " → ".join(str(device) for device in route)
+            yield reply, f"the RREP is back, so device {first} has a route: {route_text}"
+
+
+def _peek_next_hops(device: object) -> dict[Any, Any]:
+    """Return a device's next hop for each destination, or {} if it has no `forward_path`."""
+    return peek.attribute(device, "forward_path", dict) or {}
+
+
+def _peek_ends(event: Event) -> tuple[int | None, int | None]:
+    """Return `first` and `last` of an event's message. Each is None unless it is an index."""
+    envelope = event.envelope
     return peek.whole(envelope.field("first")), peek.whole(envelope.field("last"))
 
 
-def _route(devices: Sequence[object], first: int, last: int) -> list[int]:
-    """Follow the next hops from one device to another; return an empty list if they fail."""
+def _follow_route(devices: Sequence[object], first: int, last: int) -> list[int]:
+    """Return the devices on the route from `first` to `last`, or [] if it has a gap or a loop."""
     route = [first]
     while route[-1] != last:
-        next_hops = peek.attribute(devices[route[-1]], "forward_path", dict) or {}
-        hop = peek.whole(next_hops.get(last))
-        if hop is None or hop >= len(devices) or hop in route:
+        next_hops = _peek_next_hops(devices[route[-1]])
+        next_hop = peek.whole(next_hops.get(last))
+        if next_hop is None or next_hop >= len(devices) or next_hop in route:
             return []
-        route.append(hop)
+        route.append(next_hop)
     return route

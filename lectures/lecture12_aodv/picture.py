@@ -1,118 +1,91 @@
-"""Picture of lecture 12: who seeks a route, the ways back, the routes, and the data."""
+"""How a run of AODV is drawn: who seeks a route, the reverse and forward paths, and the data."""
 
 from __future__ import annotations
 
-import cmath
 from collections.abc import Mapping, Sequence
-from functools import lru_cache
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
 from lectures.lecture12_aodv.key_moments import RouteMoments
-
-_MOST_PLACED = 50
-_MOVES = 60
+from lectures.lecture12_aodv.layout import place_devices
 
 
-def _places(devices: Sequence[object]) -> Sequence[tuple[float, float]]:
-    known = [peek.variables_of(device).get("neighbors") for device in devices]
-    lists = [near for near in known if isinstance(near, (list, set, tuple))]
-    if not 2 < len(lists) == len(devices) <= _MOST_PLACED:
-        return ()
-    return _map(tuple(tuple(at for at in range(len(lists)) if at in near) for near in lists))
-
-
-@lru_cache(maxsize=4)
-def _map(neighbors: tuple[tuple[int, ...], ...]) -> Sequence[tuple[float, float]]:
-    """Return places whose distances are near to the numbers of hops (stress majorization)."""
-    from lectures.lecture02_routing.network import compute_distances
-
-    count = len(neighbors)
-    links = dict(enumerate(neighbors))
-    hops = [compute_distances(links, index) for index in range(count)]
-    points = [cmath.rect(count, cmath.tau * index / count) for index in range(count)]
-    for move in range(_MOVES):
-        for index, here in enumerate(points):
-            pull = 0j
-            weights = 0.0
-            for other, there in enumerate(points):
-                if other != index:
-                    wanted = hops[index].get(other, 3)
-                    weight = wanted ** (-2 * move / _MOVES)  # far ones first: that untangles it
-                    pull += weight * (there + cmath.rect(wanted, cmath.phase(here - there)))
-                    weights += weight
-            points[index] = pull / weights
-    middle = sum(points) / count
-    turn = cmath.rect(1, -cmath.phase(sum((point - middle) ** 2 for point in points)) / 2)
-    points = [(point - middle) * turn for point in points]  # its long side lies flat
-    if points[0].real > 0:
-        points = [-point for point in points]
-    xs = _stretched([point.real for point in points])
-    ys = _stretched([p.imag for p in points])
-    return tuple(zip(xs, ys, strict=True))
-
-
-def _stretched(positions: Sequence[float]) -> list[float]:
-    """Return positions from 0 to 1; those that are less than a hop apart stay in the middle."""
-    low = min(positions)
-    high = max(positions)
-    return [min(1, max(0, 0.5 + (at - (low + high) / 2) / max(high - low, 1))) for at in positions]
-
-
-def _marks(device: object) -> dict[str, Any]:
-    waiting = peek.attribute(device, "outgoing_message_cache", list)
-    saved = peek.attribute(device, "saved_data", list)
-    sought = {
-        last
-        for data in waiting or ()
-        if (last := peek.whole(peek.attribute(data, "last"))) is not None
-    }
-    routes = {f"to {last}": hop for last, hop in _next_hops(peek.attribute(device, "forward_path"))}
-    newest = _next_hops(peek.attribute(device, "reverse_path"))[
-        -1:
-    ]  # all of them would fill the picture
+def _annotate_device(device: object) -> dict[str, Any]:
+    """Show which routes a device seeks, its next hops, and how much data it has received."""
+    saved_data = peek.attribute(device, "saved_data", list)
     return {
-        "role": f"seeks {', '.join(map(str, sorted(sought)))}" if sought else None,
+        "role": _describe_sought_routes(device),
         "bold": True,
-        "points": routes or {f"back to {first}": hop for first, hop in newest},
-        "values": {"data received": len(saved)} if saved else None,
+        "points": _label_next_hops(device),
+        "values": {"data received": len(saved_data)} if saved_data else None,
     }
 
 
-def _next_hops(table: object) -> list[tuple[int, int]]:
-    """Return the ends of the paths in a table, each with its next hop.
+def _describe_sought_routes(device: object) -> str | None:
+    """Return a text such as "seeks 2, 5" for the data that waits at a device, or None."""
+    waiting_messages = peek.attribute(device, "outgoing_message_cache", list) or []
+    destinations = set()
+    for message in waiting_messages:
+        last = peek.whole(peek.attribute(message, "last"))
+        if last is not None:
+            destinations.add(last)
+    if not destinations:
+        return None
+    return "seeks " + ", ".join(str(last) for last in sorted(destinations))
 
-    A way back may be kept by the name of its request, which is (first, broadcast id).
+
+def _label_next_hops(device: object) -> dict[str, int]:
+    """Return the arrows of a device, as next hops by label.
+
+    These are its routes, or else its newest reverse path. All reverse paths would fill the picture.
     """
-    entries = table.items() if isinstance(table, Mapping) else ()
-    paths = ((key[0] if isinstance(key, tuple) and key else key, hop) for key, hop in entries)
-    return [(end, hop) for end, hop in paths if type(end) is int and type(hop) is int]
+    if routes := _list_paths(peek.attribute(device, "forward_path")):
+        return {f"to {last}": next_hop for last, next_hop in routes}
+    if reverse_paths := _list_paths(peek.attribute(device, "reverse_path")):
+        first, next_hop = reverse_paths[-1]
+        return {f"back to {first}": next_hop}
+    return {}
 
 
-def _message_marks(message: object) -> dict[str, Any]:
-    is_data = any(kind.__name__ == "DataMessage" for kind in type(message).__mro__)
-    return {"holds": ["data"]} if is_data else {}
+def _list_paths(table: object) -> list[tuple[int, int]]:
+    """Return the readable entries of a student's table of paths, as (destination, next hop)."""
+    if not isinstance(table, Mapping):
+        return []
+    paths = []
+    for key, next_hop in table.items():
+        # A reverse path may be stored under the pair (first, broadcast id) of its request.
+        destination = key[0] if isinstance(key, tuple) and key else key
+        if type(destination) is int and type(next_hop) is int:
+            paths.append((destination, next_hop))
+    return paths
 
 
-# -- labels
+def _annotate_message(message: object) -> dict[str, Any]:
+    """Show that a `DataMessage` carries data."""
+    return {"holds": ["data"]} if peek.is_a(message, "DataMessage") else {}
 
-_FIELD_TEXTS = {"broadcast_id": "#{!r}", "sequence_number": "seq {!r}", "hops": "hops {!r}"}
-"""For the fields of AODV that students add. Any other field is shown as ``name=value``."""
+
+_FIELD_FORMATS = {"broadcast_id": "#{!r}", "sequence_number": "seq {!r}", "hops": "hops {!r}"}
+"""Short forms for the usual fields that students add. Any other is shown as ``name=value``."""
 
 
-def _label_route(kind: str, message: Any, left_out: Sequence[str] = ()) -> str:
-    texts = [f"{kind} {message.first}→{message.last}"]
+def _label_discovery(abbreviation: str, message: Any, hidden_fields: Sequence[str] = ()) -> str:
+    """Return the label of a request or a reply, as in "RREQ 0→3 #1, hops 2".
+
+    `message` gives access to the fields of the message, and iterating over it yields their names.
+    """
+    parts = [f"{abbreviation} {message.first}→{message.last}"]
     for name in message:
-        if name not in ("first", "last", *left_out):
-            template = _FIELD_TEXTS.get(name, name + "={!r}")
-            texts.append(template.format(message[name]))
-    return ", ".join(texts).replace(", #", " #")
+        if name not in ("first", "last", *hidden_fields):
+            field_format = _FIELD_FORMATS.get(name, name + "={!r}")
+            parts.append(field_format.format(message[name]))
+    return ", ".join(parts).replace(", #", " #")  # The broadcast id needs no comma before it.
 
 
 PICTURE = Picture(
-    places=_places,
-    marks=_marks,
-    message_marks=_message_marks,
+    places=place_devices,
+    marks=_annotate_device,
+    message_marks=_annotate_message,
     sentences={
         "to *": "{device} now has a route {name} through {value}",
         "back to *": "{device} notes that the way {name} is through {value}",
@@ -120,8 +93,10 @@ PICTURE = Picture(
     },
     key_moments=RouteMoments,
     labels={
-        "AodvRreqMessage": lambda request: _label_route("RREQ", request),
-        "AodvRrepMessage": lambda reply: _label_route("RREP", reply, left_out=["broadcast_id"]),
+        "AodvRreqMessage": lambda request: _label_discovery("RREQ", request),
+        "AodvRrepMessage": lambda reply: _label_discovery(
+            "RREP", reply, hidden_fields=["broadcast_id"]
+        ),
         "DataMessage+": lambda message: f"Data for {message.last}",
         "QuitMessage": "Quit",
     },

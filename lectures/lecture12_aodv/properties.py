@@ -1,14 +1,19 @@
-"""Properties of AODV: the data of every device arrives, and is saved once."""
+"""The properties of AODV: the data of every device arrives, and is saved once.
+
+Each device has one piece of data, for a destination that it chooses at random. In a live run, the
+devices send only the data that the user asks for.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Hashable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.api.lectures import Event, about, frozen, index_of, required, words
 from lectures.lecture02_routing.forwarding import Delivery, identify_routed_message
 from lectures.lecture02_routing.network import (
+    Network,
     compute_distances,
     list_pending_messages,
     read_network,
@@ -17,13 +22,38 @@ from lectures.lecture02_routing.network import (
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
+_NO_ROUTE_LEFT = "a crash has left no route for its data"
 
-def about_data(event: Event, last: int) -> list[about.Subject]:
-    """Return what the last event of data that does not arrive is about: the route there."""
-    hop = about.ignored(event) if event.kind == "receive" else about.message(event, "destination")
-    if event.device == last or not isinstance(last, int):
-        return [hop]
-    return [hop, about.value(event.device, "forward_path", last)]
+
+class _RequestedData(NamedTuple):
+    """A piece of data that the user of a live run has asked device `first` to send to `last`."""
+
+    first: int
+    last: int
+    data: Any
+
+    @property
+    def key(self) -> tuple[int, Any]:
+        """The key by which `Delivery` knows the messages that carry this data."""
+        return self.last, self.data
+
+
+def locate_stalled_data(event: Event, last: object) -> list[about.Subject]:
+    """Return the subjects that show why data for device `last` gets no further than an event.
+
+    These are the message, and the entry for `last` in the routing table of the event's device.
+    """
+    subjects = [_locate_hop(event)]
+    if isinstance(last, int) and event.device != last:
+        subjects.append(about.value(event.device, "forward_path", last))
+    return subjects
+
+
+def _locate_hop(event: Event) -> about.Subject:
+    """Return the subject for a message's last event: an ignored receipt, or the chosen address."""
+    if event.kind == "receive":
+        return about.ignored(event)
+    return about.message(event, "destination")
 
 
 class DataArrives(Delivery):
@@ -35,167 +65,235 @@ class DataArrives(Delivery):
     violate the property. In a live run, only the data that you asked for is checked.
     """
 
-    # A device's first request, or else its first data, shows whom its piece is for. The exception
-    # for a run that reaches a limit applies only if the property is `patient`, as the lecture's is.
     sentence = "The data of every device arrives at its destination."
     events_only = True
 
     def __init__(self, patient: bool = False) -> None:
+        """Only a `patient` property excuses a run that is stopped with messages in transit."""
         super().__init__()
-        self._patient = patient
-        self.wanted: dict[int, int] = {}
-        self.pieces: dict[int, Hashable] = {}
+        self._is_patient = patient
+        # A device's first request, or else its first data, shows the destination of its own data.
+        self.destinations: dict[int, int] = {}
+        self.data_keys: dict[int, Hashable] = {}  # of each device's own data, once it has left
         self.crashed: set[int] = set()
-        self._asked: dict[int, Event] = {}
-        self._replies: dict[int, Event] = {}  # the last that was received, by its `first`
-        self._requests: dict[int, Event] = {}  # likewise, at its `last`
-        self._last_hop: dict[Hashable, Event] = {}
-        self._exempt: dict[int, str] = {}
-        self._arrived, self._is_early = 0, False
-        self._is_live, self._by_hand = False, 0
+
+        # How far the route discovery of each device has come.
+        self._first_requests: dict[int, Event] = {}
+        self._request_arrivals: dict[int, Event] = {}
+        self._latest_reply_receipts: dict[int, Event] = {}
+        # How far each piece of data has come, by its key.
+        self._latest_sends: dict[Hashable, Event] = {}
+
+        self._exemption_reasons: dict[int, str] = {}
+        self._arrived_count = 0
+        self._requested_count = 0
+        self._was_stopped_early = False
+        self._is_live = False
 
     def on_live(self, event: Event) -> None:
-        """Note that the devices have no data of their own."""
+        """Record that the run is live, so that the devices have no data of their own."""
         self._is_live = True
 
     def on_crash(self, event: Event) -> None:
-        """Note that no way leads through a device any more."""
+        """Record that no route can lead through a device any more."""
         self.crashed.add(event.device)
 
     def on_send(self, event: Event) -> None:
-        """Note whom the data of a device is for, and follow it."""
-        device, envelope = event.device, event.envelope
-        if device not in self.wanted and envelope.is_a("AodvRreqMessage"):
+        """Learn the destination of a device's own data, and follow all data that is sent."""
+        device = event.device
+        envelope = event.envelope
+        if device not in self.destinations and envelope.is_a("AodvRreqMessage"):
             if envelope.required("first") == device:
-                self.wanted[device] = envelope.required("last")
-                self._asked[device] = event
-        elif (key := identify_routed_message(envelope)) is not None:
-            if device not in self.pieces:
-                last = self._get_destination(envelope)
-                if (key, device) not in self.holders and self.wanted.setdefault(
-                    device, last
-                ) == last:
-                    self.pieces[device] = key
-            super().on_send(event)
+                self.destinations[device] = envelope.required("last")
+                self._first_requests[device] = event
+            return
+        key = identify_routed_message(envelope)
+        if key is None:
+            return
+        if device not in self.data_keys:
+            self._recognize_own_data(event, key)
+        super().on_send(event)
+
+    def _recognize_own_data(self, send: Event, key: Hashable) -> None:
+        """Record sent data as its sender's own, unless it is forwarded or goes elsewhere."""
+        device = send.device
+        last = self._get_destination(send.envelope)
+        is_forwarded = (key, device) in self.holders
+        if is_forwarded:
+            return
+        own_destination = self.destinations.setdefault(device, last)
+        if last == own_destination:
+            self.data_keys[device] = key
 
     def on_receive(self, event: Event) -> None:
-        """Note how far the search of a device for its route has come, and follow its data."""
+        """Follow the route discoveries of devices that have not sent their data, and all data."""
         envelope = event.envelope
         first = envelope.fields.get("first")
-        if isinstance(first, int) and first not in self.pieces:
+        if isinstance(first, int) and first not in self.data_keys:
             if envelope.is_a("AodvRrepMessage"):
-                self._replies[first] = event
+                self._latest_reply_receipts[first] = event
             elif envelope.fields.get("last") == event.device:
-                self._requests.setdefault(first, event)
+                self._request_arrivals.setdefault(first, event)
         super().on_receive(event)
 
     def _count_copies(self, event: Event, key: Hashable, change: int) -> None:
+        """Count the copies of some data in transit, and remember the event that has added one."""
         super()._count_copies(event, key, change)
         if change > 0:
-            self._last_hop[key] = event
+            self._latest_sends[key] = event
 
     def end(self, run: RunView) -> None:
         """Report data that has not left its device, or has not arrived."""
         if self._is_live:
-            self._judge_requests(run)
-            return
-        late = [
-            index
-            for index in run.ids
-            if index not in self.pieces or self.undelivered[self.pieces[index]]
+            self._check_requested_data(run)
+        else:
+            self._check_own_data(run)
+
+    def _may_still_arrive(self, run: RunView) -> bool:
+        """Return whether missing data is excused, because the run was stopped too early to tell."""
+        return self._is_patient and bool(list_pending_messages(run))
+
+    def _read_surviving_network(self, run: RunView) -> Network:
+        """Return the neighbors of each device, without those that have crashed."""
+        network = read_network(run)
+        return {device: set(neighbors) - self.crashed for device, neighbors in network.items()}
+
+    # -- the devices' own data
+
+    def _check_own_data(self, run: RunView) -> None:
+        """Report a device whose data has not arrived, preferably one that has never sent it."""
+        unserved_devices = [device for device in run.ids if not self._has_data_arrived(device)]
+        self._arrived_count = len(run.ids) - len(unserved_devices)
+        if unserved_devices and self.crashed:
+            self._exempt_victims_of_crashes(run, unserved_devices)
+        failing_devices = [
+            device for device in unserved_devices if device not in self._exemption_reasons
         ]
-        self._arrived = len(run.ids) - len(late)
-        if late and self.crashed:
-            self._excuse(run, late)
-        late = [index for index in late if index not in self._exempt]
-        self._is_early = bool(late and self._patient and list_pending_messages(run))
-        if not late or self._is_early:
+        self._was_stopped_early = bool(failing_devices) and self._may_still_arrive(run)
+        if not failing_devices or self._was_stopped_early:
             return
-        count = f"{self._arrived} of {len(run.ids)} arrived"
-        if kept := [index for index in late if index not in self.pieces]:
-            self._report_kept(kept, count)
+
+        summary = f"{self._arrived_count} of {len(run.ids)} arrived"
+        silent_devices = [device for device in failing_devices if device not in self.data_keys]
+        if silent_devices:
+            self._report_unsent_data(silent_devices, summary)
+        else:
+            self._report_undelivered_data(failing_devices[0], summary)
+
+    def _has_data_arrived(self, device: int) -> bool:
+        """Return whether a device has sent its own data, and that has reached its destination."""
+        return device in self.data_keys and not self.undelivered[self.data_keys[device]]
+
+    def _exempt_victims_of_crashes(self, run: RunView, devices: list[int]) -> None:
+        """Exempt those of `devices` that have crashed, or have no route left for their data."""
+        network = self._read_surviving_network(run)
+        for device in devices:
+            if device in self.crashed:
+                self._exemption_reasons[device] = "it has crashed"
+            elif device in self.destinations:
+                reachable_devices = compute_distances(network, device)
+                if self.destinations[device] not in reachable_devices:
+                    self._exemption_reasons[device] = _NO_ROUTE_LEFT
+
+    def _report_unsent_data(self, devices: list[int], summary: str) -> None:
+        """Report devices that have never sent their data, and trace the first one's discovery."""
+        reason = f"the data of {words.devices(devices)} never left ({summary})"
+        device = devices[0]
+        missing_request = about.missing(device, "AodvRreqMessage")
+        if device not in self._first_requests:
+            hint = f"device {device} sends no AodvRreqMessage with its own index as `first`"
+            self.violated(reason, hint=hint, about=missing_request)
             return
-        key = self.pieces[late[0]]
-        data = f"the data of device {late[0]} for device {self.wanted[late[0]]}"
+        farthest_event = self._find_farthest_discovery_event(device)
+        subjects = [about.ignored(farthest_event), about.missing(device, "DataMessage")]
+        if self.crashed:  # The crash may have swallowed its request, so it has to ask again.
+            subjects.insert(0, missing_request)
+        self.violated(reason, self._first_requests[device], about=subjects)
+
+    def _find_farthest_discovery_event(self, device: int) -> Event:
+        """Return the event that shows how far a device's search for a route has come."""
+        if device in self._latest_reply_receipts:
+            return self._latest_reply_receipts[device]
+        if device in self._request_arrivals:
+            return self._request_arrivals[device]
+        return self._first_requests[device]
+
+    def _report_undelivered_data(self, device: int, summary: str) -> None:
+        """Report where the data that a device has sent was last seen."""
+        key = self.data_keys[device]
+        last = self.destinations[device]
+        data_name = f"the data of device {device} for device {last}"
         if self.copies_in_transit[key] > 0 or not self._dead_ends[key]:
-            event = self._last_hop[key]
-            ends = f"from device {event.device} to device {event.envelope.destination}"
-            to = f"is still in transit {ends}"
-            subjects = about_data(event, self.wanted[late[0]])
-            self.violated(f"{data} {to} ({count})", event, about=subjects)
+            send = self._latest_sends[key]
+            link = f"from device {send.device} to device {send.envelope.destination}"
+            reason = f"{data_name} is still in transit {link} ({summary})"
+            self.violated(reason, send, about=locate_stalled_data(send, last))
             return
+
         event = self._dead_ends[key][-1]
-        subjects = about_data(event, self.wanted[late[0]])
         if event.kind != "receive" and event.envelope.destination in self.crashed:
-            subjects = [about.missing(late[0], "AodvRreqMessage"), *subjects[:1]]  # another way
-        reason = f"{data} never arrives: it came as far as device {event.device} ({count})"
+            # The route is broken, so what is missing is a request for another one.
+            subjects = [about.missing(device, "AodvRreqMessage"), _locate_hop(event)]
+        else:
+            subjects = locate_stalled_data(event, last)
+        reason = f"{data_name} never arrives: it came as far as device {event.device} ({summary})"
         self.violated(reason, event, about=subjects)
 
-    def requested(self, run: RunView) -> list[tuple[int, int, Any]]:
-        """Return the pieces of a live run: from whom, for whom, and the data."""
-        pieces = [(request.device, *request.values) for request in run.requests]
-        self._by_hand = len(pieces)
-        return pieces
+    # -- the data of a live run
 
-    def _judge_requests(self, run: RunView) -> None:
-        """Report a piece of a live run that has not arrived."""
-        links = {at: set(near) - self.crashed for at, near in read_network(run).items()}
-        for first, last, data in self.requested(run):
-            key = last, data
-            if (key, first) in self.holders and not self.undelivered[key]:
-                self._arrived += 1
-            elif first in self.crashed or last not in compute_distances(links, first):
-                self._exempt[first] = "a crash has left no route for its data"
-            elif self._patient and list_pending_messages(run):
-                self._is_early = True
-            elif (key, first) not in self.holders:
+    def _check_requested_data(self, run: RunView) -> None:
+        """Report data that the user of a live run has asked for, and that has not arrived."""
+        network = self._read_surviving_network(run)
+        self._requested_count = len(run.requests)
+        for piece in _list_requested_data(run):
+            first, last, _ = piece
+            has_left = (piece.key, first) in self.holders
+            if has_left and not self.undelivered[piece.key]:
+                self._arrived_count += 1
+            elif first in self.crashed or last not in compute_distances(network, first):
+                self._exemption_reasons[first] = _NO_ROUTE_LEFT
+            elif self._may_still_arrive(run):
+                self._was_stopped_early = True
+            elif has_left:
+                self._report_undelivered_request(piece)
+            else:
                 reason = f"the data of device {first} for device {last} never left"
                 self.violated(reason, about=about.missing(first, "DataMessage"))
-            else:
-                event = (self._dead_ends[key] or [self._last_hop[key]])[-1]
-                reason = (
-                    f"the data of device {first} for device {last} never arrives: "
-                    "it came as far as device"
-                )
-                self.violated(f"{reason} {event.device}", event, about=about_data(event, last))
 
-    def _excuse(self, run: RunView, late: list[int]) -> None:
-        """Exempt the devices whose data has no way but through crashed devices."""
-        links = {at: set(near) - self.crashed for at, near in read_network(run).items()}
-        for index in late:
-            if index in self.crashed:
-                self._exempt[index] = "it has crashed"
-            elif index in self.wanted and self.wanted[index] not in compute_distances(links, index):
-                self._exempt[index] = "a crash has left no route for its data"
+    def _report_undelivered_request(self, piece: _RequestedData) -> None:
+        """Report where a piece of data that the user has asked for was last seen."""
+        dead_ends = self._dead_ends[piece.key]
+        event = dead_ends[-1] if dead_ends else self._latest_sends[piece.key]
+        self.violated(
+            f"the data of device {piece.first} for device {piece.last} never arrives: "
+            f"it came as far as device {event.device}",
+            event,
+            about=locate_stalled_data(event, piece.last),
+        )
 
-    def _report_kept(self, kept: list[int], count: str) -> None:
-        reason = f"the data of {words.devices(kept)} never left ({count})"
-        first = kept[0]
-        if first in self._asked:
-            farthest = self._replies.get(first) or self._requests.get(first) or self._asked[first]
-            subjects = [about.ignored(farthest), about.missing(first, "DataMessage")]
-            if self.crashed:  # then it has to ask again
-                subjects.insert(0, about.missing(first, "AodvRreqMessage"))
-            self.violated(reason, self._asked[first], about=subjects)
-        else:
-            hint = f"device {first} sends no AodvRreqMessage with its own index as `first`"
-            self.violated(reason, hint=hint, about=about.missing(first, "AodvRreqMessage"))
+    # -- the summary
 
     def not_judged(self) -> str:
-        """Return why the data was not judged, or an empty text."""
-        if self._is_early:
+        """Return why the run had nothing to check, or an empty string if it had."""
+        if self._was_stopped_early:
             return f"the run was stopped while messages were in transit ({self.looked_at()})"
-        if self._is_live and not self._by_hand:
+        if self._is_live and not self._requested_count:
             return "no data was sent"
-        return "" if self._arrived else "no data had a route"
+        return "" if self._arrived_count else "no data had a route"
 
     def looked_at(self) -> str:
-        """Return how many pieces have arrived."""
-        return f"{self._arrived} of {self._by_hand or self.number_of_devices} arrived"
+        """Return how many pieces of data have arrived."""
+        expected_count = self._requested_count or self.number_of_devices
+        return f"{self._arrived_count} of {expected_count} arrived"
 
     def exempt(self) -> dict[int, str]:
-        """Return the devices whose data had no way."""
-        return self._exempt
+        """Return the devices whose data could not arrive, each with the reason."""
+        return self._exemption_reasons
+
+
+def _list_requested_data(run: RunView) -> list[_RequestedData]:
+    """Return the data that the user of a live run has asked devices to send."""
+    return [_RequestedData(request.device, *request.values) for request in run.requests]
 
 
 class SavedOnce(DataArrives):
@@ -211,28 +309,43 @@ class SavedOnce(DataArrives):
 
     def end(self, run: RunView) -> None:
         """Compare what the devices have saved with what was sent to them."""
-        saved = {
-            index_of(device): [*map(frozen, required(device, "saved_data") or ())]
-            for device in run.devices
-        }
-        pieces: Counter[Any] = Counter(self.pieces.values())
         if self._is_live:
-            keys = (piece[1:] for piece in self.requested(run))
-            pieces = Counter(key for key in keys if key in self._last_hop)
-        for (last, data), senders in pieces.items():
-            if (times := saved.get(last, []).count(data)) > senders:
-                self.violated(
-                    f"device {last} has saved {words.format_value(data)} {times} times",
-                    self._last_hop[last, data],
-                    about=about.value(last, "saved_data"),
-                )
-            if not self.undelivered[last, data]:
-                self._arrived += senders
-                if not saved[last] and not self.crashed and not list_pending_messages(run):
-                    reason = (
-                        f"device {last} has received {words.format_value(data)} "
-                        "but has saved nothing"
-                    )
-                    arrival = self._last_hop[last, data]
-                    subjects = [about.ignored(arrival), about.value(last, "saved_data")]
-                    self.violated(reason, arrival, about=subjects)
+            self._requested_count = len(run.requests)
+        saved_data = {index_of(device): _read_saved_data(device) for device in run.devices}
+        for (last, data), sender_count in self._count_senders(run).items():
+            save_count = saved_data.get(last, []).count(data)
+            if save_count > sender_count:
+                self._report_saved_too_often(last, data, save_count)
+            if self.undelivered[last, data]:
+                continue
+            self._arrived_count += sender_count
+            if not saved_data[last] and not self.crashed and not list_pending_messages(run):
+                self._report_nothing_saved(last, data)
+
+    def _count_senders(self, run: RunView) -> Counter[Any]:
+        """Return how many devices have sent each piece of data, by its destination and data."""
+        if not self._is_live:
+            return Counter(self.data_keys.values())
+        keys = [piece.key for piece in _list_requested_data(run)]
+        return Counter(key for key in keys if key in self._latest_sends)
+
+    def _report_saved_too_often(self, device: int, data: Hashable, save_count: int) -> None:
+        self.violated(
+            f"device {device} has saved {words.format_value(data)} {save_count} times",
+            self._latest_sends[device, data],
+            about=about.value(device, "saved_data"),
+        )
+
+    def _report_nothing_saved(self, device: int, data: Hashable) -> None:
+        last_send = self._latest_sends[device, data]
+        self.violated(
+            f"device {device} has received {words.format_value(data)} but has saved nothing",
+            last_send,
+            about=[about.ignored(last_send), about.value(device, "saved_data")],
+        )
+
+
+def _read_saved_data(device: Any) -> list[Hashable]:
+    """Return hashable copies of the items in a device's `saved_data`. Raises `Missing`."""
+    saved_data = required(device, "saved_data") or ()
+    return [frozen(item) for item in saved_data]

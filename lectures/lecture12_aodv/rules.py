@@ -1,4 +1,4 @@
-"""The rules of AODV that show in a single step: copies are dropped, and routes form no circle."""
+"""The rules of AODV that a single step can break: copies are dropped, and routes form no loop."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from collections.abc import Hashable
 from typing import Any
 
 from emulators.api.lectures import Event, Property, about, frozen, words
-from lectures.lecture02_routing.forwarding import NoLoops, read_forward_path
+from lectures.lecture02_routing.forwarding import NoLoops
 
-COPIES = 5
-"""So often may a device pass one request on to one neighbor, as for a shorter way back."""
+MAX_COPIES = 5
+"""How often a device may forward one request to one neighbor, as it learns of shorter paths."""
 
 
 class FloodRule(Property):
@@ -22,42 +22,47 @@ class FloodRule(Property):
 
     name = "flood_rule"
     sentence = "A request that was seen before is dropped."
-    vacuous = ("copies", "no request was forwarded")
+    vacuous = ("copy_counts", "no request was forwarded")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.given: dict[Hashable, set[Hashable]] = {}  # ends of a path -> fields with their values
-        self.copies: dict[Hashable, int] = {}
+        # The (name, value) pairs that originators have sent, by the two ends of the route.
+        self.original_fields: dict[Hashable, set[Hashable]] = {}
+        self.copy_counts: dict[Hashable, int] = {}  # by link and request
 
     def on_send(self, event: Event) -> None:
-        """Count a request."""
-        sent = event.envelope
-        if sent.is_a("AodvRreqMessage"):
-            self.count(event, sent.required("first"), sent.required("last"))
+        """Count a route request."""
+        envelope = event.envelope
+        if envelope.is_a("AodvRreqMessage"):
+            self.count(event, envelope.required("first"), envelope.required("last"))
 
     def count(self, event: Event, first: Any, last: Any) -> None:
-        """Note what the first device asks, or report a copy too many of another one."""
-        device, to = event.device, event.envelope.destination
+        """Count the sending of a request of device `first` for `last`, and report one too many."""
+        sender = event.device
+        receiver = event.envelope.destination
         fields = {(name, frozen(value)) for name, value in event.envelope.fields.items()}
-        given = self.given.setdefault(frozen((first, last)), set())
-        if device == first:
-            given |= fields
+        original_fields = self.original_fields.setdefault(frozen((first, last)), set())
+        if sender == first:
+            original_fields.update(fields)
             return
-        name = frozen((device, to)), frozenset(fields & given)
-        self.copies[name] = self.copies.get(name, 0) + 1
-        if self.copies[name] > COPIES:
+
+        link = frozen((sender, receiver))
+        request_id = frozenset(fields & original_fields)
+        copy_count = self.copy_counts.get((link, request_id), 0) + 1
+        self.copy_counts[link, request_id] = copy_count
+        if copy_count > MAX_COPIES:
             self.violated(
-                f"device {device} has sent the request of device {first} for device {last} "
-                f"to its neighbor {to} {COPIES + 1} times",
+                f"device {sender} has sent the request of device {first} for device {last} "
+                f"to its neighbor {receiver} {copy_count} times",
                 event,
                 hint="rule 2: a device drops a request that it has seen before",
                 about=about.message(event),
             )
 
     def looked_at(self) -> str:
-        """Return how often requests were passed on."""
-        return f"{sum(self.copies.values()):,} forwarded"
+        """Return how often requests were forwarded."""
+        return f"{sum(self.copy_counts.values()):,} forwarded"
 
 
 class NeverACircle(NoLoops):
@@ -72,42 +77,49 @@ class NeverACircle(NoLoops):
 
     def __init__(self) -> None:
         super().__init__()
-        self.hops: dict[int, dict[int, int]] = {}
+        self.next_hops: dict[int, dict[int, int]] = {}  # by device, and then by destination
 
     def on_change(self, event: Event) -> None:
-        """Follow each route that a device has changed."""
-        device, before = event.device, self.hops.get(event.device, {})
-        routes = read_forward_path(self.device[device]).items()
-        self.hops[device] = {last: hop for last, hop in routes if isinstance(hop, int)}
-        for last, hop in self.hops[device].items():
-            if before.get(last) != hop:
-                self._judge_route(device, last)
+        """Check each route that a device has added or changed."""
+        device = event.device
+        previous_hops = self.next_hops.get(device, {})
+        self.next_hops[device] = self._read_valid_hops(self.device[device])
+        for last, next_hop in self.next_hops[device].items():
+            if next_hop != previous_hops.get(last):
+                self._check_route(device, last)
 
     def on_crash(self, event: Event) -> None:
-        """Forget the routes of a device."""
-        self.hops.pop(event.device, None)
+        """Forget the routes of a crashed device."""
+        self.next_hops.pop(event.device, None)
 
-    # By default, a search pickles a property that inspects devices. That is slow, and it tells
-    # tables apart by the order in which they were filled, which multiplies the states.
+    # A search pickles a property that inspects devices, unless it overrides these two methods. That
+    # is slow, and it tells tables apart by the order of their entries, which multiplies the states.
 
     def fork(self) -> Property:
-        """Return a copy with tables of its own."""
+        """Return a copy with tables of its own. Without this override, a search would pickle it."""
         return super().fork()
 
     def state(self) -> Hashable:
-        """Return the contents of the tables, regardless of their order."""
+        """Return the tables' contents. Without this override, their order would count too."""
         return super().state()
 
-    def _judge_route(self, device: int, last: int) -> None:
-        way, here = [], device
-        while here not in way and here != last and last in self.hops.get(here, ()):
-            way.append(here)
-            here = self.hops[here][last]
-        if way and here == device:
-            self.violated(
-                f"the next hops of {words.devices(sorted(way))} towards device {last} "
-                f"lead in a circle: {' - '.join(map(str, [*way, device]))}",
-                hint="rule 6: a route is replaced only by a newer one, or by a shorter one with "
-                "the same sequence number",
-                about=[about.value(member, "forward_path", last) for member in way],
-            )
+    def _check_route(self, start: int, last: int) -> None:
+        """Report a loop if the next hops toward device `last` lead from `start` back to itself."""
+        path = []
+        device = start
+        while device not in path:
+            routes = self.next_hops.get(device, {})
+            if device == last or last not in routes:
+                return
+            path.append(device)
+            device = routes[last]
+        if device != start:  # This loop existed before the route of `start` was changed.
+            return
+        loop_text = " - ".join(str(member) for member in [*path, start])
+        self.violated(
+            f"the next hops of {words.devices(sorted(path))} towards device {last} "
+            f"lead in a circle: {loop_text}",
+            hint="rule 6: a route is replaced only by a newer one, or by a shorter one with "
+            "the same sequence number",
+            about=[about.value(member, "forward_path", last) for member in path],
+        )

@@ -1,4 +1,8 @@
-"""Workload of lecture 12: data for another device, which may need a route first."""
+"""The workload of lecture 12, which lets the user tell a node to send data to another one.
+
+In a live run, nodes must not send data of their own. On the current template, the first call of
+`send_data` is intercepted for that. On the original template, `run` is replaced as a whole.
+"""
 
 from inspect import signature
 from math import inf
@@ -6,69 +10,83 @@ from typing import Any
 
 from emulators.api.lectures import ClientRequest, Workload, attribute, index_of, live
 
+_SUGGESTED_DATA = ("hello", "ping", "news", "photo", "song", "bye")
+
 
 def _is_original(node: object) -> bool:
-    """Return whether a node sends its data to itself, as in the original template."""
+    """Return whether a node is based on the original template, and sends its data to itself."""
     return not (hasattr(node, "send_data") and hasattr(node, "data_arrived"))
 
 
-def _receivers(node: object) -> list[int]:
-    """Return the devices that are out of range, for which a route takes several hops."""
-    near = attribute(node, "neighbors") or ()
-    return [other for other in live.others(node) if other not in near] or live.others(node)
+def _suggest_receivers(node: object) -> list[int]:
+    """Return the devices that are out of a node's range, or all others if there are none."""
+    neighbors = attribute(node, "neighbors") or ()
+    other_devices = live.others(node)
+    distant_devices = [device for device in other_devices if device not in neighbors]
+    return distant_devices or other_devices
 
 
-def _message(node: object, receiver: int, data: str) -> Any:
-    return live.defined(node, "DataMessage")(index_of(node), index_of(node), receiver, data)
+def _refuse_data(node: object, receiver: int, data: str) -> str:
+    """Return why a node cannot send data to `receiver`, or an empty string if it can.
 
-
-def _refuses(node: object, receiver: int, data: str) -> str:
-    # This fails if the program's message takes other values, without running its constructor.
-    signature(live.defined(node, "DataMessage")).bind(0, 0, receiver, data)
+    Raises `TypeError` if the program's `DataMessage` takes other arguments than the template's.
+    """
+    message_class = live.defined(node, "DataMessage")
+    signature(message_class).bind(0, 0, receiver, data)  # This runs none of the program's code.
     return live.not_another(node, receiver)
 
 
-def _send(node: Any, receiver: int, data: str) -> None:
-    send = type(node).handle_ingoing if _is_original(node) else type(node).send_data
-    vars(node).pop("send_data", None)
-    send(node, _message(node, receiver, data))
+def _send_data(node: Any, receiver: int, data: str) -> None:
+    """Make a node send data to `receiver`, as its `run` does with its own data."""
+    vars(node).pop("send_data", None)  # Undo `_suppress_own_data`, if that is still in effect.
+    index = index_of(node)
+    message_class = live.defined(node, "DataMessage")
+    message = message_class(index, index, receiver, data)
+    if _is_original(node):
+        type(node).handle_ingoing(node, message)
+    else:
+        type(node).send_data(node, message)
 
 
-def _stop(node: Any) -> None:
-    """Drop the piece of data with which `run` begins."""
+def _suppress_own_data(node: Any) -> None:
+    """Intercept a node's next call of `send_data`, and drop the data if it is the node's own."""
+    if _is_original(node):
+        return
 
-    def drop_own(message: Any) -> None:
-        del node.send_data
+    def intercept(message: Any) -> None:
+        del node.send_data  # This uncovers the method again.
         if message.source != index_of(node):
             node.send_data(message)
 
-    if not _is_original(node):
-        node.send_data = drop_own
+    node.send_data = intercept
 
 
-def _forward(node: Any) -> None:
-    if (message := node.medium.wait_for_message()) is not None:
+def _handle_next_message(node: Any) -> None:
+    """Wait for a message, and let the node handle it."""
+    message = node.medium.wait_for_message()
+    if message is not None:
         node.handle_ingoing(message)
 
 
-def _forward_on(node: Any) -> None:
+def _keep_handling_messages(node: Any) -> None:
+    """Keep a node of the original template working after a live run has replaced its `run`."""
     while _is_original(node):
-        _forward(node)
+        _handle_next_message(node)
 
 
 _SEND = ClientRequest(
-    _send,
-    {"receiver": _receivers, "data": ("hello", "ping", "news", "photo", "song", "bye")},
+    _send_data,
+    {"receiver": _suggest_receivers, "data": _SUGGESTED_DATA},
     to=lambda node: hasattr(node, "handle_ingoing"),
     words="send {data} to device {receiver}",
-    refuses=_refuses,
+    refuses=_refuse_data,
     only_live=True,
 )
-OF_NODES = Workload(
+WORKLOAD = Workload(
     {"send": _SEND},
     clients=lambda node: _is_original(node) and hasattr(node, "handle_ingoing"),
-    idle=_forward,
-    finish=_forward_on,
-    stop=_stop,
-    constants={"data_messages_received": -inf},  # so the count is never complete, and nobody quits
+    idle=_handle_next_message,
+    finish=_keep_handling_messages,
+    stop=_suppress_own_data,
+    constants={"data_messages_received": -inf},  # The count is never complete, so nobody quits.
 )

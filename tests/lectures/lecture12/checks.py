@@ -1,0 +1,150 @@
+"""The checks of the suite of lecture 12: requests are flooded and arrive, and the run ends.
+
+A check takes a finished run, and returns a violation or None. Reports show its name, and quote its
+docstring as what was expected.
+"""
+
+from emulators.api.lectures import about, words
+from lectures.lecture12_aodv.discovery import list_informed_replies
+from lectures.lecture12_aodv.hops import (
+    REPLY,
+    REQUEST,
+    find_early_quitters,
+    get_neighbors,
+    list_discovery_hops,
+    list_hops,
+    list_original_requests,
+    locate_stalled_discovery,
+)
+from lectures.lecture12_aodv.offline_devices import drop_excused_hops
+from lectures.lecture12_aodv.original_checks import all_data_arrives, excuse_running_devices
+from lectures.lecture12_aodv.properties import DataArrives
+from lectures.lecture12_aodv.rules import FloodRule
+
+# -- task 2: the request
+
+
+def somebody_asks(run):
+    """Devices ask for routes."""
+    if list_original_requests(run):
+        return None
+    reason = "no device sends an AodvRreqMessage with its own index as `first`"
+    hint = "rule 1: a device that has data but no route asks all its neighbors"
+    return run.wrong(reason, hint=hint, about=about.missing(None, REQUEST))
+
+
+def floods_end(run):
+    """No device keeps sending the same request to the same neighbor."""
+    # Unlike the property alone, `list_hops` finds `first` and `last` whatever they are called.
+    rule = FloodRule()
+    for hop in list_hops(run, "send", REQUEST):
+        rule.count(hop.event, hop.first, hop.last)
+    return rule.violation
+
+
+def requests_arrive(run):
+    """Every route request reaches its destination, unless a device with a route answers it."""
+    lost_requests = list_lost_requests(run)
+    if not lost_requests:
+        return None
+    if not run.is_original:
+        return describe_lost_request(run, lost_requests[0])
+    if unexcused_requests := drop_excused_hops(run, lost_requests, deaf_to=[REQUEST]):
+        return describe_lost_request(run, unexcused_requests[0])
+    if lost_requests == list_original_requests(run):
+        return run.nothing_to_judge("no request had a route")
+    return None
+
+
+def no_request_is_lost(run):
+    """Every route request reaches its destination or is answered, even if a device is offline."""
+    return "a request is lost" if list_lost_requests(run) else None
+
+
+def list_lost_requests(run):
+    """Return the requests that neither reach their destination nor get an informed reply."""
+    receipts = list_hops(run, "receive", REQUEST)
+    arrived_ends = {hop.ends for hop in receipts if hop.device == hop.last}
+    stopped_requests = [hop for hop in list_original_requests(run) if hop.ends not in arrived_ends]
+    if not stopped_requests:  # Replies belong to the next task, so read them only if necessary.
+        return []
+    answered_ends = {reply.ends for reply in list_informed_replies(run)}
+    return [request for request in stopped_requests if request.ends not in answered_ends]
+
+
+def describe_lost_request(run, request):
+    """Return the violation for a request that does not arrive, with its likeliest cause."""
+    event, first, last = request
+    reason = f"the request of {first} for {last} does not reach device {last}"
+    if early_quitters := sorted(find_early_quitters(run)):
+        reason += f"; {words.devices(early_quitters)} ended without a QuitMessage"
+        return run.wrong(reason, event, at_end=True, about=about.device(early_quitters[0]))
+    if receipt := find_dead_end(run, request):
+        hint = f"device {receipt.device} receives it for the first time but does not forward it"
+        subject = about.ignored(receipt.event)
+        return run.wrong(reason, event, receipt.event, hint=hint, at_end=True, about=subject)
+    return run.wrong(reason, event, at_end=True, about=locate_stalled_discovery(run, request))
+
+
+def find_dead_end(run, request):
+    """Return the first receipt of a request by a device that should have forwarded it, or None.
+
+    Such a device has a neighbor that the request never reaches.
+    """
+    receipts = list_discovery_hops(run, "receive", REQUEST, request)
+    senders = {hop.device for hop in list_discovery_hops(run, "send", REQUEST, request)}
+    reached_devices = senders | {receipt.device for receipt in receipts}
+    for receipt in receipts:
+        if receipt.device not in senders and get_neighbors(run, receipt.device) - reached_devices:
+            return receipt
+    return None
+
+
+# -- task 3: the reply and the data
+
+
+def choose_arrival_check(submission):
+    """Return the check that all data arrives, in the form that suits the submission's template."""
+    return all_data_arrives if submission.is_original else DataArrives
+
+
+def the_run_ends(run):
+    """Every device ends once all data has arrived."""
+    ended_devices = {event.device for event in run.trace.of("end")}
+    running_devices = set(range(run.config.devices)) - ended_devices
+    if not running_devices:
+        return None
+    if run.is_original and excuse_running_devices(run, running_devices):
+        return None
+    reason = f"{words.devices(sorted(running_devices))} had not ended when the run was over"
+    return run.wrong(reason, about=about.device(min(running_devices)))
+
+
+# -- task 5: others may answer
+
+
+def has_answer_on_behalf(run):
+    """Return whether a device sends a reply for another destination without having received one."""
+    received_replies = {(hop.device, hop.ends) for hop in list_hops(run, "receive", REPLY)}
+    for reply in list_hops(run, "send", REPLY):
+        is_forwarded = (reply.device, reply.ends) in received_replies
+        if reply.device != reply.last and not is_forwarded:
+            return True
+    return False
+
+
+def list_answerable_requests(run):
+    """Return the first receipts of requests by devices that already had a route to `last`."""
+    learning_times = {}  # When a reply first showed a route, by device and destination.
+    for reply in list_hops(run, "receive", REPLY):
+        learning_times.setdefault((reply.device, reply.last), reply.event.time)
+    first_receipts = {}
+    for request in list_hops(run, "receive", REQUEST):
+        first_receipts.setdefault((request.device, request.ends), request)
+
+    def is_answerable(request):
+        learning_time = learning_times.get((request.device, request.last))
+        had_route = learning_time is not None and learning_time < request.event.time
+        return had_route and request.device != request.first
+
+    return [request for request in first_receipts.values() if is_answerable(request)]

@@ -1,0 +1,138 @@
+"""Chooses the runs for the suite of lecture 12, and limits them so that a flood stays cheap."""
+
+from itertools import combinations
+
+from emulators.api.lectures import Limits
+from lectures.lecture12_aodv import original
+from tests.lectures.lecture12.checks import floods_end
+
+ASYNC = ("async",)
+
+USUAL_LIMITS = Limits(rounds=3000, time=300, messages=20_000)
+"""These are enough even for a program that handles only one message per round."""
+LARGE_LIMITS = USUAL_LIMITS._replace(messages=200_000)
+SHORT_LIMITS = USUAL_LIMITS._replace(rounds=300, time=30)
+"""For runs that are not expected to end by themselves."""
+
+FEW_DEVICES = [{"devices": (3, 4), "seeds": 10}, {"devices": (5, 6), "seeds": 5}]
+"""Smaller runs that a report may show instead of a long one."""
+SPARSE_NETWORK = {"probability_arc": 0.3}
+
+
+# -- programs that flood, or do not end
+
+
+def apply_to_all_devices(message_filter):
+    """Return a `network` option under which a subclass of `Liar` filters what each device sends."""
+
+    def build_scenario(size, seed):
+        entries = [{"device": device, "class": message_filter} for device in range(size)]
+        return {"byzantine": entries}
+
+    return build_scenario
+
+
+def contain_floods(submission, message_filter):
+    """Return a `network` option that applies a filter if the program floods forever, or else None.
+
+    `message_filter` drops the copies of requests. An endless flood would hide all that does work.
+    """
+    pilot_runs = submission.runs(types=("sync",), devices=(20,), seeds=1, limits=USUAL_LIMITS)
+    if pilot_runs.floods(floods_end):
+        return apply_to_all_devices(message_filter)
+    return None
+
+
+def build_runs(
+    submission, devices, *, network=None, limits=USUAL_LIMITS, smaller=FEW_DEVICES, **options
+):
+    """Return runs as `Submission.runs` does, but short ones if the program does not end by itself.
+
+    A file from the original course may rightly not end, because it takes a device offline.
+    """
+    if submission.is_original:
+        devices = original.choose_sizes(submission, devices)
+        smaller = ()
+    pilot_runs = submission.runs(
+        types=ASYNC, devices=(10,), seeds=1, network=network, limits=USUAL_LIMITS
+    )
+    if pilot_runs.floods():
+        limits = SHORT_LIMITS._replace(messages=limits.messages)
+    return submission.runs(
+        devices=devices, network=network, limits=limits, smaller=smaller, **options
+    )
+
+
+# -- slow and faulty networks
+
+
+def build_runs_with_slow_links(submission, network):
+    """Return runs in which a third of the links are slow, so that replies take unexpected routes.
+
+    `network` is a function that returns the rest of the scenario, or None.
+    """
+    # The original course names no delays, so a program may stop after a few quiet seconds.
+    latency = "0.5s" if submission.is_original else "1.5s"
+
+    def build_scenario(size, seed):
+        slow_links = [
+            {"from": low, "to": high, "both": True, "latency": latency}
+            for low, high in combinations(range(size), 2)
+            if (low + high + seed) % 3 == 0
+        ]
+        scenario = network(size, seed) if network else {}
+        return {**scenario, "link": slow_links}
+
+    return submission.runs(
+        types=ASYNC,
+        devices=(11,),
+        seeds=2,
+        network=build_scenario,
+        settings=SPARSE_NETWORK,
+        mix=(),
+        limits=USUAL_LIMITS,
+    )
+
+
+def build_slow_runs(submission, devices, seeds):
+    """Return runs in a sparse network whose latency varies so much that replies cross."""
+    return submission.runs(
+        types=ASYNC,
+        devices=devices,
+        seeds=seeds,
+        latency=(0, 2),
+        settings=SPARSE_NETWORK,
+        limits=Limits(time=200, messages=20_000),
+    )
+
+
+def build_reordering_runs(submission, runs):
+    """Return runs against the adversary, which delays messages as it likes.
+
+    The original course asks for less, so a file from that course gets slow runs with as many seeds.
+    """
+    if submission.is_original:
+        return build_slow_runs(submission, devices=(12, 16), seeds=runs)
+    return submission.stress(runs=runs)
+
+
+def build_crash_runs(submission, devices, seeds, max_latency=0.1, link_probability=0.4):
+    """Return runs in which one device crashes while data is on its way. The seed says which one.
+
+    A high `link_probability` gives alternative routes, and a low one gives long routes.
+    """
+
+    def build_scenario(size, seed):
+        crash_time = max_latency * (3 + seed % 10)  # after 3 to 12 slow hops
+        return {"crash": [{"device": seed % size, "at": f"{crash_time:.1f}s"}]}
+
+    return submission.runs(
+        types=ASYNC,
+        devices=devices,
+        seeds=seeds,
+        network=build_scenario,
+        latency=(max_latency / 10, max_latency),
+        settings={"probability_arc": link_probability},
+        limits=Limits(time=40),
+        smaller=() if submission.is_original else FEW_DEVICES,
+    )

@@ -1,0 +1,124 @@
+"""The steps of the cases of lecture 12 that take more than applying checks to some runs."""
+
+from functools import wraps
+
+from emulators.api.lectures import about
+from emulators.api.suites import CouldNotRun, Failed
+from lectures.lecture12_aodv.discovery import routes_come_from_messages
+from lectures.lecture12_aodv.hops import DATA, REPLY, list_hops, list_original_requests
+from tests.lectures.lecture12.checks import (
+    choose_arrival_check,
+    has_answer_on_behalf,
+    list_answerable_requests,
+    no_request_is_lost,
+    requests_arrive,
+    somebody_asks,
+)
+from tests.lectures.lecture12.runs import (
+    ASYNC,
+    USUAL_LIMITS,
+    build_runs,
+    build_runs_with_slow_links,
+)
+
+# -- task 2: the request
+
+
+def check_requests(submission, check, devices, network=None):
+    """Require that all runs pass a check of route requests, and that some run has a request.
+
+    A single run may rightly have none, because all data in it may be for its own sender.
+    """
+    requests = []
+
+    @wraps(check)
+    def collect_and_check(run):
+        requests.extend(list_original_requests(run))
+        return check(run)
+
+    build_runs(submission, devices, seeds=3, network=network).satisfy(collect_and_check)
+    if not requests:
+        build_runs(submission, devices=(10,), seeds=1, smaller=()).satisfy(somebody_asks)
+
+
+def require_arrival_of_requests(submission, devices, network, fallback_network):
+    """Require that route requests reach their destinations in a `network`.
+
+    Mistakes with replies belong to the next task. So a failure is excused if no request is lost in
+    the `fallback_network`, which drops all replies.
+    """
+
+    def check_without_replies(candidate):
+        check_requests(candidate, no_request_is_lost, devices, fallback_network)
+
+    try:
+        check_requests(submission, requests_arrive, devices, network)
+    except Failed:
+        if not submission.passes(check_without_replies):
+            raise
+
+
+# -- task 3: the reply and the data
+
+
+def require_discovered_routes(submission, network=None):
+    """Require that data arrives, on routes that come from messages and not from the template's map.
+
+    `network` is a function that returns a scenario to add to the runs, or None.
+    """
+    runs = build_runs_with_slow_links(submission, network)
+    checks = [choose_arrival_check(submission), routes_come_from_messages]
+    runs.satisfy(*checks, each=not submission.is_original)
+
+
+def excuse_exceptions(run):
+    """Leave the exceptions of a run to the case about the data, which has the same runs."""
+    # A `NotImplementedError` stays, so that an unfinished program is still recognized.
+    if not run.hangs:
+        run.failures = [
+            failure for failure in run.failures if "NotImplementedError" in failure.problem
+        ]
+
+
+def require_neighbors_only(runs):
+    """Require that messages go only to neighbors. Without replies or data, that proves nothing."""
+    routed_hops = []
+
+    def note_replies_and_data(run):
+        hops = list_hops(run, "send", REPLY) + list_hops(run, "send", DATA)
+        routed_hops.extend(hop for hop in hops if hop.receiver != hop.device)
+
+    runs.satisfy("neighbors_only", excuse_exceptions, note_replies_and_data)
+    if not routed_hops:
+        raise CouldNotRun("no device sends a reply or data to another one")
+
+
+# -- task 5: others may answer
+
+
+def require_answer_on_behalf(submission):
+    """Require that in some run, a device answers a request on behalf of its destination."""
+    seeds = 8
+    runs = submission.runs(
+        types=ASYNC, devices=(20,), seeds=seeds, latency=(0, 0.5), limits=USUAL_LIMITS
+    )
+    finished_runs = []
+    for run in runs:
+        if has_answer_on_behalf(run):
+            return
+        finished_runs.append(run)
+
+    reason = f"in {seeds} runs, no device has answered a request on behalf of its destination"
+    run, subjects = find_missed_answer(finished_runs)
+    raise runs.blame(run, "one of them", run.wrong(reason, about=subjects))
+
+
+def find_missed_answer(runs):
+    """Return a run in which a device could have answered a request, and subjects that show it.
+
+    If there is no such run, the result is the first run and no subjects.
+    """
+    for run in runs:
+        if requests := list_answerable_requests(run):
+            return run, [about.ignored(requests[0].event)]
+    return runs[0], []
