@@ -1034,6 +1034,13 @@ RENAMED = {
         "marks_in_words": "format_marks",
         "state_lines": "format_state_lines",
     },
+    "commands.example_commands": {
+        "first_runs": "find_example_runs",
+        "used_up": "format_budget_hint",
+    },
+    "commands.sweep": {
+        "interruption": "describe_interruption",
+    },
     "course.catalog": {
         "Course.captioned_run": "captioned_run_paths",
         "Course.data": "data_files",

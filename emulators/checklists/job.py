@@ -30,7 +30,7 @@ _LOOK = 0.2
 class Order(Struct):
     """What the process `owner` asks for.
 
-    `options` are as `Request.plain` has them. The window of a recording opens at `step`, and
+    `options` are as `Request.to_json` has them. The window of a recording opens at `step`, and
     says so if its program `is_outdated`.
     """
 

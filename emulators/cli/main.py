@@ -269,9 +269,9 @@ def _run(
 
 def _show_the_way(host: Host) -> int:
     """Print examples to begin with, and a line for each command; return exit status 0."""
-    from emulators.commands.example_commands import first_runs
+    from emulators.commands.example_commands import find_example_runs
 
-    first, task = first_runs()
+    first, task = find_example_runs()
     ways = {
         "Run an algorithm": command(*first),
         "Watch it step by step": command(*task, "--type", "stepping"),

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from emulators.base.outcomes import GOOD, count_properties
 from emulators.base.phrases import listed
 from emulators.base.usage_error import UsageError
-from emulators.commands.explore import ExploreRequest, search_options_for
+from emulators.commands.explore import ExploreRequest, build_search_options
 from emulators.commands.situations import current_situation
 from emulators.events.header_schema import StoredViolation
 from emulators.explore import budget
@@ -37,7 +37,7 @@ class BranchAnswer:
     step: int
     answer: ExploreAnswer
 
-    def lines(self) -> list[str]:
+    def format_lines(self) -> list[str]:
         """Return the answer in a few words, followed by the violation or else by the bounds."""
         answer = self.answer
         if answer.counterexample is not None:
@@ -100,7 +100,9 @@ def search_from_here(
     request = ExploreRequest(checks=checks, budget=SEARCH_SECONDS)
     try:
         with budget.time_limit(SEARCH_SECONDS):
-            _, answer = run_search(search_options_for(request, situation, config.checks), progress)
+            _, answer = run_search(
+                build_search_options(request, situation, config.checks), progress
+            )
     except KeyboardInterrupt:
         answer = ExploreAnswer("", stop_reason="interrupted")
     return BranchAnswer(stepper.position, answer)

@@ -13,7 +13,7 @@ from emulators.base.input_limits import read_text
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import command
-from emulators.commands.example_commands import first_runs, options_that_run
+from emulators.commands.example_commands import find_example_runs, suggest_run_options
 from emulators.commands.request import ProgramRequest
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE
@@ -41,11 +41,11 @@ def _example(given: dict[str, Any], called: str) -> str:
         given.get("algorithm"),
     )
     if _is_one_file(given):
-        typed = options_that_run(str(given["exercises"])).split()[-1:]
+        typed = suggest_run_options(str(given["exercises"])).split()[-1:]
         words = ["--file", str(given["exercises"]), "--algorithm", *(typed or ["NAME"])]
     else:
         name = algorithm or (lecture and lecture.file)
-        words = (options_that_run(name) if name else "").split() or first_runs()[1]
+        words = (suggest_run_options(name) if name else "").split() or find_example_runs()[1]
     return command(*[called] * (called != "run"), *words)
 
 
@@ -53,7 +53,7 @@ def _is_one_file(given: dict[str, Any]) -> bool:
     return "exercises" in given and bool(given["exercises"].is_file())
 
 
-def config_for(
+def build_run_config(
     request: ProgramRequest,
     recorded: Recorded | None = None,
     timing: Callable[[RunConfig], str] = default_network_type,

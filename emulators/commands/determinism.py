@@ -10,7 +10,7 @@ from pathlib import Path
 from emulators.base.files import temporary_folder
 from emulators.base.outcomes import BAD, GOOD
 from emulators.bootstrap.progress import Progress
-from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.result import CommandResult
 from emulators.commands.run import RunListener, go
 from emulators.commands.run_request import RunRequest
@@ -28,12 +28,12 @@ from emulators.stand_ins.output_capture import capture_output
 def check_determinism(request: RunRequest, listener: RunListener) -> CommandResult:
     """Run twice with the same seed, and return whether both runs are equal."""
     with request.in_course(), on_stuck_code(print_stuck_code):
-        config = config_for(request)
+        config = build_run_config(request)
         prepare_data(config)
         if config.seed is None:
             config = replace(config, seed=draw_seed())
         validate_config(config)
-        listener.begin(config, None)
+        listener.on_begin(config, None)
         found = first_difference(config)
     if not found:
         text = "Deterministic: two runs with this seed are the same, event for event"

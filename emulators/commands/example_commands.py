@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from emulators.course.declaration import Lecture
 
 
-def options_that_run(word: str) -> str:
+def suggest_run_options(word: str) -> str:
     """Return the options that run an exercise file or an algorithm, or an empty text."""
     name = os.path.basename(word).removesuffix(".py")
     for lecture, found in _lectures_with_algorithms():
@@ -29,7 +29,7 @@ def options_that_run(word: str) -> str:
     return f"--file {word} --algorithm {found[-1]}" if found else ""
 
 
-def first_runs() -> tuple[list[str], list[str]]:
+def find_example_runs() -> tuple[list[str], list[str]]:
     """Return the options of two runs to begin with: the course's first, and its first graded."""
     course, runs = current_course(), []
     for lecture, _ in _lectures_with_algorithms():
@@ -66,7 +66,7 @@ def _usual(lecture: Lecture) -> str:
     )
 
 
-def used_up(budget: float) -> str:
+def format_budget_hint(budget: float) -> str:
     """Return the hint for a search that has found nothing in so many seconds."""
     more = f"--budget {3 * budget:g}{' in the command below the log' if IN_BROWSER else ''}"
     return f"the time limit of {budget:g} s was reached; use {more} to search longer"

@@ -13,12 +13,12 @@ from emulators.base import input_limits
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.bootstrap.progress import Progress
-from emulators.commands.configuration import config_for, prepare_data
-from emulators.commands.example_commands import used_up
+from emulators.commands.configuration import build_run_config, prepare_data
+from emulators.commands.example_commands import format_budget_hint
 from emulators.commands.listener import Listener
 from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult, RecordedRun
-from emulators.commands.run_request import OUTPUT, RunRequest, record_of_find
+from emulators.commands.run_request import OUTPUT_GROUP, RunRequest, declare_record_option
 from emulators.commands.situations import recorded_situation
 from emulators.explore import budget
 from emulators.explore.answer import UNKNOWN, VIOLATED, Counterexample, ExploreAnswer
@@ -175,7 +175,7 @@ class ExploreRequest(ProgramRequest):
         "start from a step of this recording instead of from the beginning",
         values.path,
         "FILE",
-        group=OUTPUT,
+        group=OUTPUT_GROUP,
     )
     step: int | None = option(
         None,
@@ -187,7 +187,7 @@ class ExploreRequest(ProgramRequest):
     schedule: str | None = option(
         None, "run only this schedule, in the notation that a search prints", metavar="STEPS"
     )
-    record: PathOption = record_of_find()
+    record: PathOption = declare_record_option()
 
     def __post_init__(self) -> None:
         if isinstance(self.crashes, int):
@@ -239,16 +239,16 @@ class ExploreResult(CommandResult):
             self.hint, self.why = example.violation.hint, example.why
             self.status = 1 if example.save_error else self.status
         elif answer.stop_reason == "time":
-            self.hint = used_up(request.budget)
+            self.hint = format_budget_hint(request.budget)
         elif answer.verdict != UNKNOWN:
             self.hint = "; ".join(answer.because)
 
     @property
     def report(self) -> Sequence[str]:
         """The lines that come before the verdict."""
-        return [*self.lines()]
+        return [*self.format_lines()]
 
-    def lines(self, with_run: bool = True, in_full: bool = False) -> Iterator[str]:
+    def format_lines(self, with_run: bool = True, in_full: bool = False) -> Iterator[str]:
         """Return the run that was found or the bounds of the search, and how to see more."""
         example, request = self.counterexample, self._request
         yield from format_report(self.answer, with_run, in_full)
@@ -297,7 +297,7 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
             question, answer = _searched(question, request.schedule, seconds)
         example, recorded = answer.counterexample, None
         if example is not None:
-            listener.found(ExploreResult(request, question, answer))
+            listener.on_counterexample(ExploreResult(request, question, answer))
             if _is_one_run(example) and not (question.in_rounds or listener.is_confined):
                 _explain(example, question)
             if not (example.is_goal or answer.todos):
@@ -387,14 +387,14 @@ def _question(request: ExploreRequest, record: Path | None) -> SearchOptions:
     if record is not None and not record.parent.is_dir():
         raise UsageError(f"cannot write {record}: there is no folder {record.parent}")
     if request.replay is None:
-        return replace(search_options_for(request), save=record)
+        return replace(build_search_options(request), save=record)
     situation, recorded_checks = recorded_situation(request, request.replay, request.step)
     if record is not None and record.exists() and record.samefile(request.replay):
         raise UsageError(f"{record} cannot be both replayed and recorded to")
-    return replace(search_options_for(request, situation, recorded_checks), save=record)
+    return replace(build_search_options(request, situation, recorded_checks), save=record)
 
 
-def search_options_for(
+def build_search_options(
     request: ExploreRequest, situation: Situation | None = None, run_checks: Sequence[str] = ()
 ) -> SearchOptions:
     """Return the options of the search that a request asks for. Raises `UsageError`.
@@ -402,7 +402,7 @@ def search_options_for(
     A `situation` determines the program, and `run_checks` are the checks of the run that leads
     there. Unless the request has checks of its own, they are added to the algorithm's promises.
     """
-    config = config_for(request) if situation is None else situation.search_config("async")
+    config = build_run_config(request) if situation is None else situation.search_config("async")
     checks = tuple(name for text in request.checks for name in split_checks(text))
     if NO_CHECKS in checks:
         config.chosen_properties(checks)  # refuses others beside it

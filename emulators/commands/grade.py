@@ -49,7 +49,7 @@ class GradeResult(CommandResult):
     """
 
     def __init__(self, graded: Report, program: Path, note: str = "") -> None:
-        self.graded, self.note = graded, note
+        self.grading_report, self.note = graded, note
         self.points: float = graded.points
         """The points that the submission has earned."""
         self.most: float = graded.max_points
@@ -85,7 +85,7 @@ class GradeResult(CommandResult):
 
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
-        return text_and_json.as_dict(self.graded)
+        return text_and_json.as_dict(self.grading_report)
 
     def save(self, file: Path | str, form: str) -> None:
         """Write the result to a file. `form` is `"json"`, `"junit"`, `"gradescope"`, `"classroom"`,
@@ -93,19 +93,19 @@ class GradeResult(CommandResult):
         """
         if form not in FORMS:
             raise UsageError(f"there is no form {form!r}; choose from {', '.join(FORMS)}")
-        write(self.graded, form, Path(file))
+        write(self.grading_report, form, Path(file))
 
 
 class GradeListener(Listener):
     """Hears of the grading of one submission."""
 
-    def begin(self, judging: Grader, cases: Sequence[Case]) -> None:
+    def on_begin(self, judging: Grader, cases: Sequence[Case]) -> None:
         """Hear which cases are going to be tested in this process."""
 
-    def judged(self, verdict: Verdict) -> None:
+    def on_verdict(self, verdict: Verdict) -> None:
         """Hear of a verdict, as soon as it is known."""
 
-    def cut_off(self) -> None:
+    def on_abort(self) -> None:
         """Hear that grading ends before it has all verdicts."""
 
 
@@ -130,7 +130,7 @@ def grade(request: GradeRequest, listener: GradeListener | None = None) -> Grade
 
 
 def _report_stuck_code(listener: GradeListener, place: SourceLocation) -> None:
-    listener.cut_off()
+    listener.on_abort()
     print_stuck_code(place)
 
 
@@ -157,7 +157,7 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
     prepare_data(number)
     judging = Grader(cases, submission, full=request.full or submission.is_user_defined_solution())
     chosen = [case for case in cases if judging.is_asked_for(case)]
-    listener.begin(judging, chosen)
+    listener.on_begin(judging, chosen)
     tests = ParallelGrader(judging, chosen, request.jobs)
     progress = Progress(
         "Grading", len(chosen), "cases", details=lambda: _in_words(tests.running_cases)
@@ -165,7 +165,7 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
     with progress, contextlib.closing(tests.grade_all()) as verdicts:
         for verdict in verdicts:
             progress.update()
-            listener.judged(verdict)
+            listener.on_verdict(verdict)
     final = tuple(map(judging.grade, chosen))
     report = Report(submission, final, judging.template, request.require_all, judging.note)
     if request.locate:
@@ -206,7 +206,7 @@ def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> 
         raise NotGraded(note(record))
     report = replace(record.to_report(chosen), require_all=request.require_all)
     for verdict in report.verdicts:
-        listener.judged(verdict)
+        listener.on_verdict(verdict)
     return GradeResult(report, program, note(replace(record, note="")))  # the report has that part
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from emulators.base.input_limits import MAX_DURATION
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import Request
-from emulators.commands.run_request import RECORD
+from emulators.commands.run_request import RECORD_FLAGS
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE
 from emulators.course.earlier_templates import ORIGINAL, TEMPLATE_KINDS
@@ -20,12 +20,12 @@ from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.simulation.memory import install_psutil
 
-OWN, CLASS, BACK = (
+SOLUTION_GROUP, CLASS_GROUP, UPLOAD_GROUP = (
     "grading one solution",
     "grading a whole class",
     "uploading grades to a learning management system",
 )
-LIMITS = "limits for each submission, when grading a class or using an autograder"
+LIMITS_GROUP = "limits for each submission, when grading a class or using an autograder"
 
 
 def _limit(text: object) -> int:
@@ -37,21 +37,23 @@ def _limit(text: object) -> int:
 class _GradingOptions(Request):
     command = "grade"
 
-    lecture: int = option(NO_LECTURE, "the lecture number", values.whole_number, "N", group=OWN)
+    lecture: int = option(
+        NO_LECTURE, "the lecture number", values.whole_number, "N", group=SOLUTION_GROUP
+    )
     template: str = option(
         "",
         "the template that the files are based on: this course's or the original course's "
         "(default: detected for each file)",
         values.one_of(*TEMPLATE_KINDS),
         "|".join(TEMPLATE_KINDS),
-        group=OWN,
+        group=SOLUTION_GROUP,
     )
     seeds: int | None = option(
         None,
         "the number of runs per test case; more runs find rarer bugs",
         values.number_of_seeds,
         "N",
-        group=OWN,
+        group=SOLUTION_GROUP,
     )
     jobs: int | None = option(
         None,
@@ -59,7 +61,7 @@ class _GradingOptions(Request):
         "with 1, cases run in the command's own process (default and maximum: one per core)",
         values.positive_number,
         "N",
-        group=OWN,
+        group=SOLUTION_GROUP,
     )
     budget: int = option(
         ProcessLimits.wall,
@@ -67,21 +69,21 @@ class _GradingOptions(Request):
         _limit,
         "SECONDS",
         flags="--budget --time",
-        group=LIMITS,
+        group=LIMITS_GROUP,
     )
     cpu: int = option(
         ProcessLimits.cpu,
         f"the CPU time limit (default: {ProcessLimits.cpu})",
         _limit,
         "SECONDS",
-        group=LIMITS,
+        group=LIMITS_GROUP,
     )
     memory: int = option(
         ProcessLimits.memory,
         f"the memory limit (default: {ProcessLimits.memory})",
         _limit,
         "MB",
-        group=LIMITS,
+        group=LIMITS_GROUP,
     )
 
     def __post_init__(self) -> None:
@@ -113,39 +115,43 @@ class GradeRequest(_GradingOptions):
         "grade only this algorithm; may be repeated. If your class is named differently from the "
         "template's, write TemplateName=YourName",
         metavar="NAME",
-        group=OWN,
+        group=SOLUTION_GROUP,
     )
     exercises: PathOption = option(
-        None, "the folder that contains the exercise files", values.path, "DIR", group=OWN
+        None,
+        "the folder that contains the exercise files",
+        values.path,
+        "DIR",
+        group=SOLUTION_GROUP,
     )
     file: PathOption = option(
         None,
         "grade this file instead of the lecture's exercise file",
         values.python_file,
         "FILE",
-        group=OWN,
+        group=SOLUTION_GROUP,
     )
     full: bool = option(
-        False, "test the provided classes in full, even if they are unchanged", group=OWN
+        False, "test the provided classes in full, even if they are unchanged", group=SOLUTION_GROUP
     )
     require_all: bool = option(
         False,
         "fail if a required task is not implemented yet (bonus tasks do not count); use this in CI",
-        group=OWN,
+        group=SOLUTION_GROUP,
     )
     locate: bool = option(
         False,
         "if a case fails, try small changes to your lines for about 25 seconds, and name a line "
         "whose change makes all cases pass",
-        group=OWN,
+        group=SOLUTION_GROUP,
     )
     record: PathOption = option(
         None,
         "the folder for recordings of failing runs (default: grading)",
         values.output_path,
         "DIR",
-        flags=RECORD,
-        group=OWN,
+        flags=RECORD_FLAGS,
+        group=SOLUTION_GROUP,
     )
     isolated: bool = option(False, "grade in a sandbox, as for a class", flags="")
     pages: bool = option(
@@ -182,7 +188,7 @@ class ClassRequest(_GradingOptions):
         "zip file per student",
         values.path,
         "DIR|ZIP",
-        group=CLASS,
+        group=CLASS_GROUP,
     )
     gradebook: PathOption = option(
         None,
@@ -190,14 +196,14 @@ class ClassRequest(_GradingOptions):
         "(default: grades.csv)",
         values.path,
         "FILE",
-        group=CLASS,
+        group=CLASS_GROUP,
     )
     results: PathOption = option(
         None,
         "the folder for each student's report, results and recordings (default: grades.results)",
         values.path,
         "DIR",
-        group=CLASS,
+        group=CLASS_GROUP,
     )
     decisions: PathOption = option(
         None,
@@ -205,48 +211,52 @@ class ClassRequest(_GradingOptions):
         "students (default: grades.toml)",
         values.path,
         "FILE",
-        group=CLASS,
+        group=CLASS_GROUP,
     )
     again: Sequence[str] = option(
-        (), "regrade this student even if nothing has changed", metavar="NAME", group=CLASS
+        (), "regrade this student even if nothing has changed", metavar="NAME", group=CLASS_GROUP
     )
     cluster: str | None = option(
-        None, "grade on the workers of this Dask scheduler", metavar="ADDRESS", group=CLASS
+        None, "grade on the workers of this Dask scheduler", metavar="ADDRESS", group=CLASS_GROUP
     )
     fill: PathOption = option(
         None,
         "the grade sheet to fill in, as exported from Moodle, Canvas, Blackboard or Brightspace",
         values.path,
         "FILE",
-        group=BACK,
+        group=UPLOAD_GROUP,
     )
     to: PathOption = option(
-        None, "where to write the filled-in sheet, ready to upload", values.path, "FILE", group=BACK
+        None,
+        "where to write the filled-in sheet, ready to upload",
+        values.path,
+        "FILE",
+        group=UPLOAD_GROUP,
     )
     grade_column: str = option(
         "",
         "the sheet's grade column, if it is not detected automatically",
         metavar="HEADER",
-        group=BACK,
+        group=UPLOAD_GROUP,
     )
     comment_column: str = option(
         "",
         "the sheet's comment column, if it is not detected automatically",
         metavar="HEADER",
-        group=BACK,
+        group=UPLOAD_GROUP,
     )
-    scale: bool = option(False, "scale the points to the sheet's maximum grade", group=BACK)
+    scale: bool = option(False, "scale the points to the sheet's maximum grade", group=UPLOAD_GROUP)
     feedback: PathOption = option(
         None,
         "write the students' reports as a feedback archive for Moodle or ILIAS",
         values.path,
         "ZIP",
-        group=BACK,
+        group=UPLOAD_GROUP,
     )
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        given = self.given()
+        given = self.given_options()
         for name in () if self.fill else ("to", "grade_column", "comment_column", "scale"):
             if name in given:
                 raise UsageError(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from emulators.commands.configuration import config_for
+from emulators.commands.configuration import build_run_config
 from emulators.commands.listener import Listener
 from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult
@@ -59,7 +59,7 @@ class LectureCommand(ProgramRequest):
         """Return the value of a constant of the exercise file, or None. Raises `UsageError` if the
         file cannot be loaded.
         """
-        config = config_for(self)
+        config = build_run_config(self)
         validate_config(config)
         with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
             modules = load(config)[0].modules()

@@ -8,7 +8,7 @@ from emulators.course.catalog import current_course
 from emulators.grading.downloads.programs import SubmittedProgram, load_template
 
 
-def lecture_of_file(file: Path) -> int | None:
+def detect_lecture(file: Path) -> int | None:
     """Return the lecture whose exercise a file solves, or None if that is not clear.
 
     The file has to define a device class of the lecture. It also has to be named like the template,

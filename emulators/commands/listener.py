@@ -29,7 +29,7 @@ class Listener:
     def announce(self, line: str) -> None:
         """Say what the command is about to do."""
 
-    def found(self, result: CommandResult) -> None:
+    def on_counterexample(self, result: CommandResult) -> None:
         """Say that a search has found a failing run, before that run is shrunk or traced."""
 
     def tell(self, line: str) -> None:

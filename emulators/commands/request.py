@@ -45,13 +45,13 @@ class Request:
                     raise BadValue(f"argument {known.flag}: {error}") from None
 
     def __repr__(self) -> str:
-        given = ", ".join(f"{name}={value!r}" for name, value in self.given().items())
+        given = ", ".join(f"{name}={value!r}" for name, value in self.given_options().items())
         return f"{type(self).__name__}({given})"
 
     def _set(self, name: str, value: object) -> None:
         object.__setattr__(self, name, value)
 
-    def given(self) -> dict[str, Any]:
+    def given_options(self) -> dict[str, Any]:
         """Return the options that are given, by their names; first those that say what runs."""
         known = sorted(
             options_of(type(self)).values(), key=lambda known: known.group != PROGRAM_GROUP
@@ -70,23 +70,23 @@ class Request:
 
     def warn_of(self, names: Iterable[str], where: str) -> None:
         """Warn of each of some options that is given, because it has no effect `where`."""
-        for name in filter(self.given().__contains__, names):
+        for name in filter(self.given_options().__contains__, names):
             warn(f"{options_of(type(self))[name].flag} is ignored {where}")
 
-    def words(self) -> list[str]:
+    def to_arguments(self) -> list[str]:
         """Return the command line that means the same, to show it to a person."""
         known, name = options_of(type(self)), [self.command] * (self.command != "run")
-        typed = (pair for pair in self.given().items() if known[pair[0]].is_on_command_line)
+        typed = (pair for pair in self.given_options().items() if known[pair[0]].is_on_command_line)
         return [*name, *(word for name, value in typed for word in known[name].to_arguments(value))]
 
     def command_line(self) -> str:
         """Return what a person types for this request."""
-        return command(*self.words())
+        return command(*self.to_arguments())
 
-    def plain(self) -> dict[str, Any]:
+    def to_json(self) -> dict[str, Any]:
         """Return its options as values of JSON, from which the same request can be made."""
         known = options_of(type(self))
-        return {name: known[name].to_json(value) for name, value in self.given().items()}
+        return {name: known[name].to_json(value) for name, value in self.given_options().items()}
 
     def in_course(self) -> contextlib.AbstractContextManager[object]:
         """Return a context manager in which its course is the current one."""
@@ -110,7 +110,7 @@ class ProgramRequest(Request, RunOptions):
             self._set("file", program)
             self._set("exercises", None)
         for name, known in options_of(type(self)).items():
-            if self.command in known.not_for and name in self.given():
+            if self.command in known.not_for and name in self.given_options():
                 raise UsageError(
                     f"{known.flag} is for a single run, not for {self.what or self.command}"
                 )
@@ -121,13 +121,13 @@ class ProgramRequest(Request, RunOptions):
         given = self.file or self.exercises
         return Path(given) if given else None
 
-    def with_lecture_of_file(self) -> Self:
+    def with_detected_lecture(self) -> Self:
         """Return the request with the lecture that its `file` belongs to, unless it names one."""
         if self.lecture is not None or self.file is None:
             return self
-        from emulators.commands.lecture_detection import lecture_of_file  # slow to import
+        from emulators.commands.lecture_detection import detect_lecture  # slow to import
 
-        return replace(self, lecture=lecture_of_file(Path(self.file)))
+        return replace(self, lecture=detect_lecture(Path(self.file)))
 
     def run_options(self) -> dict[str, Any]:
         """Return the options of a run that it has, by their names."""

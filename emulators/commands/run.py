@@ -13,7 +13,7 @@ from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE, command
 from emulators.bootstrap.progress import Progress
-from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.listener import Listener
 from emulators.commands.result import RecordedRun
 from emulators.commands.run_request import RunRequest
@@ -50,13 +50,13 @@ class RunListener(Listener):
     console: ConsolePrinter | None = None
     observers: Sequence[object] = ()
 
-    def begin(self, config: RunConfig, recorded: Recorded | None) -> None:
+    def on_begin(self, config: RunConfig, recorded: Recorded | None) -> None:
         """Hear which run it is, before its devices are constructed."""
 
-    def start(self, run: Run) -> None:
+    def on_start(self, run: Run) -> None:
         """Hear of a simulated run that has its devices, and is about to start."""
 
-    def end(self, result: RunResult) -> None:
+    def on_end(self, result: RunResult) -> None:
         """Hear the result, while the program is still loaded."""
 
 
@@ -66,8 +66,8 @@ def run(request: RunRequest, listener: RunListener | None = None) -> RunResult:
     Raises `UsageError`, and `ReplayDiverged` if a replay departs before its first event.
     """
     listener = listener or RunListener()
-    with request.in_course(), on_stuck_code(print_stuck_code), opened(request) as recorded:
-        config = config_for(request, recorded)
+    with request.in_course(), on_stuck_code(print_stuck_code), open_replay(request) as recorded:
+        config = build_run_config(request, recorded)
         config = with_recorded_violation(config, recorded.header) if recorded else config
         config = config if request.properties else with_default_checks(config)
         prepare_data(config)
@@ -81,7 +81,7 @@ def run(request: RunRequest, listener: RunListener | None = None) -> RunResult:
 
 
 @contextlib.contextmanager
-def opened(request: RunRequest) -> Iterator[Recorded | None]:
+def open_replay(request: RunRequest) -> Iterator[Recorded | None]:
     """Context manager: the recording that a request replays, or None."""
     if request.replay is None:
         yield None
@@ -152,17 +152,17 @@ def _simulated(
         quiet=listener.is_quiet,
         record=record,
         replay=recorded,
-        announce=lambda config: listener.begin(config, recorded),
+        announce=lambda config: listener.on_begin(config, recorded),
         console=listener.console,
         properties=request.properties,
         adversary=request.adversary,
         program=program,
     ) as made:
-        listener.start(made)
+        listener.on_start(made)
 
         def give_up(so_far: Result) -> None:
             result = _result(request, so_far, record)
-            listener.end(result)
+            listener.on_end(result)
             listener.give_up(result)
 
         with interruptible(made), finish_if_stuck(made, give_up):
@@ -175,7 +175,7 @@ def _simulated(
             sent = ended.statistics.sent
             result.explain = partial(_explained, request, same, program=program, messages=sent)
             result.again = _again(request, ended.seed)
-        listener.end(result)
+        listener.on_end(result)
     return result
 
 
@@ -212,7 +212,7 @@ def _in_processes(
     config, here = _here(request, config)
 
     def announce(config: RunConfig) -> None:
-        listener.begin(config, None)
+        listener.on_begin(config, None)
         if here is not None:
             address = here.hosts.addresses[here.index].removeprefix("tcp://")
             listener.announce(f"Device {here.index} runs here, at {address}")
@@ -229,7 +229,7 @@ def _in_processes(
         if result.failed and made.replay_config is not None:
             result.explain = partial(_explained, request, made.replay_config)
             result.again = _again(request, ended.seed)
-        listener.end(result)
+        listener.on_end(result)
     return result
 
 

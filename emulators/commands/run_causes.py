@@ -28,7 +28,7 @@ class Cause:
     why: Why
     failure: Failure | None = None
 
-    def lines(self, run: Result) -> list[str]:
+    def format_report(self, run: Result) -> list[str]:
         """Return its report: what is wrong, and the chain that leads to it."""
         names = run.device_names
         if self.failure is not None:

@@ -15,16 +15,16 @@ from emulators.options.values import BadValue
 if TYPE_CHECKING:
     from emulators.simulation.faults.adversary import Adversary
 
-OUTPUT = "output"
-MACHINES = "several machines, with --type zeromq"
-RECORD = "--record --save --out"
+OUTPUT_GROUP = "output"
+MACHINES_GROUP = "several machines, with --type zeromq"
+RECORD_FLAGS = "--record --save --out"
 """The flags of the option that says where runs are written."""
 
 
-def record_of_find() -> Any:
+def declare_record_option() -> Any:
     """Return the option of a search that says where the run that it finds is written."""
     what = "write the counterexample to a file, as a recording for --replay"
-    return option(None, what, values.output_path, "FILE", flags=RECORD, group=OUTPUT)
+    return option(None, what, values.output_path, "FILE", flags=RECORD_FLAGS, group=OUTPUT_GROUP)
 
 
 def _object(value: object) -> object:
@@ -60,26 +60,30 @@ class RunRequest(ProgramRequest):
         "write the run to a file, as a recording for --replay",
         values.output_path,
         "FILE",
-        flags=RECORD,
-        group=OUTPUT,
+        flags=RECORD_FLAGS,
+        group=OUTPUT_GROUP,
     )
-    replay: PathOption = option(None, "replay a recording", values.path, "FILE", group=OUTPUT)
+    replay: PathOption = option(None, "replay a recording", values.path, "FILE", group=OUTPUT_GROUP)
     log: PathOption = option(
         None,
         "write each device's log to a file in this folder",
         values.output_path,
         "DIR",
-        group=OUTPUT,
+        group=OUTPUT_GROUP,
     )
     hosts: PathOption = option(
-        None, "a TOML file with the address of each device", values.path, "FILE", group=MACHINES
+        None,
+        "a TOML file with the address of each device",
+        values.path,
+        "FILE",
+        group=MACHINES_GROUP,
     )
     index: int | None = option(
         None,
         "the index of the device that runs on this machine",
         values.whole_number,
         "I",
-        group=MACHINES,
+        group=MACHINES_GROUP,
     )
     observers: Sequence[object] = option(
         (), "objects that are notified of every event", _object, flags=""

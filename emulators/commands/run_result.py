@@ -98,45 +98,45 @@ class RunResult(CommandResult):
     def report(self) -> Sequence[str]:
         """The lines that come before the verdict."""
         parts = {
-            "Results": self.result_lines(),
-            "Statistics": self.statistics_lines(),
-            "Properties": self.property_lines(),
+            "Results": self.format_results(),
+            "Statistics": self.format_statistics(),
+            "Properties": self.format_properties(),
         }
         lines = (line for title, lines in parts.items() if lines for line in (title, *lines))
         return [
             *lines,
-            *self.departure_lines(),
+            *self.format_divergence(),
             *format_grouped_failures(self.run.emulator.warnings),
-            *self.why_without_end(),
-            *self.limit_lines(),
-            *self.cause_lines(),
-            *self.failure_reports(),
-            *self.how_to_repeat(),
+            *self.explain_endless_run(),
+            *self.format_limit_hint(),
+            *self.format_causes(),
+            *self.format_failures(),
+            *self.format_repeat_hint(),
         ]
 
-    def cause_lines(self, show_all: bool = False) -> list[str]:
+    def format_causes(self, show_all: bool = False) -> list[str]:
         """Return the report on the first of the `causes`, and a line on each of the others."""
         lines: list[str] = []
         for cause in self.causes:
             if lines and not show_all:
                 lines.append(cause.summary(self.run))
             else:
-                lines += ["", *cause.lines(self.run)]
+                lines += ["", *cause.format_report(self.run)]
         return lines
 
-    def statistics_lines(self) -> list[str]:
+    def format_statistics(self) -> list[str]:
         """Return the counts of messages and faults, in all and for each device."""
         lines = list(self.statistics.format_lines())
         if self.failed or _may_have_names(self.devices):
             lines = [self.run.name_devices_in(line) for line in lines]
         return [f"\t{line}" for line in lines]
 
-    def departure_lines(self) -> list[str]:
+    def format_divergence(self) -> list[str]:
         """Return the report on where a replay has diverged from its recording, if it has."""
         departure = self.run.departure
         return [f"Replay: {self.run.name_devices_in(departure)}"] if departure else []
 
-    def failure_reports(self, show_all: bool = False) -> list[str]:
+    def format_failures(self, show_all: bool = False) -> list[str]:
         """Return the reports of the failures, but for the one that is among the `causes`.
 
         After that one, each of the others has only its first line and its place.
@@ -150,11 +150,11 @@ class RunResult(CommandResult):
 
         return [report_with_names(report, self.run.device_names) for report in reports]
 
-    def result_lines(self) -> list[str]:
+    def format_results(self) -> list[str]:
         """Return what the devices have printed; each line of a byzantine one ends with a mark."""
         return mark_byzantine_lines(self._printed)
 
-    def property_lines(self, show_all: bool = False) -> list[str]:
+    def format_properties(self, show_all: bool = False) -> list[str]:
         """Return what the properties have found that are not among the `causes`.
 
         Unless the user has named the checks or wants to `show_all`, that is only the violations
@@ -171,7 +171,7 @@ class RunResult(CommandResult):
         lines = format_verdicts(shown, run.source_locations, run.emulator.liars)
         return [f"\t{run.name_devices_in(line)}" for line in lines]
 
-    def limit_lines(self) -> list[str]:
+    def format_limit_hint(self) -> list[str]:
         """Return a line on how to change the limit at which the run was meant to stop, or none."""
         hint = self._verdict.limit_hint
         return [f"The run has reached its limit ({hint})."] if hint else []
@@ -180,7 +180,7 @@ class RunResult(CommandResult):
         """Return the chain of each property that was traced, by its name."""
         return {cause.violation.property: cause.why for cause in self.causes}
 
-    def why_without_end(self) -> list[str]:
+    def explain_endless_run(self) -> list[str]:
         """Return in words why a run has hit its limit: all devices wait, or some send for ever."""
         emulator, counted = self.run.emulator, self.statistics
         if not self.run.ended.startswith("limit") or self.run.config.type in REAL_PROCESS_TYPES:
@@ -199,7 +199,7 @@ class RunResult(CommandResult):
             self.run.name_devices_in(f"{devices(senders).capitalize()} {ends} endlessly{where}")
         ]
 
-    def how_to_repeat(self) -> list[str]:
+    def format_repeat_hint(self) -> list[str]:
         """Return the line that says how to step through a run that went wrong, or its seed."""
         run, config = self.run, self.run.config
         if self.causes and self.again:

@@ -14,7 +14,7 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import CommandResult
 from emulators.commands.script_classes import (
-    GivenClasses,
+    ScriptProgram,
     published_name,
     refuse_stale,
     scratch_folder,
@@ -97,7 +97,7 @@ def by_field(kind: Any, given: Mapping[str, Any], *more: Any) -> dict[str, Any]:
 
 def _request(kind: Any, program: Program, options: dict[str, Any], caller: dict[str, Any]) -> Any:
     if isinstance(program, Request):
-        return kind(**program.given() | options)
+        return kind(**program.given_options() | options)
     copied: list[type] = []
     with in_course(options):
         if isinstance(program, type):
@@ -105,7 +105,7 @@ def _request(kind: Any, program: Program, options: dict[str, Any], caller: dict[
         else:
             options = _with_name(options, program)
         if issubclass(kind, ProgramRequest) and "replay" not in options:
-            options = with_usual_algorithm(options)
+            options = with_default_algorithm(options)
         request = kind(**options, named=(*options,))
     script = caller.get("__file__") or ""
     is_program = script and Path(script).resolve() == Path(options.get("file") or "").resolve()
@@ -125,7 +125,7 @@ def _with_class(
     elsewhere += ["type"] * (options.get("type") in REAL_PROCESS_TYPES) + ["jobs"] * (
         options.get("jobs") not in (None, 1)
     )
-    given = GivenClasses([program], caller, kind.command in ("run", "explore") and not elsewhere)
+    given = ScriptProgram([program], caller, kind.command in ("run", "explore") and not elsewhere)
     if given.is_confined and elsewhere:
         problem = f"{program.__name__} uses an object that exists only in this process"
         raise UsageError(f"{problem}: leave out {elsewhere[0]}")
@@ -141,7 +141,7 @@ def in_course(options: Mapping[str, Any]) -> AbstractContextManager[object]:
     return using_course(options["course"]) if options.get("course") else nullcontext()
 
 
-def with_usual_algorithm(options: dict[str, Any]) -> dict[str, Any]:
+def with_default_algorithm(options: dict[str, Any]) -> dict[str, Any]:
     """Return some options; if they name only a lecture, with the first algorithm of its file."""
     if type(options.get("lecture")) is not int or options.get("algorithm"):
         return options

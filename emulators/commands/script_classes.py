@@ -32,7 +32,7 @@ from emulators.stand_ins.loader import Loader
 from emulators.stand_ins.output_capture import capture_output
 
 
-class GivenClasses:
+class ScriptProgram:
     """Some classes that the module `caller` has given, and the `file` from which runs load them.
 
     That is their own file, or else one with the `copied` classes. If it `is_confined`, only this

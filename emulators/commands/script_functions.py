@@ -24,16 +24,16 @@ from emulators.commands.script_arguments import (
     in_course,
     refuse_files,
     scratch_recording,
-    with_usual_algorithm,
+    with_default_algorithm,
 )
 from emulators.commands.script_classes import (
-    GivenClasses,
+    ScriptProgram,
     importing_file,
     is_at_top_level,
     own_file,
 )
 from emulators.commands.stress_request import StressRequest
-from emulators.commands.sweep_request import SweepRequest, varied_options
+from emulators.commands.sweep_request import SweepRequest, list_variable_options
 from emulators.kernel.decisions import ReplayDiverged
 from emulators.options.run_options import RunOptions
 from emulators.options.values import ensure_list
@@ -102,14 +102,14 @@ def sweep(
         with in_course(given):
             given = {**fit, **by_field(SweepRequest, given, RunOptions)}
             program, has_files = _program(algorithm, given, bool(settings))
-            vary = {name: given.pop(name) for name in varied_options() if name in given}
+            vary = {name: given.pop(name) for name in list_variable_options() if name in given}
             vary = {name: value for name, value in (program | vary).items() if value is not None}
             request = SweepRequest(vary=vary, settings=settings or {}, **given)
         result = sweeping.sweep(request, has_files=has_files)
     except UsageError as error:
         raise UsageError(str(error)) from None  # without the way through the framework
     is_cut = not result.results.is_complete
-    for line in (*result.remarks, *[sweeping.interruption(result.results)] * is_cut):
+    for line in (*result.warnings, *[sweeping.describe_interruption(result.results)] * is_cut):
         print(line, file=sys.stderr)
     sweeping.write_files(request, result)
     return result
@@ -123,7 +123,7 @@ def _program(
 ) -> tuple[dict[str, Any], bool]:
     """Return the options of a sweep that say what runs, and whether other processes can run it."""
     if algorithm is None or type(algorithm) is int:
-        found = with_usual_algorithm({"lecture": algorithm, **given})
+        found = with_default_algorithm({"lecture": algorithm, **given})
         return {name: found.get(name) for name in ("lecture", "algorithm")}, True
     algorithms = ensure_list(algorithm)
     names = {"algorithm": [getattr(kind, "__name__", kind) for kind in algorithms]}
@@ -136,7 +136,7 @@ def _program(
     needs_file = has_settings or not given.keys().isdisjoint(("cluster", "jobs"))
     if own_file(classes) is None and all(map(is_at_top_level, classes)) and not needs_file:
         return {**names, "file": importing_file(classes)}, False
-    program = GivenClasses(classes)
+    program = ScriptProgram(classes)
     if program.is_confined and "cluster" in given:
         raise UsageError(
             "a class uses an object that exists only in this process: leave out cluster"

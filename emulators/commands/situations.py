@@ -10,7 +10,7 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress
-from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.request import ProgramRequest
 from emulators.explore.situation import Situation
 from emulators.runs.config import RunConfig
@@ -46,7 +46,7 @@ def recorded_situation(
         config, stepper = open_recording(recording, program, source_lines=False, operations=True)
         with closing(stepper):
             # This refuses contradicting options. `type` is about the search, not about the run.
-            config_for(request.without("type"), recorded)
+            build_run_config(request.without("type"), recorded)
             step = _chosen_step(stepper, recording, step)
             with suppress_output():
                 stepper.go_to(step)

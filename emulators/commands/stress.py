@@ -14,8 +14,8 @@ from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
-from emulators.commands.configuration import config_for, prepare_data
-from emulators.commands.example_commands import used_up
+from emulators.commands.configuration import build_run_config, prepare_data
+from emulators.commands.example_commands import format_budget_hint
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.stress_request import StressRequest
@@ -58,12 +58,12 @@ class StressResult(CommandResult):
     """`"broken"`, `"not broken"` or `"cannot tell"`."""
     scope: str
     """The devices and faults that were tried, in words."""
-    unsaved: str
+    save_error: str
     """Why the recording could not be written, or an empty string."""
 
     def __init__(self, verdict: str, summary: str, tone: str) -> None:
         super().__init__(summary, tone, status=_STATUSES[verdict])
-        self.verdict, self.scope, self.unsaved, self.is_interrupted = verdict, "", "", False
+        self.verdict, self.scope, self.save_error, self.is_interrupted = verdict, "", "", False
         self.answer: StressOutcome | None = None
         """What was tried: the `seed` of the search, and a `tally` of its runs."""
         self.counterexample: StressCounterexample | None = None
@@ -78,9 +78,9 @@ class StressResult(CommandResult):
     @property
     def report(self) -> Sequence[str]:
         """The lines that come before the verdict."""
-        return self.lines()
+        return self.format_lines()
 
-    def lines(self, is_brief: bool = False, in_full: bool = False) -> list[str]:
+    def format_lines(self, is_brief: bool = False, in_full: bool = False) -> list[str]:
         """Return the run that was found, and what to do next; in brief, only what is violated."""
         find, story = self.counterexample, None if is_brief else self.story
         found = (
@@ -153,16 +153,18 @@ class _Stress:
         runs = answer.found.run_number if answer.found else answer.tally.runs
         others = request.without("budget", "jobs", "cluster", "seed", "runs")
         limits = ("--seed", str(answer.seed), "--runs", str(runs))
-        again = command(*others.words(), *limits)
+        again = command(*others.to_arguments(), *limits)
         if answer.find is not None:
-            self._show(result, answer.find, command(*others.without("record").words(), *limits))
+            self._show(
+                result, answer.find, command(*others.without("record").to_arguments(), *limits)
+            )
         elif answer.found is not None:
             result.hint, result.advice = _NOT_DETERMINISTIC, [f"  try: {_NOT_DETERMINISTIC}"]
         elif not (answer.tally.todos or answer.lost_worker):
             same = ["To repeat these runs:", f"  {again}"] if runs else []
             result.advice = [*report.describe_coverage(answer), *same]
             if request.seconds is not None and runs != request.runs:
-                result.hint = used_up(request.seconds)
+                result.hint = format_budget_hint(request.seconds)
         if self.is_interrupted and answer.found is None:
             result.status = 130
         return result
@@ -181,7 +183,7 @@ class _Stress:
                 go_on=go_on,
             )
         if answer.found is not None:
-            self._listener.found(
+            self._listener.on_counterexample(
                 StressResult(report.BROKEN, report.format_unshrunk_failure(answer.found), BAD)
             )
             with self._counting(_SHRINKING) as go_on:
@@ -208,7 +210,7 @@ class _Stress:
         request, config = self._request, find.run.config
         record = request.record or self._listener.scratch
         result.counterexample, result.hint = find, find.run.defect.violation.hint
-        self._listener.found(result)
+        self._listener.on_counterexample(result)
         with Progress("Repeating the counterexample"), self._deferring():
             result.story = narrate_run(config)
             result.summary = with_names(result.summary, result.story.names)
@@ -222,7 +224,7 @@ class _Stress:
                     result.recorded = RecordedRun(record, request.program, find.checks)
                     result.recording = request.record
             except UsageError as error:
-                result.unsaved = str(error)
+                result.save_error = str(error)
         if result.recording is not None:
             result.advice = [*replay_hint_lines(result.recording, config.exercises, find.checks)]
         else:
@@ -256,9 +258,9 @@ class _Stress:
 def _given_run(request: StressRequest) -> tuple[RunConfig, StoredViolation | None]:
     """Return the run to shrink, and the violation that its recording stores, if any."""
     if request.replay is None:
-        return config_for(request), None
+        return build_run_config(request), None
     with contextlib.closing(read_recording(request.replay, request.program)) as recorded:
-        config = with_recorded_decisions(config_for(request, recorded), recorded)
+        config = with_recorded_decisions(build_run_config(request, recorded), recorded)
         return config, with_recorded_violation(config, recorded.header).finding
 
 
@@ -278,8 +280,8 @@ def _nothing_to_shrink(config: RunConfig, stored_violation: StoredViolation | No
 
 def _models(request: StressRequest) -> list[FailureModel]:
     """Return the models in which to attack the algorithm. Raises `UsageError`."""
-    config = config_for(
-        request.with_lecture_of_file(),
+    config = build_run_config(
+        request.with_detected_lecture(),
         timing=lambda run: "sync" if run.declared_algorithm.in_rounds else "async",
     )
     prepare_data(config)

@@ -11,7 +11,7 @@ from emulators.base import input_limits
 from emulators.base.files import AtomicWriter
 from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
-from emulators.commands.run_request import OUTPUT, record_of_find
+from emulators.commands.run_request import OUTPUT_GROUP, declare_record_option
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 from emulators.options.values import BadValue
@@ -137,13 +137,13 @@ class StressRequest(ProgramRequest):
         "instead of searching, shrink the failing run that --seed selects; you must also pass "
         "that run's other options",
     )
-    record: PathOption = record_of_find()
+    record: PathOption = declare_record_option()
     replay: PathOption = option(
         None,
         "instead of searching, shrink the failing run in this recording",
         values.path,
         "FILE",
-        group=OUTPUT,
+        group=OUTPUT_GROUP,
     )
 
     def __post_init__(self) -> None:
@@ -179,7 +179,7 @@ class StressRequest(ProgramRequest):
         """Return the faults and bounds that are given, as `models_of` takes them."""
         names = {"faults", "victims", "cut_clients", "most_crashes", "most_liars"}
         names |= {"longest_delay", "longest_outage"}
-        return {name: value for name, value in self.given().items() if name in names}
+        return {name: value for name, value in self.given_options().items() if name in names}
 
     def check(self) -> None:
         """Warn of options without an effect. Raises `UsageError` if it could not be recorded."""

@@ -14,7 +14,7 @@ from emulators.bootstrap.required_packages import SetupError
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult, Row, Table
 from emulators.commands.run_request import RunRequest
-from emulators.commands.sweep_plan import plan_for
+from emulators.commands.sweep_plan import plan_sweep
 from emulators.commands.sweep_request import SweepRequest
 from emulators.experiments import report
 from emulators.experiments.execution import ExecutionOptions, run_experiment
@@ -72,7 +72,7 @@ class SweepResult(Experiment, CommandResult):
         return self.text().splitlines()
 
     @property
-    def remarks(self) -> list[str]:
+    def warnings(self) -> list[str]:
         """What its user has to know about the measurements."""
         return [*report.warning_lines(self.results)]
 
@@ -102,7 +102,7 @@ def sweep(
         handle_signals(dict.fromkeys(TERMINATION_SIGNALS, _interrupt)),
     ):
         request.check()
-        plan = plan_for(request, has_files)
+        plan = plan_sweep(request, has_files)
         if request.plot:
             _check_figure(plan)
         fits = needs_fit(plan) and request.fit and _can_fit()
@@ -110,7 +110,7 @@ def sweep(
             plan, ExecutionOptions(request.jobs, request.cluster or "", is_here, request.again)
         )
         if not results.rows:
-            raise NothingMeasured(interruption(results))
+            raise NothingMeasured(describe_interruption(results))
         return SweepResult(results, fits)
 
 
@@ -126,7 +126,7 @@ def write_files(request: SweepRequest, result: SweepResult) -> None:
             warn(f"{path} was not written, because no run produced a value")
 
 
-def interruption(results: ExperimentResults) -> str:
+def describe_interruption(results: ExperimentResults) -> str:
     """Return in words how far an interrupted experiment has come."""
     count = f"{len(results.rows):,} of {len(results.plan.points):,} rows"
     return f"Interrupted after {count}" + "; the same command resumes" * results.is_resumable

@@ -17,7 +17,7 @@ from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match, warn
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
-from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.sweep_request import Choice, PointRequest, SweepRequest
 from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_PER_ENTRY, ROUNDS, TIME
 from emulators.experiments.plan import (
@@ -44,7 +44,7 @@ Axes = Sequence[Sequence[Choice]]
 """The values of each option."""
 
 
-def plan_for(request: SweepRequest, is_playable: bool = True) -> ExperimentPlan:
+def plan_sweep(request: SweepRequest, is_playable: bool = True) -> ExperimentPlan:
     """Return the plan of a sweep whose runs can all begin. Raises `UsageError`."""
     maker = _Points(request.checks)
     axes: Axes = request.axes
@@ -89,7 +89,7 @@ class _Points:
     def point(self, choices: Sequence[Choice]) -> SweepPoint:
         """Return the point of some choices, with the number of devices in any case."""
         request = PointRequest.of(choices, self._checks)
-        config = config_for(request)
+        config = build_run_config(request)
         if config.type in ("stepping", "process", "zeromq"):
             raise UsageError("a sweep runs unattended in the simulator: use --type sync or async")
         devices = Choice(DEVICES, config.devices, ("--devices", str(config.devices)))
@@ -100,7 +100,9 @@ class _Points:
         figures = declared.published or (lambda *_: {})
         published = figures(config.devices, config.limits.rounds, config.settings)
         words = {choice.name: choice.words for choice in choices}
-        return SweepPoint(config, values, words, declared, published, run_options=request.given())
+        return SweepPoint(
+            config, values, words, declared, published, run_options=request.given_options()
+        )
 
     def all(self, axes: Axes, progress: Progress) -> list[SweepPoint]:
         """Return the points of all combinations that can run; warn of the others."""

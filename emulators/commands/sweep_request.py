@@ -36,13 +36,13 @@ class Choice(NamedTuple):
     given: Any = None
 
 
-def varied_options() -> dict[str, Option]:
+def list_variable_options() -> dict[str, Option]:
     """Return the options of a run that take several values, in the order of the columns."""
     varied = (known for known in options_of(RunOptions).values() if known.column is not None)
     return {known.name: known for known in sorted(varied, key=lambda known: known.column or 0)}
 
 
-def choices_of(known: Option, given: object) -> list[Choice]:
+def parse_choices(known: Option, given: object) -> list[Choice]:
     """Return the values of an option in a text with commas and ranges, or in a collection."""
     is_interval = known.convert is values.time_range and type(given) is tuple
     texts: dict[str, None] = {}
@@ -190,14 +190,14 @@ class SweepRequest(Request):
     @cached_property
     def axes(self) -> list[list[Choice]]:
         """The values of each option that is given. Raises `UsageError`."""
-        known, found = varied_options(), []
+        known, found = list_variable_options(), []
         for key in self.vary:
             if key.partition(" ")[0] not in known:
                 raise UsageError(f"a sweep has no option {key}")
         for key in sorted(self.vary, key=lambda key: [*known].index(key.partition(" ")[0])):
             name, space, number = key.partition(" ")
             try:
-                choices = choices_of(known[name], self.vary[key])
+                choices = parse_choices(known[name], self.vary[key])
             except BadValue as error:
                 raise BadValue(f"argument {known[name].flag}: {error}") from None
             found.append([choice._replace(name=choice.name + space + number) for choice in choices])

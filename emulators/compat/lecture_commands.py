@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.cli.options.parser import add_spelled, request_from
-from emulators.commands.configuration import config_for
+from emulators.commands.configuration import build_run_config
 from emulators.commands.request import ProgramRequest
-from emulators.commands.run_request import RECORD
+from emulators.commands.run_request import RECORD_FLAGS
 from emulators.options.values import output_path
 
 if TYPE_CHECKING:
@@ -31,7 +31,7 @@ def config_from(
     options: argparse.Namespace, recorded: Recorded | None, called: str = ""
 ) -> RunConfig:
     """Return the configuration of a run, from the options that a parser has read."""
-    return config_for(request_from(options, _AnyRequest), recorded)
+    return build_run_config(request_from(options, _AnyRequest), recorded)
 
 
 def run(options: argparse.Namespace) -> int:
@@ -44,7 +44,7 @@ def run(options: argparse.Namespace) -> int:
 
 def add_record(group: Options, what: str, metavar: str = "FILE", **more: Any) -> None:
     """Add ``--record``: where runs are written."""
-    add_spelled(group, *RECORD.split(), type=output_path, metavar=metavar, help=what, **more)
+    add_spelled(group, *RECORD_FLAGS.split(), type=output_path, metavar=metavar, help=what, **more)
 
 
 def add_budget(group: Options, what: str, **more: Any) -> None:

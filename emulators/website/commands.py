@@ -15,7 +15,7 @@ from emulators.checklists.results import Run, Verdict
 from emulators.checklists.verdicts import Ending, ending_of, not_written, refusal, verdict_from
 from emulators.checklists.wording import sentences
 from emulators.cli.main import perform
-from emulators.commands.configuration import config_for
+from emulators.commands.configuration import build_run_config
 from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.run_request import RunRequest
@@ -54,7 +54,7 @@ def run_command(request: Command | Options, tell: NewsCallback = ignore_news) ->
             if host.live_request is not None:
                 from emulators.website.interactive_runs import open_live_run
 
-                config = config_for(host.live_request)
+                config = build_run_config(host.live_request)
                 return open_live_run(make_live_handle(config), tell)
         except UsageError as error:
             print(f"{PROGRAM_NAME}: {error}", file=sys.stderr)
@@ -89,8 +89,8 @@ def _perform_with_options(
     options = request.options | {"named": tuple(request.options)}
     command_request = request_class(**options)
     flags = ["--live"] if request.live else []
-    tell(CommandNews([*command_request.words(), *flags]))
-    return perform([command_request.command, *flags], host, command_request.plain())
+    tell(CommandNews([*command_request.to_arguments(), *flags]))
+    return perform([command_request.command, *flags], host, command_request.to_json())
 
 
 def _import_request_class(command: str) -> type[ProgramRequest]:
@@ -176,6 +176,6 @@ def _convert_table(result: CommandResult) -> Table | None:
         return None
     rows = []
     for cells, tone, run_request in result.table.rows:
-        options = None if run_request is None else Options("run", run_request.plain())
+        options = None if run_request is None else Options("run", run_request.to_json())
         rows.append(Row(tuple(cells), tone, options))
     return Table(tuple(result.table.columns), tuple(rows))

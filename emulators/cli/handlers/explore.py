@@ -52,7 +52,9 @@ def show(options: argparse.Namespace) -> ExploreResult | int:
         answer, example = result.answer, result.counterexample
         if answer.interrupted and not (answer.moves or answer.walks or options.json):
             raise KeyboardInterrupt
-        for line in () if options.json else result.lines(not options.quiet, options.show_all):
+        for line in (
+            () if options.json else result.format_lines(not options.quiet, options.show_all)
+        ):
             print(line)
         if example is not None and example.save_error:
             print(f"Not saved: {example.save_error}", file=sys.stderr)

@@ -13,7 +13,14 @@ from emulators.cli.options.parser import Parser, add_json, add_quiet, request_fr
 from emulators.cli.terminal.closed_pipe import outlive_reader
 from emulators.cli.terminal.presenter import Printer
 from emulators.commands.grade import GradeListener, GradeResult, NotGraded, grade
-from emulators.commands.grade_request import BACK, CLASS, LIMITS, OWN, ClassRequest, GradeRequest
+from emulators.commands.grade_request import (
+    CLASS_GROUP,
+    LIMITS_GROUP,
+    SOLUTION_GROUP,
+    UPLOAD_GROUP,
+    ClassRequest,
+    GradeRequest,
+)
 from emulators.commands.result import CommandResult
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.grading.cases.case import Case
@@ -44,7 +51,9 @@ def parser() -> Parser:
         "grade or is missing from the sheet)",
     )
     made.allow_abbrev = False
-    own, files, *_ = map(made.group, (OWN, "reports", CLASS, BACK, LIMITS))
+    own, files, *_ = map(
+        made.group, (SOLUTION_GROUP, "reports", CLASS_GROUP, UPLOAD_GROUP, LIMITS_GROUP)
+    )
     declared = options_of(GradeRequest) | options_of(ClassRequest)
     first = {name: declared[name] for name in ("lecture", "algorithm", "exercises")}
     made.declare((first | declared).values(), own)
@@ -98,7 +107,7 @@ def _with_mutants(options: argparse.Namespace, request: GradeRequest) -> int:
 def _check_together(options: argparse.Namespace, many: ClassRequest) -> None:
     """Raise `UsageError` for an option of one submission beside those of a class."""
     if many.submissions is None:
-        for name in (name for name in many.given() if name not in options_of(GradeRequest)):
+        for name in (name for name in many.given_options() if name not in options_of(GradeRequest)):
             raise UsageError(
                 f"{options.typed[name]} is for grading a class: --submissions DIR is missing"
             )
@@ -137,11 +146,11 @@ def _one(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
         except NotGraded as trouble:  # a file would be taken for a grade
             sys.exit(f"{trouble}; no file was written: run the command again")
         except KeyboardInterrupt:
-            printer.cut_off()
+            printer.on_abort()
             raise
         printer.finish(result)
     if options.json:
-        print(FORMS["json"](result.graded).rstrip())
+        print(FORMS["json"](result.grading_report).rstrip())
     for form in FORMS:
         if file := getattr(options, "json_file" if form == "json" else form):
             result.save(file, form)
@@ -166,7 +175,7 @@ class _Printer(Printer, GradeListener):
         if not self.options.quiet:
             self._write(line)
 
-    def cut_off(self) -> None:
+    def on_abort(self) -> None:
         """Print the verdicts that were held back."""
         while self._held_back:
             self.announce(text_and_json.line(self._held_back.pop(0), sys.stdout))
@@ -180,17 +189,17 @@ class _Printer(Printer, GradeListener):
             return
         if self._is_one_screen:
             lines = terminal_layout.fit_to_screen(
-                result.graded, sys.stdout, self._printed_lines, with_list=not options.quiet
+                result.grading_report, sys.stdout, self._printed_lines, with_list=not options.quiet
             )
         else:
-            lines = list(terminal_layout.rest(result.graded, sys.stdout, options.show_all))
+            lines = list(terminal_layout.rest(result.grading_report, sys.stdout, options.show_all))
         print(*lines, sep="\n")
 
     def _write(self, text: str) -> None:
         self._printed_lines += len(text.splitlines())
         print(text, flush=True)
 
-    def begin(self, judging: Grader, cases: Sequence[Case]) -> None:
+    def on_begin(self, judging: Grader, cases: Sequence[Case]) -> None:
         """Print by which template the file is judged; with --quiet only if that is not ours."""
         self._judging, self._unprinted = judging, [case.name for case in cases]
         template = judging.template
@@ -201,7 +210,7 @@ class _Printer(Printer, GradeListener):
         if remark := judging.submission.stand_in_note:
             self._write(remark)
 
-    def judged(self, verdict: Verdict) -> None:
+    def on_verdict(self, verdict: Verdict) -> None:
         """Print the lines that are due."""
         if self._judging is None or sys.stdout.isatty():
             self._print(verdict)

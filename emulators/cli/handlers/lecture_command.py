@@ -20,7 +20,7 @@ from emulators.cli.terminal.presenter import Printer, conclude
 from emulators.commands.lecture_command import LectureCommand
 from emulators.commands.result import CommandResult, Table
 from emulators.commands.run_request import RunRequest
-from emulators.commands.script_arguments import with_usual_algorithm
+from emulators.commands.script_arguments import with_default_algorithm
 from emulators.course.catalog import current_course
 from emulators.experiments.report import align_columns
 from emulators.options.declaration import options_of
@@ -59,7 +59,7 @@ class OfLecture:
             options.lecture = self._lecture
         if not (options.algorithm or options.replay or options.list):
             program = {"lecture": options.lecture, "exercises": options.exercises}
-            options.algorithm = with_usual_algorithm(program)["algorithm"]
+            options.algorithm = with_default_algorithm(program)["algorithm"]
         request = request_from(options, self._kind)
         if isinstance(request, RunRequest):
             return 0 if print_if_asked(options) else run.present(request, options)

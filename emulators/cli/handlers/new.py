@@ -10,7 +10,7 @@ from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import IS_INSTALLED, PROVIDED_COURSE_DIR, command
 from emulators.cli.handlers import update_exercises
 from emulators.cli.options.parser import Parser, confirm, simple_parser, warn_of_ignored
-from emulators.commands.example_commands import first_runs
+from emulators.commands.example_commands import find_example_runs
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.editor_settings import RUFF_FILE, editor_settings_files
 from emulators.course.manifest import MANIFEST_NAME, Manifest, content_digest, encode_manifest
@@ -74,7 +74,7 @@ def _copy(options: argparse.Namespace, folder: StudentFolder) -> None:
     )
     confirm(options, *(f"  {name:<12}{purpose}" for name, purpose in _purposes(source)))
     there = "" if place == Path.cwd() else f"cd {folder.path}, then "
-    confirm(options, f"Start with: {there}{command(*first_runs()[0], '--type', 'async')}")
+    confirm(options, f"Start with: {there}{command(*find_example_runs()[0], '--type', 'async')}")
     if given is not None and not source.manifest.is_older_than(given):
         update_exercises.announce(options, UpdatePlan(folder, given, source), source.manifest)
 

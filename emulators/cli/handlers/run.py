@@ -108,16 +108,16 @@ class _Printer(Printer, RunListener):
         if not self.options.json:
             print(line, flush=True)
 
-    def begin(self, config: RunConfig, recorded: Recorded | None) -> None:
+    def on_begin(self, config: RunConfig, recorded: Recorded | None) -> None:
         """Print the heading."""
         if not self.options.json:
             announce(config, recorded)
 
-    def start(self, run: Run) -> None:
+    def on_start(self, run: Run) -> None:
         """Look at the devices from now on."""
         self._leaders.devices = {device._id: device for device in run.emulator.devices}
 
-    def end(self, result: RunResult) -> None:
+    def on_end(self, result: RunResult) -> None:
         """Print all but the verdict."""
         self.options.host.judged(result)
         self._unfold()

@@ -51,21 +51,21 @@ def print_report(result: RunResult, show_all: bool = False, *, with_code: bool =
     `show_all` lists every property with what it examined, even if nothing is wrong with it, and
     tells every failure in full. Only a report `with_code` quotes lines of the program.
     """
-    print(colorize("Results", "bold", sys.stdout), *result.result_lines(), sep="\n")
+    print(colorize("Results", "bold", sys.stdout), *result.format_results(), sep="\n")
     print(colorize("Statistics", "bold", sys.stdout))
     if result.run.config.type in REAL_PROCESS_TYPES:
         result.run.emulator.print_statistics()  # with the notes on the processes
     else:
-        print(*result.statistics_lines(), sep="\n")
-    if lines := result.property_lines(show_all):
+        print(*result.format_statistics(), sep="\n")
+    if lines := result.format_properties(show_all):
         print(colorize("Properties", "bold", sys.stdout), *lines, sep="\n")
     sys.stdout.flush()
-    for departure in result.departure_lines():
+    for departure in result.format_divergence():
         print(colorize(departure, "red", sys.stderr), file=sys.stderr)
     warnings = result.run.emulator.warnings
     for warning in format_grouped_failures(warnings) if with_code else _headlines(warnings):
         print(f"\n{warning}", file=sys.stderr)
-    for line in [*result.why_without_end(), *result.limit_lines()]:
+    for line in [*result.explain_endless_run(), *result.format_limit_hint()]:
         print(line, flush=True)
     if with_code:
         _print_failures(result, show_all)
@@ -83,7 +83,7 @@ def _print_failures_without_code(result: RunResult) -> None:
     for cause in result.causes:
         why = cause.why.without_code()
         if cause.failure is None:
-            print("", *replace(cause, why=why).lines(result.run), sep="\n", flush=True)
+            print("", *replace(cause, why=why).format_report(result.run), sep="\n", flush=True)
         else:
             chain_of_failure = [f"  {line}".rstrip() for line in why.text()]
     # Below its headline, the report of a failure quotes the program.
@@ -92,7 +92,7 @@ def _print_failures_without_code(result: RunResult) -> None:
     # Hints about the program may quote its expressions, so only those about the framework remain.
     hints = {failure.hint for failure in result.failures}
     lines += [f"  try: {hint}" for hint in (OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT) if hint in hints]
-    for line in [*lines, *result.how_to_repeat()]:
+    for line in [*lines, *result.format_repeat_hint()]:
         print(line, file=sys.stderr, flush=True)
 
 
@@ -100,14 +100,14 @@ def _print_failures(result: RunResult, show_all: bool) -> None:
     """Print the most useful failure, then the others, and how to see them again."""
     is_violation = bool(result.causes) and not any(cause.failure for cause in result.causes)
     stream = sys.stdout if is_violation else sys.stderr
-    for line in result.cause_lines(show_all):
+    for line in result.format_causes(show_all):
         print(line, file=stream, flush=True)
-    reports = result.failure_reports(show_all)
+    reports = result.format_failures(show_all)
     if reports and (show_all or not any(cause.failure for cause in result.causes)):
         print(file=sys.stderr)
         if len(reports) > 1 and not result.causes:
             print(colorize(f"{len(reports)} failures", "red", sys.stderr), file=sys.stderr)
     for report in reports:
         print(report, file=sys.stderr, flush=True)
-    for line in result.how_to_repeat():
+    for line in result.format_repeat_hint():
         print(line, file=stream)

@@ -47,10 +47,10 @@ def show(options: argparse.Namespace) -> StressResult | int:
         check_writable(path)
     with scratch_for_page(options) as scratch:
         result = stress(request, Printer(options, scratch))
-        for line in () if options.json else result.lines(options.quiet, options.show_all):
+        for line in () if options.json else result.format_lines(options.quiet, options.show_all):
             print(line, flush=True)
-        if result.unsaved:
-            print(f"Not saved: {result.unsaved}", file=sys.stderr)
+        if result.save_error:
+            print(f"Not saved: {result.save_error}", file=sys.stderr)
         if result.is_interrupted:
             print("Interrupted: this is the answer so far", file=sys.stderr)
         conclude(result, options, has_page=scratch is not None)

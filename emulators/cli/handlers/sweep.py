@@ -17,8 +17,14 @@ from emulators.cli.options.run_options import (
 )
 from emulators.cli.terminal.closed_pipe import outlive_reader
 from emulators.cli.terminal.presenter import Printer
-from emulators.commands.sweep import NothingMeasured, SweepResult, interruption, sweep, write_files
-from emulators.commands.sweep_request import SweepRequest, choices_of, varied_options
+from emulators.commands.sweep import (
+    NothingMeasured,
+    SweepResult,
+    describe_interruption,
+    sweep,
+    write_files,
+)
+from emulators.commands.sweep_request import SweepRequest, list_variable_options, parse_choices
 from emulators.options.declaration import Option
 
 _REFUSED, _IGNORED = (*OF_ONE_RUN, "record"), (*UNUSED_BY_MANY, "html")
@@ -52,7 +58,7 @@ def parser() -> Parser:
         ),
         quiet="print only the table, without the heading or the growth rates",
     )
-    for known in varied_options().values():
+    for known in list_variable_options().values():
         _take_several(made, known)
     settings = made._option_string_actions["--set"]
     settings.type, settings.metavar = str, "NAME=VALUE,…"
@@ -71,18 +77,18 @@ def _take_several(made: Parser, known: Option) -> None:
 
 
 def _checked(known: Option, text: str) -> tuple[Option, str]:
-    choices_of(known, text)
+    parse_choices(known, text)
     return known, text
 
 
 def request_of(options: argparse.Namespace) -> SweepRequest:
     """Return the request of some options; they keep the first value of each, for the lists."""
     vary = {}
-    for name in varied_options():
+    for name in list_variable_options():
         given = getattr(options, name, None) or []
         for number, (known, text) in enumerate(given if isinstance(given, list) else [given], 1):
             vary[known.name + f" {number}" * (number > 1)] = text
-            setattr(options, name, choices_of(known, text)[0].given)
+            setattr(options, name, parse_choices(known, text)[0].given)
     has_laws = not options.quiet or options.plot or options.json or options.json_file
     own = argparse.Namespace(**{**vars(options), "json": options.json_file})
     request = request_from(own, SweepRequest)
@@ -104,11 +110,11 @@ def show(options: argparse.Namespace) -> SweepResult | int:
         return 130
     if not options.json:
         print(result.text(is_short=options.quiet), flush=True)
-    for line in result.remarks:
+    for line in result.warnings:
         print(line, file=sys.stderr)
     if options.json:
         write_json(options, result.as_dict())
     write_files(request, result)
     if not result.results.is_complete:
-        print(interruption(result.results), file=sys.stderr)
+        print(describe_interruption(result.results), file=sys.stderr)
     return result

@@ -32,7 +32,7 @@ from emulators.cli.stepping.step_text import (
     format_sentence,
 )
 from emulators.cli.terminal.display_check import has_window
-from emulators.commands.configuration import config_for, prepare_data
+from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.result import CommandResult
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import current_course
@@ -160,7 +160,7 @@ def config_of_watched(
     try:
         options = run_options.parser().read(watched.options, {"lecture": lecture.number, **given})
         options.exercises = exercises or (solution.parent if solution.is_file() else None)
-        config = config_for(request_from(options, RunRequest))
+        config = build_run_config(request_from(options, RunRequest))
     except UsageError as error:
         raise UsageError(f"{path}: {error}") from None
     prepare_data(config)

@@ -13,7 +13,7 @@ from emulators.cli.handlers.command_table import all_commands
 from emulators.cli.host import Host
 from emulators.cli.options.suggestions import filled, suggestion, without_spaces
 from emulators.cli.terminal.closed_pipe import outlive_reader
-from emulators.commands.example_commands import first_runs
+from emulators.commands.example_commands import find_example_runs
 from emulators.options.declaration import Option, options_of
 from emulators.options.run_options import RunOptions
 from emulators.options.values import BadValue, output_path
@@ -132,7 +132,7 @@ class Parser(argparse.ArgumentParser):
     def format_help(self) -> str:
         """Return the help text, with examples first."""
         name = [] if self._command == "run" else [self._command]
-        task = first_runs()[1]
+        task = find_example_runs()[1]
         typed = [
             command(*name, *filled(example, task).split())
             for example in all_commands()[self._command].examples or ("",)

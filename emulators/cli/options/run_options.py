@@ -11,7 +11,7 @@ from emulators.bootstrap import file_locations
 from emulators.bootstrap.version import __version__
 from emulators.cli.options.parser import Parser, add_json, warn_of_ignored
 from emulators.commands.request import ProgramRequest, Request
-from emulators.commands.run_request import MACHINES, OUTPUT, RunRequest
+from emulators.commands.run_request import MACHINES_GROUP, OUTPUT_GROUP, RunRequest
 from emulators.options import values
 from emulators.options.declaration import options_of
 from emulators.options.run_options import PROGRAM_GROUP, ConfigOptions, RunOptions
@@ -58,8 +58,8 @@ def add_options_of_run(
     """
     parser.conflict_handler = "resolve"
     program, own = parser.group(PROGRAM_GROUP), parser.group(title)
-    output, network = parser.group(OUTPUT), parser.group("network and limits")
-    parser.group(MACHINES)
+    output, network = parser.group(OUTPUT_GROUP), parser.group("network and limits")
+    parser.group(MACHINES_GROUP)
     _add_output(output)
     declared = options_of(RunRequest).values()
     parser.declare(

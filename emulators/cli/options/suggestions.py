@@ -6,7 +6,7 @@ from itertools import pairwise, takewhile
 from typing import TYPE_CHECKING
 
 from emulators.bootstrap.file_locations import command
-from emulators.commands.example_commands import first_runs, options_that_run
+from emulators.commands.example_commands import find_example_runs, suggest_run_options
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -37,13 +37,13 @@ def suggestion(typed: str, known: Collection[str]) -> str:
         return f"--lecture {word}"
     exact = next((one for one in known if one.lstrip("-") == word.lower()), "")
     meant = _MEANT.get(word.lower(), "")
-    meant = filled(meant, first_runs()[1]) if "{program}" in meant else meant
+    meant = filled(meant, find_example_runs()[1]) if "{program}" in meant else meant
     meant = meant.replace("{program}", command()).replace("{}", word.lower())
     meant = "" if meant in ("--budget", "--max-time") and meant not in known else meant
     misspelt = closest_match(word, known, 0.9)
     nearest = (
         meant
-        or options_that_run(word)
+        or suggest_run_options(word)
         or closest_match(word, known, 0.75 if typed[:1] == "-" else 0.66)
     )
     return exact or misspelt or nearest

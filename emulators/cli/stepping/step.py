@@ -12,8 +12,8 @@ from emulators.cli.options.parser import warn_of_ignored
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.step_in_terminal import run_in_terminal
 from emulators.cli.terminal.display_check import has_window
-from emulators.commands.configuration import config_for, prepare_data
-from emulators.commands.run import opened
+from emulators.commands.configuration import build_run_config, prepare_data
+from emulators.commands.run import open_replay
 from emulators.commands.run_request import RunRequest
 from emulators.kernel.decisions import draw_seed
 from emulators.runs.default_checks import with_default_checks
@@ -32,10 +32,10 @@ def run_stepped(request: RunRequest, options: argparse.Namespace) -> int:
 
 def _build_config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
     """Return the configuration of the run, with a seed, from the options or from a recording."""
-    with opened(request) as recording:
+    with open_replay(request) as recording:
         if recording:  # It has its own network type. "stepping" only says how it is shown.
             request = request.without("type")
-        config = config_for(request, recording)
+        config = build_run_config(request, recording)
     prepare_data(config)
     validate_config(config)
     if options.live:

@@ -382,7 +382,7 @@ class TerminalStepper:
         # Ctrl-C ends only the search, and not the run.
         with handle_signals({"SIGINT": signal.default_int_handler}), progress:
             result = branch_search.search_from_here(self.config, self.stepper, show_progress, check)
-        print("\n".join(result.lines()))
+        print("\n".join(result.format_lines()))
         counterexample = result.answer.counterexample
         if counterexample is None:
             return

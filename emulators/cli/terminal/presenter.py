@@ -28,7 +28,7 @@ class Printer(Listener):
         if not (self.options.quiet or self.options.json):
             print(line, flush=True)
 
-    def found(self, result: CommandResult) -> None:
+    def on_counterexample(self, result: CommandResult) -> None:
         """Let the host know the verdict."""
         self.options.host.judged(result)
 

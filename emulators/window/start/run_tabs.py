@@ -57,8 +57,8 @@ class RunTabs(QTabWidget):
         step: int | None = None,
     ) -> RunView:
         """Start a request, with further options as they were `typed`."""
-        shown = [*request.words(), *typed]
-        view = RunView([request.command, *typed], self._theme, self, request.plain(), shown)
+        shown = [*request.to_arguments(), *typed]
+        view = RunView([request.command, *typed], self._theme, self, request.to_json(), shown)
         view.step = step
         return self._start(view, title, origin)
 

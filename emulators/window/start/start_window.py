@@ -13,7 +13,7 @@ from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import display_path
 from emulators.checklists.program_version import ProgramVersion
-from emulators.commands.configuration import config_for
+from emulators.commands.configuration import build_run_config
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RunRequest
 from emulators.course.declaration import NO_LECTURE, Lecture
@@ -137,11 +137,15 @@ class StartWindow(WindowLayout):
 
         This may load the program, so the window itself does not call it.
         """
-        return config_for(self.form.request())
+        return build_run_config(self.form.request())
 
     def arguments(self) -> list[str]:
         """Return what somebody would type for the chosen run."""
-        return [*self.form.request().words(), *["--quiet"] * self.form.is_quiet, *self.form.typed()]
+        return [
+            *self.form.request().to_arguments(),
+            *["--quiet"] * self.form.is_quiet,
+            *self.form.typed(),
+        ]
 
     def set_folder(self, folder: str | Path) -> None:
         """Choose the folder with the exercise files."""

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.commands.lecture_detection import lecture_of_file
+from emulators.commands.lecture_detection import detect_lecture
 from tests.exercises.pasting import pasted
 from tests.framework.command_line import command
 
@@ -10,13 +10,13 @@ from tests.framework.command_line import command
 @pytest.mark.parametrize("name", ["exercise18.py", "Exercise_18 (1).py", "anna.py"])
 def test_a_solution_belongs_to_its_lecture_under_any_name(name, tmp_path):
     (tmp_path / name).write_text(pasted("exercise18"), "utf-8")
-    assert lecture_of_file(tmp_path / name) == 18
+    assert detect_lecture(tmp_path / name) == 18
 
 
 @pytest.mark.parametrize(("name", "device"), [("exercise1.py", "Mine"), ("mine.py", "Gossip")])
 def test_a_program_that_shares_only_one_name_with_a_lecture_has_none(name, device, tmp_path):
     (tmp_path / name).write_text(f"class {device}(Device): pass\n")
-    assert lecture_of_file(tmp_path / name) is None
+    assert detect_lecture(tmp_path / name) is None
 
 
 @pytest.mark.slow

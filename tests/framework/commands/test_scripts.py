@@ -15,7 +15,7 @@ import pytest
 
 from emulators.api.scripts import Network, Trace, UsageError, explore, grade, run, stress, sweep
 from emulators.api.students import Device, MessageStub
-from emulators.commands.script_classes import GivenClasses
+from emulators.commands.script_classes import ScriptProgram
 from emulators.course.catalog import BUILTIN_COURSE
 from exercises.demo import PingMessage, PingPong
 from tests.framework.command_line import PING, ROOT, command, process
@@ -269,7 +269,7 @@ def test_every_reference_solution_is_taken_as_it_is(capsys):
         module = import_module(f"tests.solutions.{lecture.file}") if lecture.number else None
         for kind in (getattr(module, name, None) for name in lecture.algorithms):
             # A lecture may also declare what a plain Device promises.
-            assert kind in (None, Device) or GivenClasses([kind]).lecture is not None
+            assert kind in (None, Device) or ScriptProgram([kind]).lecture is not None
     assert capsys.readouterr().err == ""
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.bootstrap import dependencies
 from emulators.cli.handlers.sweep import parser, request_of
-from emulators.commands.sweep_plan import plan_for
+from emulators.commands.sweep_plan import plan_sweep
 from emulators.experiments.journal import ExperimentJournal
 from emulators.experiments.sampler import Sample
 from tests.framework.command_line import ROOT, command, process
@@ -124,7 +124,7 @@ def test_a_journal_ends_with_a_change_of_a_file_that_its_scenario_names(program,
     def resumed(edges):
         (tmp_path / "edges.txt").write_text(edges)
         options = parser().read([*words, "--devices", "3"])
-        journal = ExperimentJournal(plan_for(request_of(options)))
+        journal = ExperimentJournal(plan_sweep(request_of(options)))
         finished = journal.begin(anew=False)
         journal.add((0, 1, Sample(uses=[(str(tmp_path / "none"), "")])))
         return len(finished)

@@ -71,8 +71,14 @@ def test_a_request_is_made_again_from_its_words_and_from_its_json():
     request = RunRequest(
         lecture=1, seed=-4, settings=settings, latency=(1, 2.5), crashes=["1@2", "0@3"], fifo=True
     )
-    assert request_from(parser().read(request.words()), RunRequest).given() == request.given()
-    assert RunRequest(**json.loads(json.dumps(request.plain()))).given() == request.given()
+    assert (
+        request_from(parser().read(request.to_arguments()), RunRequest).given_options()
+        == request.given_options()
+    )
+    assert (
+        RunRequest(**json.loads(json.dumps(request.to_json()))).given_options()
+        == request.given_options()
+    )
 
 
 def test_a_configuration_takes_its_fields_in_the_order_of_the_releases(tmp_path):
