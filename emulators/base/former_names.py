@@ -311,6 +311,9 @@ FORMER = {
     "grading.pytest_marks": "grading.cases.pytest_marks",
     "grading.reached_code": "grading.classes.reached_code",
     "grading.recording_names": "grading.failures.recording_names",
+    "grading.reports.html_page": "grading.reports.student_page",
+    "grading.reports.own_project": "grading.reports.student_project",
+    "grading.reports.text_and_json": "grading.reports.text_report grading.reports.json_report",
     "grading.resource_limits": "grading.execution.resource_limits",
     "grading.retests": "grading.verdicts.retests",
     "grading.rules": "grading.series.rules",
@@ -681,7 +684,7 @@ MOVED = {
     "grading.verdicts.report",
     "grading.parallel.case_worker": "workers.worker",
     "grading.parallel.parallel_grader": "workers.local",
-    "grading.reports.text_and_json": "grading.reports.terminal_layout",
+    "grading.reports.text_report": "grading.reports.terminal_layout",
     "grading.series.coverage": "grading.execution.graded_run",
     "grading.series.long_runs": "grading.execution.graded_run",
     "grading.series.runs": "grading.series.schedules grading.failures.short_runs "
@@ -1916,6 +1919,35 @@ RENAMED = {
         "EFFORT": "BASE_SHRINK_EFFORT",
         "LONGEST": "MAX_SHRINKABLE_MESSAGES",
     },
+    "grading.gradebook.class_results": {
+        "Class": "ClassGrader",
+        "ClassGrader.graded": "grade_and_store",
+        "ClassGrader.job": "create_job",
+        "ClassGrader.jobs": "create_jobs",
+        "ClassGrader.kept": "get_result_path",
+        "ClassGrader.key": "compute_key",
+        "ClassGrader.page": "get_page_path",
+        "ClassGrader.report": "build_report",
+        "ClassGrader.stored": "load_result",
+    },
+    "grading.gradebook.decisions": {
+        "Decision.applied_to": "apply_to",
+        "Decisions.weighted": "apply_weights",
+        "called": "find_students",
+        "decisions_beside": "find_decision_files",
+        "not_one": "describe_mismatch",
+    },
+    "grading.gradebook.paths": {
+        "Places": "GradebookPaths",
+        "places": "choose_paths",
+    },
+    "grading.gradebook.rows": {
+        "grade_of": "compute_grade",
+        "note": "compose_note",
+    },
+    "grading.gradebook.table": {
+        "table": "format_table",
+    },
     "grading.grader": {
         "Grader.ahead": "grade_ahead",
         "Grader.first_step": "find_next_case",
@@ -1935,6 +1967,55 @@ RENAMED = {
         "ParallelJudging": "ParallelGrader",
         "next_case": "choose_next_case",
     },
+    "grading.reports.causes": {
+        "FINE": "OK_OUTCOMES",
+        "causes": "group_by_cause",
+        "kind_of": "normalize_reason",
+        "without_place": "strip_location",
+    },
+    "grading.reports.class_page": {
+        "ClassOverview.text": "render",
+        "Overview": "ClassOverview",
+    },
+    "grading.reports.course_platforms": {
+        "FORMS": "REPORT_FORMATS",
+        "FOR_OTHERS": "PLATFORM_FORMATS",
+        "classroom50_text": "format_classroom50",
+        "classroom50_values": "build_classroom50_result",
+        "classroom_text": "format_classroom",
+        "classroom_values": "build_classroom_result",
+        "gradescope_text": "format_gradescope",
+        "gradescope_values": "build_gradescope_result",
+        "junit_text": "format_junit",
+        "write": "write_report",
+    },
+    "grading.reports.json_report": {
+        "VERSION": "FORMAT_VERSION",
+        "as_case": "serialize_verdict",
+        "as_dict": "serialize_report",
+        "as_json": "format_json",
+    },
+    "grading.reports.student_page": {
+        "for_student": "render_student_page",
+        "text": "render_local_page",
+    },
+    "grading.reports.student_project": {
+        "OwnProject": "StudentProject",
+    },
+    "grading.reports.terminal_layout": {
+        "rest": "format_failures_and_total",
+    },
+    "grading.reports.text_report": {
+        "about_template": "describe_template",
+        "details": "format_failure",
+        "line": "format_case_line",
+        "not_judged": "describe_hidden_cases",
+        "points_of": "format_case_points",
+        "summary": "format_summary",
+        "text_of": "format_verdict",
+        "total": "format_total",
+        "wrapped": "wrap_text",
+    },
     "grading.series.long_runs": {
         "CUT_SHORT": "LOWER_LIMITS_NOTE",
         "FREE": "TOLERATED_WASTE",
@@ -1947,6 +2028,11 @@ RENAMED = {
     "grading.series.runs": {
         "Runs.one": "run_without_adversary",
         "SENTENCES_OF_ANY_RUN": "GENERAL_EXPECTATIONS",
+    },
+    "grading.sheets.filling": {
+        "Filled": "FilledSheet",
+        "GradeSheet.filled": "fill",
+        "Sheet": "GradeSheet",
     },
     "grading.stories.stage": {
         "Otherwise": "TextSource",

@@ -19,16 +19,16 @@ from emulators.grading.cases.suites import load_cases
 from emulators.grading.downloads.download import read_download
 from emulators.grading.gradebook.decisions import (
     Decisions,
-    called,
-    decisions_beside,
-    not_one,
+    describe_mismatch,
+    find_decision_files,
+    find_students,
     read_decisions,
 )
-from emulators.grading.gradebook.paths import places
+from emulators.grading.gradebook.paths import choose_paths
 from emulators.grading.gradebook.table import check_gradebook, is_workbook
-from emulators.grading.gradebook.written_files import WrittenFiles, copies_of
-from emulators.grading.sheets import Sheet, check_feedback, read_sheet
-from emulators.grading.sheets.filling import usual_targets
+from emulators.grading.gradebook.written_files import WrittenFiles, list_copies
+from emulators.grading.sheets import GradeSheet, check_feedback, read_sheet
+from emulators.grading.sheets.filling import list_default_targets
 
 Value = TypeVar("Value")
 
@@ -50,21 +50,23 @@ class ClassInput:
         self._options, self._tell = options, tell
         self._questions: list[str] = []
         self._suite = load_cases(options.lecture, warns=True)
-        self.places = places(options.lecture, self._suite, options.gradebook, options.results)
+        self.places = choose_paths(options.lecture, self._suite, options.gradebook, options.results)
         self.decisions_file: Path = options.decisions or self.places.decisions
         self.written = WrittenFiles(self.places.results, self.places.overview)
         self.filled: Path | None = options.to
-        filled = [options.to] if options.to or not options.fill else usual_targets(options.fill)
+        filled = (
+            [options.to] if options.to or not options.fill else list_default_targets(options.fill)
+        )
         named = filter(None, (options.fill, *filled, options.feedback, options.decisions))
         self.own_files: tuple[Path, ...] = (*vars(self.places).values(), *named)
-        self.own_files += tuple(copy for file in self.own_files for copy in copies_of(file))
+        self.own_files += tuple(copy for file in self.own_files for copy in list_copies(file))
         self.download = read_download(options.download, opened, self.own_files)
         self._students = [hand_in.student for hand_in in self.download.hand_ins]
         self.sheet = self._asking(partial(self._read_sheet, options.fill)) if options.fill else None
         self._asking(self._check_files)
         self.again = self._asking(self._named_again) or set()
         self.decisions = self._asking(self._read_decisions) or Decisions()
-        self.cases = self.decisions.weighted(self._suite)
+        self.cases = self.decisions.apply_weights(self._suite)
         if feedback := options.feedback:
             self._asking(lambda: check_feedback(feedback, self.download.system))
         if self._questions:
@@ -102,25 +104,27 @@ class ClassInput:
             find_spec("openpyxl")  # installs it now, and not after an hour of grading
 
     def _named_again(self) -> set[str]:
-        found = {name: called(name, self._students) for name in self._options.again or ()}
-        if unknown := [not_one(name, [], self._students) for name in found if not found[name]]:
+        found = {name: find_students(name, self._students) for name in self._options.again or ()}
+        if unknown := [
+            describe_mismatch(name, [], self._students) for name in found if not found[name]
+        ]:
             raise UsageError(f"--again: {'; '.join(unknown)}")
         return {student.submission for students in found.values() for student in students}
 
     def _read_decisions(self) -> Decisions:
         file, lecture = self.decisions_file, self._options.lecture
         if not (self._options.decisions or file.exists()):
-            for other in decisions_beside(file, lecture):
+            for other in find_decision_files(file, lecture):
                 option = format_command_line(["--decisions", other])
                 warn(f"the decisions in {other} are not used; to use them, add {option}")
             return Decisions()
         return read_decisions(file, lecture, self._suite, self._students)
 
-    def _read_sheet(self, file: Path) -> Sheet:
+    def _read_sheet(self, file: Path) -> GradeSheet:
         options = self._options
         columns = (options.grade_column or "", options.comment_column or "")
         title = current_course()[options.lecture].title
         sheet = read_sheet(file, *columns, title, self._students)
-        self.filled = self.filled or sheet.usual_target
+        self.filled = self.filled or sheet.default_target
         sheet.check(self.filled, options.scale)
         return sheet

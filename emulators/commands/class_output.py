@@ -10,10 +10,10 @@ from emulators.base.phrases import listed
 from emulators.commands.class_input import ClassInput
 from emulators.commands.grade_request import ClassRequest
 from emulators.grading.downloads.file_names import make_portable
-from emulators.grading.gradebook.decisions import table_header
+from emulators.grading.gradebook.decisions import format_table_header
 from emulators.grading.gradebook.table import write_gradebook
 from emulators.grading.grades import Concern, Grade, Status, System
-from emulators.grading.sheets import Filled, write_feedback
+from emulators.grading.sheets import FilledSheet, write_feedback
 
 _MOST_COPIES = 5
 
@@ -28,7 +28,7 @@ def write_output(
     _write_gradebook(given, grades, options.lecture)
     is_whole = all(grade.total is not None for grade in grades)
     if given.sheet is not None and given.filled is not None:
-        filled = given.sheet.filled(grades, options.scale)
+        filled = given.sheet.fill(grades, options.scale)
         with given.written.replacing(given.filled):
             _write_sheet(given, filled, given.filled)
         is_whole = is_whole and filled.is_complete
@@ -72,7 +72,7 @@ def _propose_decision(given: ClassInput, undecided: Sequence[str], lecture: int)
     for name in new[:1]:
         given.say(
             "" if file.exists() else f"  lecture = {lecture}",
-            f"  {table_header(name, sys.stdout.encoding or 'utf-8')}",
+            f"  {format_table_header(name, sys.stdout.encoding or 'utf-8')}",
             '  total = 0  # or: file = "NAME"',
             '  reason = ""',
         )
@@ -80,8 +80,8 @@ def _propose_decision(given: ClassInput, undecided: Sequence[str], lecture: int)
 
 def _write_gradebook(given: ClassInput, grades: Sequence[Grade], lecture: int) -> None:
     places, left_out = given.places, given.download.left_out
-    gone = places.missing({grade.student.submission for grade in grades})
-    with given.written.replacing(places.gradebook, is_needed=bool(gone)):
+    gone = places.count_missing_students({grade.student.submission for grade in grades})
+    with given.written.replacing(places.gradebook, always_copy=bool(gone)):
         write_gradebook(places.gradebook, grades, given.cases, lecture)
     about_copy = ""
     if gone and (kept := given.written.copies.pop(places.gradebook, None)):
@@ -108,7 +108,7 @@ def _concern_lines(grades: Sequence[Grade]) -> Iterator[str]:
             yield f"{concern.value} ({len(names)}): {listed(names)}"
 
 
-def _write_sheet(given: ClassInput, filled: Filled, path: Path) -> None:
+def _write_sheet(given: ClassInput, filled: FilledSheet, path: Path) -> None:
     if filled.changes:
         given.say(
             f"Uploading {path} will change existing entries:",

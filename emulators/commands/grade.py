@@ -29,9 +29,9 @@ from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel.parallel_grader import ParallelGrader
-from emulators.grading.reports import terminal_layout, text_and_json
-from emulators.grading.reports.causes import causes
-from emulators.grading.reports.course_platforms import FORMS, write
+from emulators.grading.reports import json_report, terminal_layout, text_report
+from emulators.grading.reports.causes import group_by_cause
+from emulators.grading.reports.course_platforms import REPORT_FORMATS, write_report
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
@@ -65,13 +65,18 @@ class GradeResult(CommandResult):
         rows = [_row(verdict, program) for verdict in graded.verdicts]
         table = Table(("Case", "Result", "Points", "What happened"), rows)
         super().__init__(
-            text_and_json.summary(graded), _tone(graded), status=graded.exit_status, table=table
+            text_report.format_summary(graded),
+            _tone(graded),
+            status=graded.exit_status,
+            table=table,
         )
-        self._lines = [text_and_json.line(verdict, io.StringIO()) for verdict in graded.verdicts]
+        self._lines = [
+            text_report.format_case_line(verdict, io.StringIO()) for verdict in graded.verdicts
+        ]
         if note:
             self._lines.append(note)
-        self._lines += terminal_layout.rest(graded, io.StringIO())
-        leading = [cause.verdict for cause in causes(graded.verdicts)]
+        self._lines += terminal_layout.format_failures_and_total(graded, io.StringIO())
+        leading = [cause.verdict for cause in group_by_cause(graded.verdicts)]
         failed = (verdict for verdict in leading if verdict.outcome in _FAULTS_OF_SUBMISSION)
         if first := next(failed, None):
             self.hint, self.place = first.hint, first.place
@@ -85,15 +90,15 @@ class GradeResult(CommandResult):
 
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
-        return text_and_json.as_dict(self.grading_report)
+        return json_report.serialize_report(self.grading_report)
 
     def save(self, file: Path | str, form: str) -> None:
         """Write the result to a file. `form` is `"json"`, `"junit"`, `"gradescope"`, `"classroom"`,
         `"classroom50"` or `"html"`.
         """
-        if form not in FORMS:
-            raise UsageError(f"there is no form {form!r}; choose from {', '.join(FORMS)}")
-        write(self.grading_report, form, Path(file))
+        if form not in REPORT_FORMATS:
+            raise UsageError(f"there is no form {form!r}; choose from {', '.join(REPORT_FORMATS)}")
+        write_report(self.grading_report, form, Path(file))
 
 
 class GradeListener(Listener):
@@ -179,7 +184,7 @@ def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> 
     from emulators.commands.grade_class import prepare
     from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
     from emulators.grading.downloads.paths import read_submission
-    from emulators.grading.gradebook.rows import note
+    from emulators.grading.gradebook.rows import compose_note
 
     cases = load_cases(request.lecture, warns=True)
     check_suite_imports(request.lecture)
@@ -203,11 +208,13 @@ def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> 
 
         record = grade_in_isolation(replace(job, watch=watch))
     if record.trouble:
-        raise NotGraded(note(record))
+        raise NotGraded(compose_note(record))
     report = replace(record.to_report(chosen), require_all=request.require_all)
     for verdict in report.verdicts:
         listener.on_verdict(verdict)
-    return GradeResult(report, program, note(replace(record, note="")))  # the report has that part
+    return GradeResult(
+        report, program, compose_note(replace(record, note=""))
+    )  # the report has that part
 
 
 def _trusted_course(lecture: int, program: Path) -> contextlib.AbstractContextManager[object]:

@@ -24,11 +24,11 @@ from emulators.grading.batch.record import SUBMISSION_FOLDER, GradingRecord
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.batch.worker_answer import ISOLATION_HINT
 from emulators.grading.downloads.hand_in import HandIn
-from emulators.grading.gradebook.class_results import Class
-from emulators.grading.gradebook.rows import grade_of
+from emulators.grading.gradebook.class_results import ClassGrader
+from emulators.grading.gradebook.rows import compute_grade
 from emulators.grading.grades import Grade
-from emulators.grading.reports.class_page import Overview
-from emulators.grading.reports.html_page import for_student
+from emulators.grading.reports.class_page import ClassOverview
+from emulators.grading.reports.student_page import render_student_page
 from emulators.processes.child_process import available_cores
 
 
@@ -91,7 +91,7 @@ def grade_class(request: ClassRequest, listener: Listener | None = None) -> Clas
         with Progress("Reading the download"):
             given = ClassInput(request, opened, tell)
         opened.callback(tell_of_copies, given)
-        results = Class(
+        results = ClassGrader(
             request.lecture,
             request.download,
             given.places.results,
@@ -107,7 +107,7 @@ def grade_class(request: ClassRequest, listener: Listener | None = None) -> Clas
             folder = given.places.results
             raise Interrupted(f"the same command resumes from the results in {folder}") from None
         with Progress("Writing the grades"):
-            is_whole = write_output(request, given, grades, results.page)
+            is_whole = write_output(request, given, grades, results.get_page_path)
     return ClassResult(given, grades, is_whole, report)
 
 
@@ -115,7 +115,7 @@ class _Grading:
     """The grading of one class, which has only a few submissions in memory at a time."""
 
     def __init__(
-        self, options: ClassRequest, given: ClassInput, results: Class, listener: Listener
+        self, options: ClassRequest, given: ClassInput, results: ClassGrader, listener: Listener
     ) -> None:
         self._listener = listener
         self._options, self._given, self._class = options, given, results
@@ -127,30 +127,32 @@ class _Grading:
         left = [*self._without_result()]
         with self._given.written.replacing(*self._stored_files):
             troubled = self._graded(left)
-        overview = Overview(self._options.lecture, self._given.cases)
+        overview = ClassOverview(self._options.lecture, self._given.cases)
         grades = []
         for hand_in in with_progress("Writing reports", self._hand_ins):
-            job = self._class.job(hand_in)
-            record = troubled.get(job.entry.name) or self._class.stored(job) or _changed(job)
+            job = self._class.create_job(hand_in)
+            record = troubled.get(job.entry.name) or self._class.load_result(job) or _changed(job)
             grades.append(self._shown(hand_in, job, record, overview))
         with self._given.written.replacing(self._given.places.overview):
-            write_text(self._given.places.overview, overview.text())
+            write_text(self._given.places.overview, overview.render())
         return grades
 
     def _without_result(self) -> Iterator[HandIn]:
         for hand_in in with_progress("Reading", self._hand_ins, "submissions"):
-            job = self._class.job(hand_in)
+            job = self._class.create_job(hand_in)
             if not self._options.cluster:
                 _install_for(job.entry)
             if hand_in.student.submission in self._given.again:
                 self._forget(job)
-            if self._class.stored(job) is None:
+            if self._class.load_result(job) is None:
                 folder = self._class.results / job.entry.name
-                self._stored_files += [self._class.kept(job), folder / SUBMISSION_FOLDER]
+                self._stored_files += [self._class.get_result_path(job), folder / SUBMISSION_FOLDER]
                 yield hand_in
 
     def _forget(self, job: GradingJob) -> None:
-        with self._given.written.replacing(self._class.kept(job), self._class.page(job.entry.name)):
+        with self._given.written.replacing(
+            self._class.get_result_path(job), self._class.get_page_path(job.entry.name)
+        ):
             self._class.forget(job)
 
     def _graded(self, left: Sequence[HandIn]) -> dict[str, GradingRecord]:
@@ -169,7 +171,9 @@ class _Grading:
             return {}
         if not options.cluster:
             self._given.say(describe_weak_isolation(find_strongest_isolation()))
-        graded = self._class.graded(map(self._class.job, left), count, options.cluster or "")
+        graded = self._class.grade_and_store(
+            map(self._class.create_job, left), count, options.cluster or ""
+        )
         troubled = {}
         with contextlib.closing(graded), Progress("Grading", len(left), "submissions") as progress:
             for record in graded:
@@ -181,18 +185,20 @@ class _Grading:
         return troubled
 
     def _shown(
-        self, hand_in: HandIn, job: GradingJob, record: GradingRecord, overview: Overview
+        self, hand_in: HandIn, job: GradingJob, record: GradingRecord, overview: ClassOverview
     ) -> Grade:
         """Return the grade of a student, write their page, and add them to the instructor's."""
-        report = self._class.report(record, self._given.cases)
+        report = self._class.build_report(record, self._given.cases)
         decision = self._given.decisions.students.get(hand_in.student.submission)
-        grade = grade_of(hand_in.student, record, report, decision)
-        page, link = self._class.page(record.name), ""
+        grade = compute_grade(hand_in.student, record, report, decision)
+        page, link = self._class.get_page_path(record.name), ""
         if record.trouble:
             self._forget(job)
         else:
             with self._given.written.replacing(page):
-                write_text(page, for_student(report, grade, record.file, job.seeds, job.rests_on))
+                write_text(
+                    page, render_student_page(report, grade, record.file, job.seeds, job.rests_on)
+                )
             link = _link(page, self._given.places.overview)
         files = dict(job.entry.get_version(record.file).files) if record.file else {}
         program = files.get(current_course().template_path(job.lecture).name, b"")

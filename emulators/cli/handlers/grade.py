@@ -25,8 +25,8 @@ from emulators.commands.result import CommandResult
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.grading.cases.case import Case
 from emulators.grading.grader import Grader
-from emulators.grading.reports import terminal_layout, text_and_json
-from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS
+from emulators.grading.reports import terminal_layout, text_report
+from emulators.grading.reports.course_platforms import PLATFORM_FORMATS, REPORT_FORMATS
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.options.declaration import options_of
 from emulators.options.values import path
@@ -117,7 +117,7 @@ def _check_together(options: argparse.Namespace, many: ClassRequest) -> None:
             "--locate is for your own program: it runs outside the sandbox that --submissions uses"
         )
     typed = {**options.typed, "json": "--json"}
-    for name in ("algorithm", "full", "require_all", *FORMS, "json_file"):
+    for name in ("algorithm", "full", "require_all", *REPORT_FORMATS, "json_file"):
         if getattr(options, name):
             raise UsageError(
                 f"{typed[name]} is for a single submission; for a class, use --gradebook and "
@@ -137,7 +137,7 @@ def _many(options: argparse.Namespace, request: ClassRequest) -> CommandResult |
 
 
 def _one(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
-    is_for_platform = any(getattr(options, form) for form in FOR_OTHERS)
+    is_for_platform = any(getattr(options, form) for form in PLATFORM_FORMATS)
     request = replace(request, isolated=is_for_platform, pages=options.html is not None)
     printer = _Printer(options)
     with contextlib.redirect_stdout(sys.stderr if options.json else sys.stdout):
@@ -150,8 +150,8 @@ def _one(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
             raise
         printer.finish(result)
     if options.json:
-        print(FORMS["json"](result.grading_report).rstrip())
-    for form in FORMS:
+        print(REPORT_FORMATS["json"](result.grading_report).rstrip())
+    for form in REPORT_FORMATS:
         if file := getattr(options, "json_file" if form == "json" else form):
             result.save(file, form)
     return result
@@ -178,7 +178,7 @@ class _Printer(Printer, GradeListener):
     def on_abort(self) -> None:
         """Print the verdicts that were held back."""
         while self._held_back:
-            self.announce(text_and_json.line(self._held_back.pop(0), sys.stdout))
+            self.announce(text_report.format_case_line(self._held_back.pop(0), sys.stdout))
 
     def finish(self, result: GradeResult) -> None:
         """Print the failures and the points."""
@@ -192,7 +192,11 @@ class _Printer(Printer, GradeListener):
                 result.grading_report, sys.stdout, self._printed_lines, with_list=not options.quiet
             )
         else:
-            lines = list(terminal_layout.rest(result.grading_report, sys.stdout, options.show_all))
+            lines = list(
+                terminal_layout.format_failures_and_total(
+                    result.grading_report, sys.stdout, options.show_all
+                )
+            )
         print(*lines, sep="\n")
 
     def _write(self, text: str) -> None:
@@ -206,7 +210,7 @@ class _Printer(Printer, GradeListener):
         if template == ORIGINAL or (template and not self.options.quiet):
             other = CURRENT_TEMPLATE if template == ORIGINAL else ORIGINAL
             advice = "" if self.options.template else f" (if not: --template {other})"
-            self._write(f"{text_and_json.about_template(template)}{advice}")
+            self._write(f"{text_report.describe_template(template)}{advice}")
         if remark := judging.submission.stand_in_note:
             self._write(remark)
 
@@ -222,4 +226,4 @@ class _Printer(Printer, GradeListener):
         if self._is_one_screen:
             self._held_back.append(verdict)
         else:
-            self.announce(text_and_json.line(verdict, sys.stdout, self.options.show_all))
+            self.announce(text_report.format_case_line(verdict, sys.stdout, self.options.show_all))

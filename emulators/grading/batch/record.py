@@ -29,7 +29,7 @@ _FAILURE_KINDS = {kind.name.lower(): kind for kind in FailureKind}
 @dataclass
 class GradingRecord:
     """Result of one graded submission: its verdicts as plain values. `verdicts` are plain values,
-    as `as_case` makes them.
+    as `serialize_verdict` makes them.
 
     `problem` says why cases are missing, `remark` what an instructor should know all the same,
     `offences` what it tried that is not allowed, `wall` what was around its process. `recordings`

@@ -41,7 +41,7 @@ from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.text_and_json import as_case
+from emulators.grading.reports.json_report import serialize_verdict
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.error_verdicts import build_error_verdict
 from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
@@ -243,7 +243,7 @@ def _plain(verdict: Verdict) -> dict[str, Any]:
     if evidence and evidence.trace:
         verdict = replace(verdict, evidence=evidence.with_why(_UNTRACED))
     played = {"played": evidence.played} if evidence else {}
-    return {**as_case(verdict), "seconds": verdict.seconds, **played}
+    return {**serialize_verdict(verdict), "seconds": verdict.seconds, **played}
 
 
 def _judged(case: Case, submission: Submission, confinement: Confinement) -> Verdict:

@@ -32,12 +32,12 @@ from emulators.grading.cases.suites import load_cases
 from emulators.grading.downloads.download import read_download
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.downloads.work_detection import find_work
-from emulators.grading.reports import html_page
+from emulators.grading.reports import student_page
 from emulators.grading.verdicts.report import Report
 
 
 @dataclass(frozen=True)
-class Class:
+class ClassGrader:
     """The submissions of a class for one lecture, and the folder where results are kept.
 
     `chosen` has the files that a person has named, by submission. No submission may read `private`.
@@ -56,7 +56,7 @@ class Class:
         if self.lecture in current_course() and current_course().suite_path(self.lecture).is_file():
             check_suite_imports(self.lecture)
 
-    def job(self, hand_in: HandIn) -> GradingJob:
+    def create_job(self, hand_in: HandIn) -> GradingJob:
         """Find the work of a student, and return the order to grade it."""
         file = current_course().template_path(self.lecture).name
         entry = find_work(hand_in, file, self.chosen.get(hand_in.student.submission, ""))
@@ -67,12 +67,12 @@ class Class:
             self.lecture, entry, self.seeds, self.limits, hidden, rests_on=self.rests_on
         )
 
-    def jobs(self) -> list[GradingJob]:
+    def create_jobs(self) -> list[GradingJob]:
         """Return one grading job for each submission. Raises `UsageError` if there is none."""
         with contextlib.ExitStack() as opened:
-            return list(map(self.job, read_download(self.submissions, opened).hand_ins))
+            return list(map(self.create_job, read_download(self.submissions, opened).hand_ins))
 
-    def key(self, job: GradingJob) -> str:
+    def compute_key(self, job: GradingJob) -> str:
         """Return a value that changes whenever a stored result is no longer valid."""
         versions = (job.entry, *job.entry.rivals)
         parts = (
@@ -110,17 +110,17 @@ class Class:
                 digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
         return digest.hexdigest()[:16]
 
-    def kept(self, job: GradingJob) -> Path:
+    def get_result_path(self, job: GradingJob) -> Path:
         """Return the path of the file with the stored result of a submission."""
         return self.results / f"{job.entry.name}.json"
 
-    def page(self, name: str) -> Path:
+    def get_page_path(self, name: str) -> Path:
         """Return the path of the page for a student."""
         return self.results / f"{name}.html"
 
-    def stored(self, job: GradingJob) -> GradingRecord | None:
+    def load_result(self, job: GradingJob) -> GradingRecord | None:
         """Return the stored result of a submission, if there is a valid one."""
-        record = load_record(self.kept(job), self.key(job))
+        record = load_record(self.get_result_path(job), self.compute_key(job))
         if record is None or record.name in self._graded_now:
             return record
         return None if changed_paths(record.uses.items(), self._fingerprint) else record
@@ -137,10 +137,10 @@ class Class:
     def forget(self, job: GradingJob) -> None:
         """Remove the stored result of a submission and its page, which are no longer valid."""
         with self._writing():
-            for file in (self.kept(job), self.page(job.entry.name)):
+            for file in (self.get_result_path(job), self.get_page_path(job.entry.name)):
                 file.unlink(missing_ok=True)
 
-    def graded(
+    def grade_and_store(
         self, jobs: Iterable[GradingJob], count: int, cluster: str = ""
     ) -> Generator[GradingRecord]:
         """Grade submissions; return each result when it is ready, and has been stored.
@@ -165,11 +165,11 @@ class Class:
         tell: Callable[[GradingRecord], object] = lambda record: None,
     ) -> list[GradingRecord]:
         """Grade all submissions without a valid stored result; return the results of all."""
-        records = {job.entry.name: self.stored(job) for job in jobs}
+        records = {job.entry.name: self.load_result(job) for job in jobs}
         for record in filter(None, records.values()):
             tell(record)
         left = [job for job in jobs if records[job.entry.name] is None]
-        for record in self.graded(left, count, cluster) if left else ():
+        for record in self.grade_and_store(left, count, cluster) if left else ():
             records[record.name] = record
             tell(record)
         return [record for record in records.values() if record is not None]
@@ -182,7 +182,7 @@ class Class:
                 write_atomically(folder / name, text.encode())
             if record.recordings:
                 job.entry.get_version(record.file).write(folder / SUBMISSION_FOLDER)
-            record.save(self.kept(job), self.key(job))
+            record.save(self.get_result_path(job), self.compute_key(job))
         self._graded_now.add(record.name)
 
     @contextlib.contextmanager
@@ -195,7 +195,7 @@ class Class:
                 "and the same command resumes from there"
             ) from None
 
-    def report(self, record: GradingRecord, cases: list[Case]) -> Report:
+    def build_report(self, record: GradingRecord, cases: list[Case]) -> Report:
         """Return the report on a submission, made from its result."""
         return record.to_report(cases, self.results / record.name)
 
@@ -204,8 +204,8 @@ class Class:
         cases = load_cases(self.lecture)
         for record in records:
             if not record.trouble:
-                text = html_page.text(self.report(record, cases))
-                write_text(self.page(record.name), text)
+                text = student_page.render_local_page(self.build_report(record, cases))
+                write_text(self.get_page_path(record.name), text)
 
 
 def _is_installed(module: str) -> bool:

@@ -6,14 +6,14 @@ from emulators.base.phrases import listed
 from emulators.grading.batch.record import GradingRecord
 from emulators.grading.grades import Concern
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.causes import causes
-from emulators.grading.reports.own_project import OwnProject
+from emulators.grading.reports.causes import group_by_cause
+from emulators.grading.reports.student_project import StudentProject
 from emulators.grading.verdicts.report import Report
 
 
 def concerns_about(record: GradingRecord, report: Report) -> dict[Concern, str]:
     """Return the concerns about a graded submission, each with its reason in one line."""
-    project = OwnProject(record.lecture, record.file)
+    project = StudentProject(record.lecture, record.file)
     concerns = {}
     if report.points == 0 and report.max_points + report.max_bonus > 0:
         reason = record.load_error or record.problem or _first_cause(report)
@@ -26,7 +26,7 @@ def concerns_about(record: GradingRecord, report: Report) -> dict[Concern, str]:
 
 
 def _first_cause(report: Report) -> str:
-    for cause in causes(report.verdicts):
+    for cause in group_by_cause(report.verdicts):
         verdict = cause.verdict
         if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
             return f"{verdict.outcome.label}: {verdict.happened}"

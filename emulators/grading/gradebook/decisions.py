@@ -25,7 +25,7 @@ class Decision(NamedTuple):
     add: float = 0
     file: str = ""
 
-    def applied_to(self, total: float | None) -> float | None:
+    def apply_to(self, total: float | None) -> float | None:
         """Return the total that counts, given the one of the cases."""
         base = total if self.total is None else self.total
         return None if base is None else max(0, round(base + self.add, 6))
@@ -47,7 +47,7 @@ class Decisions:
     weights: Mapping[str, float] = field(default_factory=dict)
     students: Mapping[str, Decision] = field(default_factory=dict)
 
-    def weighted(self, cases: Sequence[Case]) -> list[Case]:
+    def apply_weights(self, cases: Sequence[Case]) -> list[Case]:
         """Return the cases of a suite with the points that count."""
         return [replace(case, points=self.weights.get(case.name, case.points)) for case in cases]
 
@@ -64,7 +64,7 @@ def read_decisions(
         raise UsageError(f"{file} is for lecture {values['lecture']!r}, not for {lecture}")
     if not isinstance(weights, dict) or not isinstance(decided, dict):
         raise UsageError(f'{file}: [weights] and [students."NAME"] must be tables')
-    whose = {name: called(name, students) for name in decided}
+    whose = {name: find_students(name, students) for name in decided}
     keys = [found[0].submission for found in whose.values() if len(found) == 1]
     mistakes = [
         *_unknown(values, ("lecture", "weights", "students"), "key"),
@@ -74,7 +74,11 @@ def read_decisions(
             for name in weights
             if not _are_points(weights[name])
         ),
-        *(not_one(name, found, students) for name, found in whose.items() if len(found) != 1),
+        *(
+            describe_mismatch(name, found, students)
+            for name, found in whose.items()
+            if len(found) != 1
+        ),
         *(f"{key} appears twice" for key in dict.fromkeys(keys) if keys.count(key) > 1),
         *(f"{name}: {words}" for name in decided for words in _mistakes(decided[name])),
     ]
@@ -85,7 +89,7 @@ def read_decisions(
     )
 
 
-def table_header(submission: str, encoding: str = "utf-8") -> str:
+def format_table_header(submission: str, encoding: str = "utf-8") -> str:
     """Return the line of TOML that begins a student's decision, for a terminal of an encoding."""
 
     def escaped(sign: str) -> str:
@@ -97,7 +101,7 @@ def table_header(submission: str, encoding: str = "utf-8") -> str:
     return f'[students."{key}"]'
 
 
-def decisions_beside(file: Path, lecture: int) -> list[Path]:
+def find_decision_files(file: Path, lecture: int) -> list[Path]:
     """Return the other files in a file's folder that have decisions about this lecture."""
     found = []
     for other in sorted(file.parent.glob("*.toml")):
@@ -134,7 +138,7 @@ def _are_points(value: Any, least: float = 0) -> bool:
     return type(value) in (int, float) and math.isfinite(value) and value >= least
 
 
-def called(name: str, students: Sequence[Student]) -> list[Student]:
+def find_students(name: str, students: Sequence[Student]) -> list[Student]:
     """Return the student with this submission, or all with this name, number, login or group."""
     return (
         [student for student in students if student.submission == name]
@@ -153,7 +157,7 @@ def _names(student: Student) -> list[str]:
     return [_normal(name).casefold() for name in (*names, former)]
 
 
-def not_one(name: str, found: Sequence[Student], students: Sequence[Student]) -> str:
+def describe_mismatch(name: str, found: Sequence[Student], students: Sequence[Student]) -> str:
     """Return in words that a name stands for nobody, or for several students."""
     if found:
         return f"{name} may be {' or '.join(student.submission for student in found)}"

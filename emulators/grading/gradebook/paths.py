@@ -18,7 +18,7 @@ from emulators.grading.gradebook.written_files import renamed
 
 
 @dataclass(frozen=True)
-class Places:
+class GradebookPaths:
     """The gradebook, the folder of results, the instructor's page and the file of decisions."""
 
     gradebook: Path
@@ -26,16 +26,16 @@ class Places:
     overview: Path
     decisions: Path
 
-    def missing(self, submissions: Collection[str]) -> int:
+    def count_missing_students(self, submissions: Collection[str]) -> int:
         """Return the number of students in the gradebook who are none of these."""
         there = {name.strip().lstrip("'") for name in submissions}  # a quote keeps off formulas
         rows = read_gradebook(self.gradebook)
         return sum(row["submission"].lstrip("'") not in there for row in rows)
 
 
-def places(
+def choose_paths(
     lecture: int, cases: Sequence[Case], gradebook: Path | None, results: Path | None
-) -> Places:
+) -> GradebookPaths:
     """Return the places that were asked for, and the usual ones for all else.
 
     Where another lecture has a usual name, the number of this one is added to it. Raises
@@ -59,7 +59,7 @@ def places(
     in_folder = partial(_other_in_results, lecture)
     folder = free(results, book.with_suffix(".results"), in_folder, "--results")
     stem = book if results and (book.suffix or not folder.stem) else folder
-    return Places(book, folder, stem.with_suffix(".html"), stem.with_suffix(".toml"))
+    return GradebookPaths(book, folder, stem.with_suffix(".html"), stem.with_suffix(".toml"))
 
 
 def _other_in_book(lecture: int, cases: Sequence[Case], path: Path) -> str:

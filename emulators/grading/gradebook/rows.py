@@ -11,20 +11,20 @@ from emulators.grading.gradebook.concerns import concerns_about
 from emulators.grading.gradebook.decisions import Decision
 from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.causes import causes
-from emulators.grading.reports.own_project import OwnProject
-from emulators.grading.reports.text_and_json import total
+from emulators.grading.reports.causes import group_by_cause
+from emulators.grading.reports.student_project import StudentProject
+from emulators.grading.reports.text_report import format_total
 from emulators.grading.verdicts.report import Report
 
 _LONGEST_COMMENT = 900
 """Characters; Blackboard takes 1,000."""
 
 
-def grade_of(
+def compute_grade(
     student: Student, record: GradingRecord, report: Report, decision: Decision | None = None
 ) -> Grade:
     """Return the row of a student in the gradebook."""
-    grade = Grade(student, _status(record), report.max_points, note=note(record))
+    grade = Grade(student, _status(record), report.max_points, note=compose_note(record))
     if grade.status in (Status.GRADED, Status.NO_PROGRAM):
         bonus = sum(verdict.points for verdict in report.verdicts if verdict.case.bonus)
         grade = replace(
@@ -46,7 +46,7 @@ def grade_of(
         grade = replace(grade, status=Status.GRADED, note=words, comment="", concerns={})
     return replace(
         grade,
-        total=decision.applied_to(grade.total),
+        total=decision.apply_to(grade.total),
         comment=f"Decided by your instructor: {str(decision).rstrip('.')}. {grade.comment}".strip(),
         decision=str(decision),
         deducted=max(0, -decision.add),
@@ -61,11 +61,11 @@ def _status(record: GradingRecord) -> Status:
     return Status.GRADED if record.file or record.verdicts else Status.NO_PROGRAM
 
 
-def note(record: GradingRecord) -> str:
+def compose_note(record: GradingRecord) -> str:
     """Return remarks about a submission for the instructor, such as why it could not run."""
     status = _status(record)
     if status in (Status.NOT_GRADED, Status.NEEDS_A_LOOK):
-        problem = OwnProject(record.lecture, record.file).text(record.problem)
+        problem = StudentProject(record.lecture, record.file).text(record.problem)
         return f"{status}: {record.trouble or problem}"
     cause = record.problem or _cause(record)
     tried = [f"not allowed: {offence}" for offence in record.offences[:5] if offence not in cause]
@@ -76,8 +76,8 @@ def note(record: GradingRecord) -> str:
 
 def _note_of_graded(record: GradingRecord, report: Report) -> str:
     """Return the `note` on a submission, followed by the notes of its cases."""
-    project = OwnProject(record.lecture, record.file)
-    return "; ".join(filter(None, [note(record), *map(project.text, report.notes)]))
+    project = StudentProject(record.lecture, record.file)
+    return "; ".join(filter(None, [compose_note(record), *map(project.text, report.notes)]))
 
 
 def _template(record: GradingRecord) -> str:
@@ -92,18 +92,20 @@ def _cause(record: GradingRecord) -> str:
     ends = {(verdict["outcome"], verdict["happened"]) for verdict in record.verdicts}
     outcome, happened = ends.pop() if len(ends) == 1 else ("", "")
     is_cause = outcome == str(Outcome.COULD_NOT_RUN)
-    return OwnProject(record.lecture, record.file).text(str(happened)) if is_cause else ""
+    return StudentProject(record.lecture, record.file).text(str(happened)) if is_cause else ""
 
 
 def _comment(record: GradingRecord, report: Report) -> str:
     """Return a few sentences for the student: the points, and why some are missing."""
-    own = OwnProject(record.lecture, record.file)
-    found = (cause.verdict for cause in causes(report.verdicts))
+    own = StudentProject(record.lecture, record.file)
+    found = (cause.verdict for cause in group_by_cause(report.verdicts))
     reasons = (
         f"{verdict.outcome.label}: {own.text(verdict.happened_with_names)}" for verdict in found
     )
     lines = [record.problem] if not record.verdicts else [line.split("\n")[0] for line in reasons]
-    sentences = (f"{line.rstrip('.')}." for line in [total(report), *map(_as_sentence, lines)])
+    sentences = (
+        f"{line.rstrip('.')}." for line in [format_total(report), *map(_as_sentence, lines)]
+    )
     return textwrap.shorten(" ".join(sentences), _LONGEST_COMMENT, placeholder=" …")
 
 

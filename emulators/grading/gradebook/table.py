@@ -16,7 +16,7 @@ from emulators.base.usage_error import write_text
 from emulators.grading.batch.record import GradingRecord
 from emulators.grading.cases.case import Case
 from emulators.grading.downloads.named_rows import parse_named_rows, read_named_rows
-from emulators.grading.gradebook.rows import grade_of
+from emulators.grading.gradebook.rows import compute_grade
 from emulators.grading.grades import Grade, Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.sheets import read_workbook, write_workbook
@@ -55,10 +55,10 @@ def is_workbook(path: Path) -> bool:
     return path.suffix.lower() == ".xlsx"
 
 
-def table(reports: Iterable[tuple[GradingRecord, Report]], cases: list[Case]) -> str:
+def format_table(reports: Iterable[tuple[GradingRecord, Report]], cases: list[Case]) -> str:
     """Return the results of some submissions as CSV text."""
     pairs = list(reports)
-    grades = (grade_of(Student(record.name), record, report) for record, report in pairs)
+    grades = (compute_grade(Student(record.name), record, report) for record, report in pairs)
     return _as_csv(_rows(grades, cases, pairs[0][0].lecture if pairs else 0))
 
 

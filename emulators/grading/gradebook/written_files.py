@@ -33,14 +33,14 @@ class WrittenFiles:
         self.copies: dict[Path, tuple[Path, str]] = {}
 
     @contextlib.contextmanager
-    def replacing(self, *paths: Path, is_needed: bool = False) -> Iterator[None]:
+    def replacing(self, *paths: Path, always_copy: bool = False) -> Iterator[None]:
         """Context manager: write or remove files, or those in folders. Raises `UsageError`.
 
-        A copy stays of each that changes, if somebody else wrote or edited it, or it `is_needed`.
+        A copy stays of each that changes, if somebody else wrote or edited it, or it `always_copy`.
         """
         self._take_over()
         before = _hashes(paths)
-        foreign = (file for file in before if is_needed or before[file] not in self._known)
+        foreign = (file for file in before if always_copy or before[file] not in self._known)
         copies = {file: _copied(file) for file in foreign}
         try:
             yield
@@ -79,7 +79,7 @@ def renamed(path: Path, addition: str) -> Path:
     return path.with_name(f"{path.stem}-{addition}{path.suffix}")
 
 
-def copies_of(path: Path) -> list[Path]:
+def list_copies(path: Path) -> list[Path]:
     """Return the copies that were kept of a file."""
     return [*itertools.takewhile(os.path.lexists, _names_of_copies(path))] if path.name else []
 

@@ -10,7 +10,7 @@ from emulators.grading.grader import Grader
 from emulators.grading.locating.findings import LocatedLine, mark_line
 from emulators.grading.locating.search import locate
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.causes import causes
+from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
@@ -19,7 +19,7 @@ _FAULTS_OF_PROGRAM = (Outcome.FAILED, Outcome.COULD_NOT_RUN)
 
 def add_located_lines(report: Report, judging: Grader) -> Report:
     """Search for the lines behind the failures of a report, and return it with the findings."""
-    first_verdicts = (cause.verdict for cause in causes(report.verdicts))
+    first_verdicts = (cause.verdict for cause in group_by_cause(report.verdicts))
     failures = {
         verdict.case.name: [line for _, line in list_shown_lines(verdict.why)]
         for verdict in first_verdicts

@@ -20,8 +20,8 @@ from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.pytest_hooks.collection import case_of, in_course_of
 from emulators.grading.pytest_hooks.options import option
-from emulators.grading.reports.causes import identity
-from emulators.grading.reports.text_and_json import text_of
+from emulators.grading.reports.causes import compute_mistake_key
+from emulators.grading.reports.text_report import format_verdict
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code, print_stuck_code
@@ -87,12 +87,12 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         if not verdict.is_failure(option(config, "--require-all")):
             pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
         cause = judging.known_verdicts[verdict.blocker] if verdict.blocker else verdict
-        grade["cause"] = repr(identity(cause))
+        grade["cause"] = repr(compute_mistake_key(cause))
         grade["follows"] = cause is not verdict and _is_reported(cause, judging, pyfuncitem)
     if grade["follows"]:
         pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
     pyfuncitem.stash[_summary] = _reason(cause)
-    pytest.fail(text_of(cause), pytrace=False)
+    pytest.fail(format_verdict(cause), pytrace=False)
 
 
 def _is_reported(cause: Verdict, judging: Grader, item: pytest.Item) -> bool:

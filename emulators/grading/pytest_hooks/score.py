@@ -16,7 +16,7 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.pytest_hooks.collection import in_course_of
 from emulators.grading.pytest_hooks.options import option
 from emulators.grading.pytest_hooks.outcomes import GRADE, Grade
-from emulators.grading.reports import text_and_json
+from emulators.grading.reports import text_report
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
 from emulators.grading.verdicts.report import Report
@@ -98,19 +98,19 @@ class Score:
         """Return the lines about one lecture; if it is the only one, with what is left to do."""
         lecture = report.submission.lecture
         left_out = f"; {lacking} more did not run" if lacking > 0 else ""
-        yield f"Lecture {lecture}: {text_and_json.summary(report)}{left_out}"
+        yield f"Lecture {lecture}: {text_report.format_summary(report)}{left_out}"
         if len(self._grades) == 1:
             undone = Outcome.NOT_YET_IMPLEMENTED
-            yield from text_and_json.by_cause(v for v in report.verdicts if v.outcome is undone)
-        yield from text_and_json.note_lines(report)
-        if words := text_and_json.not_judged(report):
+            yield from text_report.format_reasons(v for v in report.verdicts if v.outcome is undone)
+        yield from text_report.format_notes(report)
+        if words := text_report.describe_hidden_cases(report):
             yield f"  {words}"
         if note := describe_provided_changes(report.submission, load_cases(lecture)):
             yield f"  {note}"
 
     def _show_total(self, total: Report) -> None:
         """Put the sum of all points into pytest's last line and into its JUnit file."""
-        points, undone = text_and_json.total(total), total.counts[Outcome.NOT_YET_IMPLEMENTED]
+        points, undone = text_report.format_total(total), total.counts[Outcome.NOT_YET_IMPLEMENTED]
         for plugin in self._config.pluginmanager.get_plugins():
             if add_to_junit := getattr(plugin, "add_global_property", None):
                 add_to_junit("points", points)

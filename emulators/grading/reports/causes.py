@@ -10,7 +10,7 @@ from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.verdict import Verdict
 
-FINE = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
+OK_OUTCOMES = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
 """The outcomes that need no cause."""
 
 
@@ -32,7 +32,7 @@ class Cause:
         return all(verdict.case.bonus for verdict in self.verdicts)
 
 
-def causes(verdicts: Iterable[Verdict]) -> list[Cause]:
+def group_by_cause(verdicts: Iterable[Verdict]) -> list[Cause]:
     """Return why cases did not pass, the most useful cause first.
 
     Tasks keep the order of the suite, and what costs only a bonus is last. Within a task, the
@@ -42,10 +42,10 @@ def causes(verdicts: Iterable[Verdict]) -> list[Cause]:
     found: dict[tuple[object, ...], Cause] = {}
     of_case: dict[str, Cause] = {}
     for verdict in verdicts:
-        task_positions.setdefault(task_of(verdict), len(task_positions))
-        if verdict.outcome in FINE:
+        task_positions.setdefault(get_task(verdict), len(task_positions))
+        if verdict.outcome in OK_OUTCOMES:
             continue
-        key = identity(verdict)
+        key = compute_mistake_key(verdict)
         if cause := _earlier_cause(verdict, of_case) or found.get(key):
             cause.consequences.append(verdict)
         else:
@@ -54,12 +54,12 @@ def causes(verdicts: Iterable[Verdict]) -> list[Cause]:
 
     def usefulness(cause: Cause) -> tuple[bool, int, int]:
         verdict = cause.verdict
-        return cause.is_about_bonus, task_positions[task_of(verdict)], verdict.failure_kind
+        return cause.is_about_bonus, task_positions[get_task(verdict)], verdict.failure_kind
 
     return sorted(found.values(), key=usefulness)
 
 
-def task_of(verdict: Verdict) -> str:
+def get_task(verdict: Verdict) -> str:
     """Return the task of a case. In a suite without tasks, each algorithm is one."""
     return verdict.case.task or verdict.case.algorithm
 
@@ -75,17 +75,17 @@ def _earlier_cause(verdict: Verdict, of_case: dict[str, Cause]) -> Cause | None:
     return next((of_case[name] for name in earlier if name in of_case), None)
 
 
-def identity(verdict: Verdict) -> tuple[object, ...]:
+def compute_mistake_key(verdict: Verdict) -> tuple[object, ...]:
     """Return a value that is equal for the verdicts on one submission that show one mistake."""
     if verdict.outcome is not Outcome.FAILED:
         return verdict.outcome, verdict.happened
     if verdict.shortcut:
         return (verdict.shortcut,)
     if is_exception(verdict):
-        return kind_of(verdict.happened), _PLACE.findall(verdict.happened)[-1]
+        return normalize_reason(verdict.happened), _PLACE.findall(verdict.happened)[-1]
     # Different mistakes often pass through the same lines, so the sentences must agree too.
     if lines := list_shown_lines(verdict.why):
-        return verdict.only_rule, kind_of(verdict.happened), lines
+        return verdict.only_rule, normalize_reason(verdict.happened), lines
     return verdict.only_rule, verdict.expected, verdict.happened
 
 
@@ -107,11 +107,11 @@ def is_exception(verdict: Verdict) -> bool:
     return verdict.outcome is Outcome.FAILED and bool(_PLACE.search(verdict.happened))
 
 
-def without_place(reason: str) -> str:
+def strip_location(reason: str) -> str:
     """Return the first line of a reason without the file, line, device and time of an error."""
     return _WHERE.sub("", reason.partition("\n")[0])
 
 
-def kind_of(reason: str) -> str:
+def normalize_reason(reason: str) -> str:
     """Return a reason without its place, and with ``…`` for numbers, devices and collections."""
-    return _DEVICES.sub(r"\1 …", _VALUES.sub("…", without_place(reason)))
+    return _DEVICES.sub(r"\1 …", _VALUES.sub("…", strip_location(reason)))

@@ -44,7 +44,7 @@ document.addEventListener("click", async ({ target }) => {
 """Copies a comment. Where the browser refuses, it is at least selected."""
 
 
-class Overview:
+class ClassOverview:
     """Collects what the page says, one student after another, and keeps no report."""
 
     def __init__(self, lecture: int, cases: list[Case]) -> None:
@@ -85,7 +85,7 @@ class Overview:
         if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
             self._equal.add(member, program, student.group)
 
-    def text(self) -> str:
+    def render(self) -> str:
         """Return the page as HTML."""
         counts = (
             f"{self._statuses[status]} {status}" for status in Status if self._statuses[status]

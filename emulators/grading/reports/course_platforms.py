@@ -36,26 +36,26 @@ from xml.etree import ElementTree as ET
 from emulators.base.usage_error import write_text
 from emulators.grading.cases.hidden_summary import HiddenCases
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports import html_page
-from emulators.grading.reports.text_and_json import (
-    about_template,
-    as_json,
-    not_judged,
-    points_of,
-    summary,
-    text_of,
-    total,
+from emulators.grading.reports import student_page
+from emulators.grading.reports.json_report import format_json
+from emulators.grading.reports.text_report import (
+    describe_hidden_cases,
+    describe_template,
+    format_case_points,
+    format_summary,
+    format_total,
+    format_verdict,
 )
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
 
-def gradescope_text(report: Report) -> str:
+def format_gradescope(report: Report) -> str:
     """Return a report as text in the format of Gradescope."""
-    return json.dumps(gradescope_values(report), indent=2, ensure_ascii=False) + "\n"
+    return json.dumps(build_gradescope_result(report), indent=2, ensure_ascii=False) + "\n"
 
 
-def gradescope_values(report: Report) -> dict[str, Any]:
+def build_gradescope_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Gradescope."""
     return {
         "score": report.points,
@@ -75,9 +75,11 @@ def _gradescope_output(report: Report) -> str:
     hidden = HiddenCases.from_cases(verdict.case for verdict in report.verdicts)
     visible = tuple(verdict for verdict in report.verdicts if not verdict.case.hidden)
     lines = (
-        summary(replace(report, verdicts=visible)) if visible or not hidden.cases else "",
-        f"{hidden} until the grades are published" if hidden.cases else not_judged(report),
-        about_template(report.template),
+        format_summary(replace(report, verdicts=visible)) if visible or not hidden.cases else "",
+        f"{hidden} until the grades are published"
+        if hidden.cases
+        else describe_hidden_cases(report),
+        describe_template(report.template),
         report.note,
     )
     return "\n".join(filter(None, lines))
@@ -91,12 +93,13 @@ def _title(verdict: Verdict) -> str:
 
 def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
     case = verdict.case
+    heading = f"{verdict.outcome.label} ({format_case_points(verdict)})"
     test = {
         "score": verdict.points,
         "max_score": 0 if case.bonus else case.points,
         "status": "passed" if verdict.has_full_points else "failed",
         "name": _title(verdict),
-        "output": f"{verdict.outcome.label} ({points_of(verdict)})\n{text_of(verdict)}".rstrip(),
+        "output": f"{heading}\n{format_verdict(verdict)}".rstrip(),
         "tags": [case.algorithm],
         "visibility": "after_published" if case.hidden else "visible",
         "extra_data": {"case": case.name, "outcome": str(verdict.outcome)},
@@ -116,7 +119,7 @@ _JUNIT_TAGS = {
 }
 
 
-def junit_text(report: Report) -> str:
+def format_junit(report: Report) -> str:
     """Return a report as XML in the format of JUnit."""
     root = ET.Element("testsuites")
     suite = ET.SubElement(
@@ -130,7 +133,7 @@ def junit_text(report: Report) -> str:
         time=f"{sum(verdict.seconds for verdict in report.verdicts):.3f}",
     )
     properties = ET.SubElement(suite, "properties")
-    ET.SubElement(properties, "property", name="points", value=total(report))
+    ET.SubElement(properties, "property", name="points", value=format_total(report))
     for verdict in report.verdicts:
         _add(suite, verdict, report)
     ET.indent(root)
@@ -163,7 +166,7 @@ def _add(suite: ET.Element, verdict: Verdict, report: Report) -> None:
     )
     if tag != "skipped":
         told.set("type", str(verdict.outcome).replace(" ", "_"))
-        told.text = text_of(verdict)
+        told.text = format_verdict(verdict)
 
 
 def _masked(report: Report) -> Iterator[Verdict]:
@@ -184,12 +187,12 @@ _CLASSROOM_STATUS = {
 }
 
 
-def classroom_text(report: Report) -> str:
+def format_classroom(report: Report) -> str:
     """Return a report as text in the format of GitHub Classroom."""
-    return json.dumps(classroom_values(report), indent=2, ensure_ascii=False) + "\n"
+    return json.dumps(build_classroom_result(report), indent=2, ensure_ascii=False) + "\n"
 
 
-def classroom_values(report: Report) -> dict[str, Any]:
+def build_classroom_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of GitHub Classroom."""
     tests = [_classroom_test(verdict) for verdict in _masked(report)]
     states = {test["status"] for test in tests}
@@ -208,7 +211,7 @@ def _classroom_test(verdict: Verdict) -> dict[str, Any]:
         if verdict.has_full_points
         else _CLASSROOM_STATUS.get(verdict.outcome, "fail"),
         "score": verdict.points,
-        "message": text_of(verdict),
+        "message": format_verdict(verdict),
         "test_code": verdict.case.name,
         "filename": "",
         "line_no": 0,
@@ -216,12 +219,12 @@ def _classroom_test(verdict: Verdict) -> dict[str, Any]:
     }
 
 
-def classroom50_text(report: Report) -> str:
+def format_classroom50(report: Report) -> str:
     """Return a report as text in the format of Classroom 50."""
-    return json.dumps(classroom50_values(report), indent=2, ensure_ascii=False) + "\n"
+    return json.dumps(build_classroom50_result(report), indent=2, ensure_ascii=False) + "\n"
 
 
-def classroom50_values(report: Report) -> dict[str, Any]:
+def build_classroom50_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Classroom 50."""
     points = [_exact(verdict.case.points) for verdict in report.verdicts]
     points += [_exact(verdict.points) for verdict in report.verdicts]
@@ -256,23 +259,23 @@ def _classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
         "passed": verdict.has_full_points,
         "score": int(_exact(verdict.points) * factor),
         "max-score": int(_exact(verdict.case.points) * factor),
-        "message": text_of(verdict),
+        "message": format_verdict(verdict),
     }
 
 
-FORMS: dict[str, Callable[[Report], str]] = {
-    "json": as_json,
-    "junit": junit_text,
-    "gradescope": gradescope_text,
-    "classroom": classroom_text,
-    "classroom50": classroom50_text,
-    "html": html_page.text,
+REPORT_FORMATS: dict[str, Callable[[Report], str]] = {
+    "json": format_json,
+    "junit": format_junit,
+    "gradescope": format_gradescope,
+    "classroom": format_classroom,
+    "classroom50": format_classroom50,
+    "html": student_page.render_local_page,
 }
 """By the name of the option: what makes the text of the file."""
-FOR_OTHERS = ("gradescope", "classroom", "classroom50")
+PLATFORM_FORMATS = ("gradescope", "classroom", "classroom50")
 """The forms by which others give points."""
 
 
-def write(report: Report, form: str, path: Path) -> None:
+def write_report(report: Report, form: str, path: Path) -> None:
     """Write a report to a file. Raises `UsageError` if that fails."""
-    write_text(path, FORMS[form](report))
+    write_text(path, REPORT_FORMATS[form](report))

@@ -9,8 +9,13 @@ from typing import NamedTuple
 from emulators.base.phrases import listed
 from emulators.explanation.reporting import list_shown_lines
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.causes import causes, is_exception, kind_of, without_place
-from emulators.grading.reports.own_project import OwnProject
+from emulators.grading.reports.causes import (
+    group_by_cause,
+    is_exception,
+    normalize_reason,
+    strip_location,
+)
+from emulators.grading.reports.student_project import StudentProject
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
@@ -107,20 +112,20 @@ class FailureGroups:
     """Collects the groups of a class, one report after another."""
 
     def __init__(self, lecture: int) -> None:
-        self._project = OwnProject(lecture, "")  # comments go to students
+        self._project = StudentProject(lecture, "")  # comments go to students
         self._groups: dict[tuple[Outcome, str, str], Group] = {}
         self._with_run: list[Group] = []
 
     def add(self, member: Member, report: Report) -> None:
         """Put a student into the group of each cause in the report."""
-        verdicts = [cause.verdict for cause in causes(report.verdicts)]
+        verdicts = [cause.verdict for cause in group_by_cause(report.verdicts)]
         for verdict in verdicts:
             is_of_case = verdict.outcome is Outcome.FAILED and not is_exception(verdict)
             case = verdict.case.name if is_of_case else ""
             reason = self._project.text(_reason(verdict))[:_MOST_TEXT]
             hint = self._project.text(verdict.hint) if verdict.outcome is Outcome.FAILED else ""
             group = self._groups.setdefault(
-                (verdict.outcome, case, kind_of(reason)),
+                (verdict.outcome, case, normalize_reason(reason)),
                 Group(verdict.outcome, verdict.case.sentence if case else "", hint),
             )
             group.add(member, Symptom(verdict.name_devices_in(reason), _lines(verdict)), hint)
@@ -146,7 +151,7 @@ class FailureGroups:
 
 def _reason(verdict: Verdict) -> str:
     """Return what happened, with the published name for a class that the student has renamed."""
-    reason = _OWN_CLASSES.sub(r"\1", without_place(verdict.happened))
+    reason = _OWN_CLASSES.sub(r"\1", strip_location(verdict.happened))
     own = verdict.evidence.algorithm if verdict.evidence else ""
     if not own.isidentifier():
         return reason

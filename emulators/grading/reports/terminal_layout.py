@@ -14,9 +14,14 @@ from typing import TextIO
 from emulators.base.outcomes import NOT_IMPLEMENTED, TERMINAL_COLORS
 from emulators.events.text_output import colorize
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports import text_and_json
-from emulators.grading.reports.causes import Cause, causes, task_of
-from emulators.grading.reports.text_and_json import WIDTH, details, points_of, wrapped
+from emulators.grading.reports import text_report
+from emulators.grading.reports.causes import Cause, get_task, group_by_cause
+from emulators.grading.reports.text_report import (
+    WIDTH,
+    format_case_points,
+    format_failure,
+    wrap_text,
+)
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
@@ -49,7 +54,9 @@ class _Density(IntEnum):
     """The first failure keeps only its sentence, its explanation, its hint and its run."""
 
 
-def rest(report: Report, stream: TextIO, in_full: bool = False) -> Iterator[str]:
+def format_failures_and_total(
+    report: Report, stream: TextIO, in_full: bool = False
+) -> Iterator[str]:
     """Return the lines below the list of cases: the failures, and the sum of points.
 
     Unless the report is `in_full`, only the first failure of each task has its explanation.
@@ -96,11 +103,13 @@ class _Layout:
             yield f"  {word} {passed} cases (see --show-all)"
             verdicts = [verdict for verdict in verdicts if verdict.outcome is not Outcome.PASSED]
         for verdict in verdicts:
-            yield text_and_json.line(verdict, self._stream)
+            yield text_report.format_case_line(verdict, self._stream)
 
     def below_list(self) -> Iterator[str]:
         verdicts = self._report.verdicts
-        failures = [cause for cause in causes(verdicts) if cause.verdict.outcome is Outcome.FAILED]
+        failures = [
+            cause for cause in group_by_cause(verdicts) if cause.verdict.outcome is Outcome.FAILED
+        ]
         explained = {verdict.case.name for cause in failures for verdict in cause.verdicts}
         others = [verdict for verdict in verdicts if verdict.case.name not in explained]
         findings = self._report.findings
@@ -115,20 +124,23 @@ class _Layout:
     def _failures(self, failures: Sequence[Cause]) -> Iterator[list[str]]:
         if self._in_full:
             for cause in failures:
-                yield [*details(cause.verdict, self._stream), *_count_consequences(cause, True)]
+                yield [
+                    *format_failure(cause.verdict, self._stream),
+                    *_count_consequences(cause, True),
+                ]
                 for verdict in _failed(cause.consequences):
-                    yield list(details(verdict, self._stream))
+                    yield list(format_failure(verdict, self._stream))
             return
         by_task: dict[str, list[Cause]] = {}
         for cause in failures:
-            task = "" if self._is_one_task else task_of(cause.verdict)
+            task = "" if self._is_one_task else get_task(cause.verdict)
             by_task.setdefault(task, []).append(cause)
         for first, *later in by_task.values():
             yield [*self._first_failure(first.verdict), *_count_consequences(first)]
             yield self._later_failures(first, later)
 
     def _first_failure(self, verdict: Verdict) -> list[str]:
-        lines = details(verdict, self._stream, is_brief=self._density >= _Density.BACKGROUND)
+        lines = format_failure(verdict, self._stream, is_brief=self._density >= _Density.BACKGROUND)
         return [line for line in lines if line or self._density < _Density.EMPTY_LINES]
 
     def _later_failures(self, first: Cause, later: Sequence[Cause]) -> list[str]:
@@ -156,21 +168,21 @@ class _Layout:
             heading = colorize(f"{label}{remark}", "bold", self._stream)
             if outcome is Outcome.FRAMEWORK_ERROR:
                 yield [heading]
-                yield from (list(details(verdict, self._stream)) for verdict in members)
+                yield from (list(format_failure(verdict, self._stream)) for verdict in members)
             elif self._density < _Density.WRAPPED_LINES:
-                yield [heading, *text_and_json.by_cause(members)]
+                yield [heading, *text_report.format_reasons(members)]
             else:
                 yield [_in_one_line(f"{label}: {members[0].happened}")]
 
     def _notes(self) -> list[str]:
         if self._density < _Density.WRAPPED_LINES:
-            return list(text_and_json.note_lines(self._report))
+            return list(text_report.format_notes(self._report))
         notes = "; ".join(self._report.notes)
         return [_in_one_line(f"Note: {notes}")] if notes else []
 
     def _sum(self) -> list[str]:
         report = self._report
-        lines = [colorize(text_and_json.summary(report), "bold", self._stream)]
+        lines = [colorize(text_report.format_summary(report), "bold", self._stream)]
         undone = sum(
             verdict.is_failure(report.require_all) and not verdict.is_failure()
             for verdict in report.verdicts
@@ -178,11 +190,11 @@ class _Layout:
         if undone:
             cases = "1 required case is" if undone == 1 else f"{undone} required cases are"
             lines.append(f"Failed, because of --require-all: {cases} {NOT_IMPLEMENTED}")
-        if hidden := text_and_json.not_judged(report):
+        if hidden := text_report.describe_hidden_cases(report):
             lines.append(hidden)
         if report.note and self._density >= _Density.BACKGROUND:
             return [*lines, _in_one_line(report.note)]
-        return lines + wrapped(report.note, "", "  ")
+        return lines + wrap_text(report.note, "", "  ")
 
 
 def _failed(verdicts: Sequence[Verdict]) -> list[Verdict]:
@@ -199,7 +211,7 @@ def _in_one_line(text: str, indent: str = "") -> str:
 
 def _in_two_lines(verdict: Verdict) -> list[str]:
     return [
-        _in_one_line(f"Also failed {points_of(verdict)}: {verdict.case.sentence}"),
+        _in_one_line(f"Also failed {format_case_points(verdict)}: {verdict.case.sentence}"),
         _in_one_line(_first_line(verdict), indent="  "),
     ]
 

@@ -6,13 +6,13 @@ and `filling` writes them.
 """
 
 from emulators.grading.sheets.feedback import check_feedback, write_feedback
-from emulators.grading.sheets.filling import Filled, Sheet
+from emulators.grading.sheets.filling import FilledSheet, GradeSheet
 from emulators.grading.sheets.reading import read_sheet
 from emulators.grading.sheets.workbook import read_workbook, write_workbook
 
 __all__ = [
-    "Filled",
-    "Sheet",
+    "FilledSheet",
+    "GradeSheet",
     "check_feedback",
     "read_sheet",
     "read_workbook",

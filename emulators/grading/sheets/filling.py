@@ -38,7 +38,7 @@ _OVERRIDE = (
 
 
 @dataclass(frozen=True)
-class Sheet:
+class GradeSheet:
     """A table of people that a course system gave out, with a column to fill."""
 
     path: Path
@@ -54,17 +54,17 @@ class Sheet:
         _check_scale(self, scale)
         _check_format(self, target)
 
-    def filled(self, grades: Sequence[Grade], scale: bool = False) -> Filled:
+    def fill(self, grades: Sequence[Grade], scale: bool = False) -> FilledSheet:
         """Return the sheet with grades in it; with `scale`, they are converted to its maximum."""
         _check_scale(self, scale)
-        return Filled(self, grades, scale)
+        return FilledSheet(self, grades, scale)
 
     @property
-    def usual_target(self) -> Path:
+    def default_target(self) -> Path:
         """The path of the filled copy, unless the user names one."""
         path, endings = self.path, self.table.endings
         ending = path.suffix if has_ending(path, endings) else endings[0]
-        return usual_targets(path)[0].with_suffix(ending)
+        return list_default_targets(path)[0].with_suffix(ending)
 
     @property
     def decimal_sign(self) -> str:
@@ -77,12 +77,12 @@ class Sheet:
         return ""
 
 
-def _check_scale(sheet: Sheet, scale: bool) -> None:
+def _check_scale(sheet: GradeSheet, scale: bool) -> None:
     if scale and _maximum(sheet.assignment) is None:
         raise UsageError(f"{sheet.path} has no maximum to scale to: leave out --scale")
 
 
-def _check_format(sheet: Sheet, target: Path) -> None:
+def _check_format(sheet: GradeSheet, target: Path) -> None:
     reason = f"the filled sheet has the format of {sheet.path}"
     check_ending(target, sheet.table.endings, "--to", reason)
 
@@ -96,14 +96,14 @@ def _steps(assignment: Assignment) -> dict[float, str]:
     return {n: step.strip() for step in assignment.steps if (n := number_in(step)) is not None}
 
 
-class Filled:
+class FilledSheet:
     """A sheet with grades in it, not yet written.
 
     `changes` are the grades and comments that it replaces, and `lines` tell how it went.
     `is_complete` says that everybody who has a grade has got it.
     """
 
-    def __init__(self, sheet: Sheet, grades: Sequence[Grade], scale: bool) -> None:
+    def __init__(self, sheet: GradeSheet, grades: Sequence[Grade], scale: bool) -> None:
         self._sheet, self._scale = sheet, scale
         self._maximum, self._steps = _maximum(sheet.assignment), _steps(sheet.assignment)
         if self._maximum is None and sheet.layout.system is System.MOODLE:  # it drops what is more
@@ -305,7 +305,7 @@ def _as_text(comment: str, is_html: bool, encoding: str) -> str:
     return text.encode(encoding, "xmlcharrefreplace").decode(encoding)
 
 
-def usual_targets(sheet: Path) -> list[Path]:
+def list_default_targets(sheet: Path) -> list[Path]:
     """Return the paths that the filled copy of a sheet may get, whatever its format is."""
     endings = (sheet.suffix or ".csv", ".csv", ".xlsx", ".xlsm")
     return [sheet.parent / f"{sheet.stem}-filled{ending}" for ending in dict.fromkeys(endings)]

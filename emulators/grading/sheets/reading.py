@@ -12,7 +12,7 @@ from emulators.base.input_limits import check_limit, read_bytes
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.grading.grades import Student, System
 from emulators.grading.sheets.delimited import Delimited
-from emulators.grading.sheets.filling import Sheet
+from emulators.grading.sheets.filling import GradeSheet
 from emulators.grading.sheets.layout import Assignment, Column, Layout, headed
 from emulators.grading.sheets.moodle import moodle_layout
 from emulators.grading.sheets.names import folded, words
@@ -45,7 +45,7 @@ def read_sheet(
     comment_column: str = "",
     title: str = "",
     students: Sequence[Student] | None = None,
-) -> Sheet:
+) -> GradeSheet:
     """Return the sheet in a file. Raises one `UsageError` with all that the user has to decide.
 
     Of several assignments, that is taken whose name has the `title` in it. The `students` of the
@@ -71,7 +71,7 @@ def read_sheet(
         choice.questions.append(NO_VALUES if table.lacks_values else _NOBODY)
     if choice.questions or assignment is None:
         raise UsageError(one_line(f"{table.where}: {'. Also, '.join(choice.questions)}"))
-    return Sheet(path, table, columns, layout, assignment, comments, choice.remarks)
+    return GradeSheet(path, table, columns, layout, assignment, comments, choice.remarks)
 
 
 def _fit(students: Sequence[Student] | None, names_column: bool, numbers: set[str]) -> bool:

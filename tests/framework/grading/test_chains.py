@@ -11,9 +11,8 @@ from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.grading import Submission
 from emulators.grading.batch.record import GradingRecord
 from emulators.grading.outcome import Evidence, FailureKind, Outcome
-from emulators.grading.reports import terminal_layout
-from emulators.grading.reports import text_and_json as words
-from emulators.grading.reports.course_platforms import FORMS
+from emulators.grading.reports import json_report, terminal_layout, text_report
+from emulators.grading.reports.course_platforms import REPORT_FORMATS
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 from tests.framework.grading.submitting import CASES, handed_in, report
@@ -38,7 +37,9 @@ def report_of(*verdicts):
 
 
 def ending(*verdicts, in_full=False):
-    return "\n".join(terminal_layout.rest(report_of(*verdicts), io.StringIO(), in_full))
+    return "\n".join(
+        terminal_layout.format_failures_and_total(report_of(*verdicts), io.StringIO(), in_full)
+    )
 
 
 class Terminal(io.StringIO):
@@ -49,13 +50,13 @@ class Terminal(io.StringIO):
 def test_a_passed_case_takes_one_line(monkeypatch):
     monkeypatch.setenv("COLUMNS", "100")
     monkeypatch.setenv("NO_COLOR", "1")
-    assert words.line(PASSED, io.StringIO()).split()[2:] == ["word"] * 40
-    assert "\n" not in words.line(PASSED, io.StringIO())
-    assert len(words.line(PASSED, Terminal())) < 100
+    assert text_report.format_case_line(PASSED, io.StringIO()).split()[2:] == ["word"] * 40
+    assert "\n" not in text_report.format_case_line(PASSED, io.StringIO())
+    assert len(text_report.format_case_line(PASSED, Terminal())) < 100
 
 
 def test_in_full_a_passed_case_says_what_was_checked():
-    assert "(7 runs)" in words.line(PASSED, io.StringIO(), in_full=True)
+    assert "(7 runs)" in text_report.format_case_line(PASSED, io.StringIO(), in_full=True)
 
 
 def test_the_first_failure_is_told_first_and_alone_in_full():
@@ -112,13 +113,13 @@ def test_in_full_every_failed_case_is_told():
     assert ending(failed(FIRST, 5), failed(SECOND, 5), in_full=True).count("self.best") == 2
 
 
-@pytest.mark.parametrize("form", FORMS)
+@pytest.mark.parametrize("form", REPORT_FORMATS)
 def test_every_form_has_the_lines_of_a_chain(form):
-    assert "self.best = a" in FORMS[form](report_of(failed(FIRST, 5)))
+    assert "self.best = a" in REPORT_FORMATS[form](report_of(failed(FIRST, 5)))
 
 
 def test_a_page_shows_the_code_of_a_chain_as_text():
-    assert "<img" not in FORMS["html"](report_of(failed(FIRST, 5, "x = '<img src=x>'")))
+    assert "<img" not in REPORT_FORMATS["html"](report_of(failed(FIRST, 5, "x = '<img src=x>'")))
 
 
 @pytest.mark.parametrize(
@@ -130,18 +131,18 @@ def test_a_page_shows_the_code_of_a_chain_as_text():
     ],
 )
 def test_a_failed_case_has_its_lines_in_json_also_after_it_was_stored(verdict, lines):
-    stored = json.loads(json.dumps({**words.as_case(verdict), "seconds": 0}))
+    stored = json.loads(json.dumps({**json_report.serialize_verdict(verdict), "seconds": 0}))
     (again,) = GradingRecord("somebody", "", 0, "", [stored]).to_report([FIRST]).verdicts
     assert [line["line"] for line in stored["why"]["lines"]] == lines
-    assert words.as_case(again)["why"] == stored["why"]
+    assert json_report.serialize_verdict(again)["why"] == stored["why"]
 
 
 def test_a_result_that_was_stored_without_a_chain_shows_its_events():
-    stored = {**words.as_case(failed(FIRST, 5)), "seconds": 0}
+    stored = {**json_report.serialize_verdict(failed(FIRST, 5)), "seconds": 0}
     del stored["why"]
     stored["evidence"]["events"] = ["> round 1  device 0 sends Ping"]
     opened = GradingRecord("somebody", "", 0, "", [stored]).to_report([FIRST])
-    assert all("device 0 sends Ping" in FORMS[form](opened) for form in FORMS)
+    assert all("device 0 sends Ping" in REPORT_FORMATS[form](opened) for form in REPORT_FORMATS)
 
 
 def test_a_run_that_cannot_be_traced_says_so_and_keeps_its_grade(tmp_path, monkeypatch):

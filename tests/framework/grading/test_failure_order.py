@@ -12,7 +12,7 @@ from emulators.grading.cases.case import get_cases
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.failures.closeness import TriedRun, describe_closeness
 from emulators.grading.outcome import FailureKind
-from emulators.grading.reports.causes import causes
+from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.verdicts.single_case import grade_case
 from tests.framework.grading.submitting import handed_in, verdicts
 
@@ -67,7 +67,7 @@ def test_a_later_case_with_an_exception_is_explained_before_a_run_without_end(tm
     then = "while 1 / (3 - self.number_of_devices): self.medium.wait_for_next_round()"
     first = checking("termination")
     second = checking(device_0_hears, name="second", after=[first], devices=(3,))
-    leading, endless = causes(graded(tmp_path, program(then=then), first, second))
+    leading, endless = group_by_cause(graded(tmp_path, program(then=then), first, second))
     assert "ZeroDivisionError" in leading.verdict.happened
     assert leading.verdict.why.lines
     assert endless.verdict.failure_kind is FailureKind.NO_END

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from emulators.grading.mutants import load_mutants
-from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS
+from emulators.grading.reports.course_platforms import PLATFORM_FORMATS, REPORT_FORMATS
 from tests.framework.command_line import command, process
 
 GRADE = ("grade", "--lecture", 4, "--seeds", 1)
@@ -37,12 +37,12 @@ def test_a_failure_is_told_with_the_command_that_shows_it(wrong, tmp_path):
 
 @pytest.mark.slow
 def test_one_algorithm_is_graded_and_written_in_every_form(tmp_path):
-    options = [part for form in FORMS for part in (f"--{form}", tmp_path / form)]
+    options = [part for form in REPORT_FORMATS for part in (f"--{form}", tmp_path / form)]
     _, out, _ = command(*BULLY, *options, "--out", tmp_path)
     judged = [line for line in out.splitlines() if line.startswith("  passed")]
     assert judged
     assert all("Bully: " in line for line in judged)
-    assert sorted(path.name for path in tmp_path.iterdir()) == sorted(FORMS)
+    assert sorted(path.name for path in tmp_path.iterdir()) == sorted(REPORT_FORMATS)
     assert json.loads((tmp_path / "json").read_text())["lecture"] == 4
 
 
@@ -57,7 +57,7 @@ def test_a_class_of_another_name_is_graded_in_its_place(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("form", FOR_OTHERS)
+@pytest.mark.parametrize("form", PLATFORM_FORMATS)
 def test_who_gives_points_by_a_report_is_not_deceived(form, tmp_path):
     path = tmp_path / "result.json"
     text = "from emulators.Device import Device\nclass TokenRing(Device): pass\n"

@@ -17,8 +17,8 @@ from emulators.grading.cases.case import get_cases
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports import html_page
-from emulators.grading.reports.text_and_json import as_json
+from emulators.grading.reports import student_page
+from emulators.grading.reports.json_report import format_json
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.single_case import grade_case
@@ -309,7 +309,7 @@ def test_the_run_that_fails_with_the_templates_harness_replays(hand_in, tmp_path
     assert "linearizable is violated" in answer.out
 
 
-@pytest.mark.parametrize("form", [as_json, html_page.text])
+@pytest.mark.parametrize("form", [format_json, student_page.render_local_page])
 def test_a_written_report_has_the_note(hand_in, form):
     report = Report(hand_in(RIGHT), (), note="Provided code was changed: Client.run")
     assert report.note in form(report)

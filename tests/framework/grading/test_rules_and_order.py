@@ -9,10 +9,10 @@ from emulators.grading import case
 from emulators.grading.batch.record import GradingRecord
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.causes import causes
-from emulators.grading.reports.course_platforms import classroom50_values
-from emulators.grading.reports.terminal_layout import rest
-from emulators.grading.reports.text_and_json import as_case
+from emulators.grading.reports.causes import group_by_cause
+from emulators.grading.reports.course_platforms import build_classroom50_result
+from emulators.grading.reports.json_report import serialize_verdict
+from emulators.grading.reports.terminal_layout import format_failures_and_total
 from tests.framework.grading.submitting import handed_in, report, verdicts
 
 
@@ -116,7 +116,7 @@ def test_a_broken_rule_does_not_keep_a_case_that_needs_it_from_running(tmp_path)
 def test_a_broken_guarantee_is_not_counted_as_a_consequence_of_a_broken_rule(tmp_path):
     first = checking(holds, rules=[rule])
     found = graded(tmp_path, first, checking(guarantee, name="second", after=[first]))
-    assert len(causes(found)) == 2
+    assert len(group_by_cause(found)) == 2
 
 
 def test_a_case_after_a_failed_one_earns_its_points(tmp_path):
@@ -136,7 +136,7 @@ def test_cases_that_fail_after_a_failed_one_are_reported_as_one_failure(tmp_path
     second = checking(holds, name="second", after=[first])
     third = checking(rule, name="third", after=[second])
     found = report(handed_in(tmp_path), suite_of(first, second, third))
-    text = "\n".join(rest(found, io.StringIO()))
+    text = "\n".join(format_failures_and_total(found, io.StringIO()))
     assert found.verdicts[2].outcome is Outcome.FAILED
     assert text.count("FAILED") == 1
     assert "1 more case builds on this one and failed too." in text
@@ -146,13 +146,15 @@ def test_a_stored_result_keeps_the_points_and_the_cause_of_each_case(tmp_path):
     first = checking(holds, rules=[rule])
     cases = suite_of(first, checking(guarantee, name="second"))
     cases += suite_of(checking(holds, name="third", rules=[guarantee], after=[first]))
-    stored = [{**as_case(one), "seconds": 0} for one in verdicts(handed_in(tmp_path), cases)]
+    stored = [
+        {**serialize_verdict(one), "seconds": 0} for one in verdicts(handed_in(tmp_path), cases)
+    ]
     read = GradingRecord("ann", "", 0, "", stored).to_report(cases).verdicts
     assert [(one.points, one.blocker) for one in read] == [(1.5, ""), (0, ""), (1.5, "first")]
 
 
 def test_a_platform_with_whole_points_gets_the_exact_share(tmp_path):
-    values = classroom50_values(
+    values = build_classroom50_result(
         report(handed_in(tmp_path), suite_of(checking(holds, rules=[rule])))
     )
     assert (values["score"], values["max-score"]) == (3, 4)

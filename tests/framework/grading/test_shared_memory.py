@@ -11,11 +11,11 @@ from emulators.course.released_templates import released_editions
 from emulators.grading import Submission, case
 from emulators.grading.batch.record import GradingRecord
 from emulators.grading.cases.case import get_cases
-from emulators.grading.gradebook.rows import grade_of, note
+from emulators.grading.gradebook.rows import compose_note, compute_grade
 from emulators.grading.grades import Student
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.causes import causes
-from emulators.grading.reports.text_and_json import as_case
+from emulators.grading.reports.causes import group_by_cause
+from emulators.grading.reports.json_report import serialize_verdict
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.shared_memory.detection import watch_shared_variables
@@ -248,16 +248,20 @@ def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path
     source = through("BOARD", top="BOARD = []", after="assert len(BOARD) > 1; self.largest = 1000")
     cases = [*get_cases(knows_under_stress), *get_cases(knows_in_every_order)]
     found = verdicts(handed_in(tmp_path, source=source, evidence=False), cases)
-    record = GradingRecord("ann", "", 0, "", [as_case(verdict) for verdict in found], done=True)
-    assert len(causes(found)) == 1
-    assert note(record) == "it works only because the devices share BOARD"
+    record = GradingRecord(
+        "ann", "", 0, "", [serialize_verdict(verdict) for verdict in found], done=True
+    )
+    assert len(group_by_cause(found)) == 1
+    assert compose_note(record) == "it works only because the devices share BOARD"
 
 
 def test_the_note_on_a_zero_names_the_variable_once(tmp_path):
     submission = handed_in(tmp_path, source=SHORTCUTS["BOARD"], evidence=False)
     verdict = grade_case(get_cases(knows)[0], submission)
-    record = GradingRecord("ann", "", 0, "", [as_case(verdict)], done=True, file="demo.py")
-    grade = grade_of(Student("ann"), record, Report(submission, (verdict,)))
+    record = GradingRecord(
+        "ann", "", 0, "", [serialize_verdict(verdict)], done=True, file="demo.py"
+    )
+    grade = compute_grade(Student("ann"), record, Report(submission, (verdict,)))
     assert grade.note.count("share BOARD") == 1
 
 

@@ -20,7 +20,7 @@ from emulators.grading.batch.record import GradingRecord
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.downloads.file_names import make_portable
 from emulators.grading.gradebook import class_results
-from emulators.grading.gradebook.decisions import table_header
+from emulators.grading.gradebook.decisions import format_table_header
 from tests.framework.command_line import ROOT, command, refusal
 
 BEGUN_NOTHING = "class Gossip(Device): ...\nPASSES = -1"
@@ -430,7 +430,7 @@ def test_the_proposed_decision_can_be_pasted_for_any_name():
 
 
 def test_a_header_has_only_what_the_terminal_can_show():
-    assert table_header("ø\\", "ascii") == r'[students."\U000000F8\\"]'
+    assert format_table_header("ø\\", "ascii") == r'[students."\U000000F8\\"]'
 
 
 @pytest.mark.parametrize(

@@ -14,10 +14,11 @@ import zipfile
 import pytest
 
 from emulators.grading.batch import isolated_process, supervision
-from emulators.grading.batch.gradebook import Class, table
 from emulators.grading.batch.record import GradingRecord
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.cases.suites import load_cases
+from emulators.grading.gradebook.class_results import ClassGrader
+from emulators.grading.gradebook.table import format_table
 from emulators.grading.mutants import load_mutants
 from emulators.grading.verdicts.report import Report
 from emulators.runs.run import EXERCISES
@@ -111,7 +112,7 @@ def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, 
 
 def test_no_cell_is_taken_for_a_formula():
     record = GradingRecord("=cmd()", "d", 1, "", problem="@bad")
-    found = rows(table([(record, record.to_report(load_cases(1)))], load_cases(1)))
+    found = rows(format_table([(record, record.to_report(load_cases(1)))], load_cases(1)))
     assert found["'=cmd()"]["note"] == "'@bad"
 
 
@@ -125,7 +126,7 @@ def handed_in(tmp_path):
     def made(source, name="anna"):
         (tmp_path / "in" / name).mkdir(parents=True, exist_ok=True)
         (tmp_path / "in" / name / "exercise1.py").write_text(source, "utf-8")
-        return Class(1, tmp_path / "in", tmp_path / "out", seeds=1)
+        return ClassGrader(1, tmp_path / "in", tmp_path / "out", seeds=1)
 
     return made
 
@@ -141,11 +142,11 @@ def test_a_notebook_that_does_not_load_needs_a_look(tmp_path):
 
 def test_what_is_kept_is_not_graded_again(handed_in, monkeypatch):
     graded = handed_in("")
-    first = graded.grade(graded.jobs(), 1)
+    first = graded.grade(graded.create_jobs(), 1)
     monkeypatch.setattr(isolated_process, "grade_in_isolation", None)
-    assert graded.grade(graded.jobs(), 1) == first
+    assert graded.grade(graded.create_jobs(), 1) == first
     with pytest.raises(TypeError):
-        graded.grade(handed_in("changed = 1").jobs(), 1)
+        graded.grade(handed_in("changed = 1").create_jobs(), 1)
 
 
 @pytest.mark.skipif(
@@ -166,10 +167,13 @@ def test_a_process_that_the_system_kills_is_judged_again_and_nothing_is_kept_of_
 
     monkeypatch.setattr(isolated_process, "supervise", disturbed)
     graded = handed_in(RIGHT)
-    (record,) = graded.grade(graded.jobs(), 1)
-    row = rows(table([(record, record.to_report(load_cases(1)))], load_cases(1)))["anna"]
+    (record,) = graded.grade(graded.create_jobs(), 1)
+    row = rows(format_table([(record, record.to_report(load_cases(1)))], load_cases(1)))["anna"]
     assert len(attempts) == 2
-    assert (record.done, graded.kept(graded.jobs()[0]).exists()) == (times == 1, times == 1)
+    assert (record.done, graded.get_result_path(graded.create_jobs()[0]).exists()) == (
+        times == 1,
+        times == 1,
+    )
     assert row["points"] == ("11" if times == 1 else "")
     assert row["note"].startswith("not graded: ") == (times == 2)
 
@@ -188,8 +192,8 @@ def test_a_full_disk_is_named_with_those_who_are_not_graded(handed_in, tmp_path,
 
 def test_the_run_of_a_page_is_run_again_by_its_command(handed_in):
     graded = handed_in(RIGHT.replace("self.medium.send(", "print("), "ann o'nym")
-    (record,) = graded.grade(graded.jobs(), 1)
-    report = graded.report(record, load_cases(1))
+    (record,) = graded.grade(graded.create_jobs(), 1)
+    report = graded.build_report(record, load_cases(1))
     words = next(one.evidence.replay for one in report.verdicts if one.evidence)
     status, out, err = command(*words_of(words)[2:])
     assert ("replayed from" in out, "does something else" in out + err) == (True, False)

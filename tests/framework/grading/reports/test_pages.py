@@ -18,7 +18,7 @@ from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.outcome import Evidence, Outcome
-from emulators.grading.reports import class_page, html_page
+from emulators.grading.reports import class_page, student_page
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
@@ -54,7 +54,7 @@ def grade_of(report, name="Ida", status=Status.GRADED, **more):
 
 
 def page_of(report, file="exercise1.py", **more):
-    return html_page.for_student(report, grade_of(report, **more), file)
+    return student_page.render_student_page(report, grade_of(report, **more), file)
 
 
 def read(page):
@@ -119,7 +119,7 @@ def test_the_header_has_what_a_person_decided_and_the_file_but_not_the_note():
 )
 def test_commands_name_the_students_file_if_they_can(file, option):
     report = report_of(failed(FIRST, "nobody sends"))
-    page = html_page.for_student(report, grade_of(report), file, 3, "ours")
+    page = student_page.render_student_page(report, grade_of(report), file, 3, "ours")
     assert commands_in(page) == [
         f"python3 exercise_runner.py grade --lecture 1 --seeds 3 --template ours{option}",
         f"python3 exercise_runner.py --replay grading/run.jsonl --gui{option}",
@@ -151,7 +151,7 @@ def test_the_commands_show_the_failure_with_an_own_class_in_an_own_file(tmp_path
         GradingJob(1, Entry("ida", (("exercise1.py", program.encode()),)), seeds=1)
     )
     report = record.to_report(load_cases(1), tmp_path / "results")
-    page = html_page.for_student(report, grade_of(report), "a.zip/my work.py", seeds=1)
+    page = student_page.render_student_page(report, grade_of(report), "a.zip/my work.py", seeds=1)
     (tmp_path / "exercises").mkdir()
     (tmp_path / "exercises" / "my work.py").write_text(program, "utf-8")
     monkeypatch.chdir(tmp_path)
@@ -165,7 +165,7 @@ def test_the_commands_show_the_failure_with_an_own_class_in_an_own_file(tmp_path
 
 
 def overview_of(*reports):
-    overview = class_page.Overview(1, CASES)
+    overview = class_page.ClassOverview(1, CASES)
     for number, report in enumerate(reports):
         overview.add(grade_of(report, f"S{number}"), report, b"", f"S #{number}.html")
     return overview
@@ -206,16 +206,16 @@ def test_who_needs_a_look_is_named_and_is_in_no_figure():
     report = report_of(failed(FIRST, "no"))
     unsure = grade_of(report, "<Ben>", Status.NEEDS_A_LOOK, total=None, note="two versions")
     overview.add(unsure, report, b"", "")
-    text = read(overview.text())
+    text = read(overview.render())
     assert re.search("2 graded · 1 needs a look.*<Ben> two versions.*Median 3.5", text)
     assert re.search(r"The third holds\. third, .* 1 1 The first holds.* 2 The second", text)
 
 
 def test_only_the_largest_groups_keep_a_run():
-    overview, runs = class_page.Overview(1, CASES), []
+    overview, runs = class_page.ClassOverview(1, CASES), []
     for reason in [*("x" * length for length in range(1, 100)), "common", "common"]:
         report = report_of(failed(FIRST, reason))
         overview.add(grade_of(report, f"S{len(runs)}"), report, b"", "")
         runs.append(weakref.ref(report.verdicts[0].evidence))
     assert sum(run() is not None for run in runs) == 40
-    assert '"pool":["common",' in overview.text()
+    assert '"pool":["common",' in overview.render()

@@ -12,7 +12,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.export.html_page import encode_json_for_html
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.course_platforms import FORMS, write
+from emulators.grading.reports.course_platforms import REPORT_FORMATS, write_report
 from tests.framework.command_line import ROOT, command
 from tests.framework.grading.submitting import handed_in, report
 
@@ -28,7 +28,7 @@ def passed(tmp_path):
 
 
 def values(made, form):
-    return json.loads(FORMS[form](made))
+    return json.loads(REPORT_FORMATS[form](made))
 
 
 class Page(HTMLParser):
@@ -70,8 +70,8 @@ UNUSUAL = {
 def test_whatever_a_device_prints_can_be_written_and_read_in_every_form(says, tmp_path):
     made = report(handed_in(tmp_path, says=says))
     embedded_player = encode_json_for_html(PLAYER.read_text(encoding="utf-8"))
-    for form in FORMS:
-        write(made, form, tmp_path / "report")
+    for form in REPORT_FORMATS:
+        write_report(made, form, tmp_path / "report")
         text = (tmp_path / "report").read_text(encoding="utf-8")
         assert len(text) < (len(embedded_player) + 18_700 if form == "html" else 20_000)
         assert not re.search("[\x00-\x08\x0b-\x1f\u202e]", text)
@@ -80,7 +80,7 @@ def test_whatever_a_device_prints_can_be_written_and_read_in_every_form(says, tm
 
 def test_a_file_that_cannot_be_written_is_one_line(passed, tmp_path):
     with pytest.raises(UsageError, match="cannot write"):
-        write(passed, "json", tmp_path)
+        write_report(passed, "json", tmp_path)
 
 
 @pytest.mark.parametrize(
@@ -90,7 +90,7 @@ def test_a_file_that_cannot_be_written_is_one_line(passed, tmp_path):
 def test_junit_counts_what_it_lists(then, counts, tags, tmp_path):
     """After the schema of Surefire, surefire-test-report.xsd."""
     made = report(handed_in(tmp_path, then, says="f'<b>&\\x01{self.index}'"))
-    root = ET.fromstring(FORMS["junit"](made))
+    root = ET.fromstring(REPORT_FORMATS["junit"](made))
     (suite,) = root
     numbers = dict(zip(("failures", "errors", "skipped"), counts, strict=True))
     assert root.tag == "testsuites"
@@ -164,7 +164,7 @@ def test_classroom50_has_whole_numbers_of_the_same_share(failed):
 
 
 def test_the_page_is_whole_and_asks_for_nothing_from_elsewhere(failed):
-    text = FORMS["html"](replace(failed, verdicts=failed.verdicts * 2))
+    text = REPORT_FORMATS["html"](replace(failed, verdicts=failed.verdicts * 2))
     page = Page(text)
     assert text.count("<title>A run") == 0  # the player is there once, as text
     assert text.count("\\u003ctitle\\u003eA run") == 1

@@ -63,7 +63,7 @@ def fill(tmp_path):
     def filled(text, *grades, scale=False, encoding="utf-8", **options):
         """Return what was filled, with the new cells by their row and column as `cells`."""
         (tmp_path / "sheet.csv").write_bytes(text.encode(encoding))
-        result = read_sheet(tmp_path / "sheet.csv", **options).filled(grades, scale)
+        result = read_sheet(tmp_path / "sheet.csv", **options).fill(grades, scale)
         result.write(tmp_path / "filled.csv")
         result.text = (tmp_path / "filled.csv").read_bytes().decode(encoding)
         old, new = (csv.reader(io.StringIO(t, newline="")) for t in (text, result.text))
@@ -278,7 +278,7 @@ def test_empty_rows_count_as_no_cells_and_stay(empty, tmp_path, monkeypatch):
     path, text = tmp_path / "sheet.csv", ENGLISH + empty * 9_000 + PEOPLE + empty * 9_000
     path.write_bytes(text.encode())
     sheet = read_sheet(path)
-    sheet.filled([moodle("Bo OLund", "58")]).write(path)
+    sheet.fill([moodle("Bo OLund", "58")]).write(path)
     assert path.read_bytes() == text.replace("7.00", "9.5").encode()
     assert sheet.layout.rows[0].place == 9_001
 
@@ -347,7 +347,7 @@ def test_only_the_filled_cells_differ(
     rows[2][10] = texts[0]
     path = tmp_path_factory.getbasetemp() / "sheet.xls"
     path.write_bytes(saved(rows))
-    read_sheet(path).filled([moodle("Åse Ek", "733", comment='a;b,"c"')]).write(path)
+    read_sheet(path).fill([moodle("Åse Ek", "733", comment='a;b,"c"')]).write(path)
     rows[3][5], rows[3][10] = f"9{sign}5", 'a;b,"c"'
     assert path.read_bytes() == saved(rows)
 
@@ -357,7 +357,7 @@ def test_a_sheet_that_was_saved_as_a_workbook_is_filled_as_one(tmp_path):
     rows[3][1], path = 4021, tmp_path / "sheet.xlsx"
     write_workbook(path, rows)
     ida = grade(System.CANVAS, "holmida", "4021", 2.5)
-    filled = read_sheet(path, "routing").filled([ida])
+    filled = read_sheet(path, "routing").fill([ida])
     filled.write(path)
     rows[3][1], rows[3][6] = "4021", "2.5"
     assert read_workbook(path) == rows

@@ -41,9 +41,9 @@ def made(tmp_path):
 
 def fill(path, column, comments=""):
     sheet = read_sheet(path, column, comments)
-    filled = sheet.filled([IDA])
-    filled.write(sheet.usual_target)
-    return sheet.usual_target, filled
+    filled = sheet.fill([IDA])
+    filled.write(sheet.default_target)
+    return sheet.default_target, filled
 
 
 def test_a_workbook_whose_names_are_formulas_can_be_filled_again(made):

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from emulators.grading.grades import Grade, Status
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports.causes import FINE, Cause, causes
+from emulators.grading.reports.causes import OK_OUTCOMES, Cause, group_by_cause
 from emulators.grading.reports.html_parts import (
     bar,
     chain,
@@ -18,8 +18,13 @@ from emulators.grading.reports.html_parts import (
     style_of,
     terms,
 )
-from emulators.grading.reports.own_project import OwnProject
-from emulators.grading.reports.text_and_json import about_template, not_judged, points_of, total
+from emulators.grading.reports.student_project import StudentProject
+from emulators.grading.reports.text_report import (
+    describe_hidden_cases,
+    describe_template,
+    format_case_points,
+    format_total,
+)
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
@@ -27,13 +32,13 @@ _OF_FILE = frozenset({Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN})
 """Outcomes whose reason is about the file, and not about the case that came upon it first."""
 
 
-def text(report: Report) -> str:
+def render_local_page(report: Report) -> str:
     """Return a report as a page of HTML, for the computer on which it was made."""
-    header = [*_sum(report, total(report)), *_remarks(report)]
+    header = [*_sum(report, format_total(report)), *_remarks(report)]
     return page(report.submission.lecture, report.submission.folder.name, header, _cases(report))
 
 
-def for_student(
+def render_student_page(
     report: Report, grade: Grade, file: str, seeds: int | None = None, rests_on: str = ""
 ) -> str:
     """Return the page of one student of a class, for that student's computer.
@@ -42,7 +47,7 @@ def for_student(
     `rests_on` are the options ``--seeds`` and ``--template`` with which the class was graded.
     """
     lecture, name = report.submission.lecture, grade.student.name or grade.student.submission
-    project = OwnProject(lecture, file, seeds, rests_on)
+    project = StudentProject(lecture, file, seeds, rests_on)
     report = project.report(report)
     graded = [f"<p>The file that counted: <code>{escaped(file)}</code></p>"] if file else []
     if project.is_notebook:
@@ -64,17 +69,17 @@ def _no_grade(report: Report, status: Status) -> Iterator[str]:
         yield "<p><strong>Not graded yet.</strong> Grading failed, through no fault of yours.</p>"
         return
     yield "<p><strong>No points yet: a person will look at what you handed in.</strong></p>"
-    for cause in causes(report.verdicts):
+    for cause in group_by_cause(report.verdicts):
         yield f"<p>Why: {escaped(cause.verdict.happened_with_names)}</p>"
 
 
 def _points(report: Report, points: float, decision: str) -> Iterator[str]:
     if not decision:
-        yield from _sum(report, total(report))
+        yield from _sum(report, format_total(report))
         return
     yield from _sum(report, f"Total: {counted(points, 'point')}")
     yield _decided(decision)
-    yield f"<p>The cases alone give {total(report)}.</p>"
+    yield f"<p>The cases alone give {format_total(report)}.</p>"
 
 
 def _decided(decision: str) -> str:
@@ -89,7 +94,9 @@ def _sum(report: Report, points: str) -> Iterator[str]:
 
 
 def _remarks(report: Report) -> Iterator[str]:
-    for words in filter(None, (about_template(report.template), report.note, not_judged(report))):
+    for words in filter(
+        None, (describe_template(report.template), report.note, describe_hidden_cases(report))
+    ):
         yield f"<p>{escaped(words)}</p>"
     for note in report.notes:
         yield f"<p>Note: {escaped(note)}</p>"
@@ -100,8 +107,8 @@ def _remarks(report: Report) -> Iterator[str]:
 
 def _cases(report: Report, preparation: str = "") -> Iterator[str]:
     """Return the causes, and then the other cases. `preparation` stands above commands."""
-    found = causes(report.verdicts)
-    fine = [verdict for verdict in report.verdicts if verdict.outcome in FINE]
+    found = group_by_cause(report.verdicts)
+    fine = [verdict for verdict in report.verdicts if verdict.outcome in OK_OUTCOMES]
     if found:
         yield f"<h2>{'The cause' if len(found) == 1 else f'{len(found)} causes'}</h2>"
     first = next((cause for cause in found if cause.verdict.evidence), None)
@@ -142,7 +149,7 @@ def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
 def _about(verdict: Verdict) -> str:
     evidence = verdict.evidence
     parts = {
-        "case": f"{_sentence(verdict)} ({points_of(verdict)})",
+        "case": f"{_sentence(verdict)} ({format_case_points(verdict)})",
         "expected": "" if verdict.expected == verdict.case.sentence else verdict.expected,
         "look at": verdict.name_devices_in(verdict.hint),
         "in": evidence.run if evidence else "",
@@ -167,7 +174,9 @@ def _folded(verdicts: list[Verdict], words: str, preparation: str) -> Iterator[s
         if verdict.evidence is None:
             yield _line(verdict)
             continue
-        head = row(verdict.outcome, _sentence(verdict), verdict.evidence.run, points_of(verdict))
+        head = row(
+            verdict.outcome, _sentence(verdict), verdict.evidence.run, format_case_points(verdict)
+        )
         yield f'<details class="case {style_of(verdict.outcome)}"><summary>{head}</summary>'
         yield f'<div class="about"><p>{escaped(verdict.happened_with_names)}</p>'
         yield from (*chain(verdict.evidence), *_evidence(verdict, True, preparation), "</div>")
@@ -180,5 +189,5 @@ def _sentence(verdict: Verdict) -> str:
 
 
 def _line(verdict: Verdict, remark: str = "") -> str:
-    head = row(verdict.outcome, _sentence(verdict), remark, points_of(verdict))
+    head = row(verdict.outcome, _sentence(verdict), remark, format_case_points(verdict))
     return f'<div class="case {style_of(verdict.outcome)}"><p>{head}</p></div>'

@@ -27,7 +27,7 @@ _FIT_FOR_ANY_SHELL = re.compile(r"[\w .,()+-]+\.py")
 
 
 @dataclass(frozen=True)
-class OwnProject:
+class StudentProject:
     """The project folder of a student who has handed in `file`, and has nothing of the grader's.
 
     `seeds` and `rests_on` are the options with which the file was graded. The same options give the
