@@ -18,6 +18,7 @@ from emulators.base.outcomes import (
     format_cannot_tell,
     format_not_implemented,
 )
+from emulators.base.phrases import plural
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import add_fallback_line, has_chain, indent_chain
@@ -90,7 +91,7 @@ def _format_counterexample(
         yield from _format_events(example.lines, example.lines_before_search)
     yield from _format_violation(verdict, example, example.why if with_run else None)
     if has_events and not lists_events:
-        length = _format_count(len(example.lines), "event")
+        length = plural(len(example.lines), "event")
         if example.lines_before_search:
             length += f", {example.lines_before_search:,} of them before the search took over"
         yield f"The run has {length} (see --show-all)."
@@ -264,7 +265,7 @@ def _describe_extent(answer: ExploreAnswer) -> str:
         extent += f" from {answer.start}"
     amount = format_state_count(answer.states)
     if answer.walks:
-        amount += f" and {_format_count(answer.walks, 'random run')}"
+        amount += f" and {plural(answer.walks, 'random run')}"
     return f"Searched {extent}: {amount} in {answer.seconds:.1f} s"
 
 
@@ -281,11 +282,7 @@ def _describe_holding(name: str, is_complete: bool) -> str:
 
 def format_state_count(count: int) -> str:
     """Return a phrase such as ``1 state`` or ``2,000 states``."""
-    return _format_count(count, "state")
-
-
-def _format_count(count: int, noun: str) -> str:
-    return f"1 {noun}" if count == 1 else f"{count:,} {noun}s"
+    return plural(count, "state")
 
 
 def answer_to_json(answer: ExploreAnswer) -> dict[str, Any]:

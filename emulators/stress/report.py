@@ -19,7 +19,7 @@ from emulators.base.outcomes import (
     format_cannot_tell,
     format_not_implemented,
 )
-from emulators.base.phrases import listed
+from emulators.base.phrases import listed, plural
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
@@ -33,7 +33,7 @@ from emulators.stress.narrative import LOCAL_WAIT_TEXT, RunNarrative
 from emulators.stress.repetition import REPETITION_NOTE
 from emulators.stress.search import StressOutcome
 from emulators.stress.series import FoundFailure
-from emulators.stress.size import RunSize, format_count, format_fault_counts
+from emulators.stress.size import RunSize, format_fault_counts
 from emulators.stress.trial import EFFORT_PROPERTY, NO_FAILURE_PROPERTY
 
 BROKEN = "broken"
@@ -93,7 +93,7 @@ def format_summary(answer: StressOutcome) -> str:
     if verdict_of(answer) == UNKNOWN:
         return format_cannot_tell(f"{_explain_unknown(answer)}.")
 
-    runs = format_count(answer.tally.runs, "run")
+    runs = plural(answer.tally.runs, "run")
     summary = f"Not broken in {runs}. That proves nothing: other runs may fail."
     if not _requested_checks(answer):
         return f"{summary} Only failures and deadlocks were checked."
@@ -111,7 +111,7 @@ def _summarize_failure(failure: FoundFailure, counterexample: StressCounterexamp
             f"{format_unshrunk_failure(failure)}, but not when that run is repeated: "
             "the program is not deterministic."
         )
-    runs = format_count(failure.run_number, "run")
+    runs = plural(failure.run_number, "run")
     return summarize_counterexample(counterexample, f"Broken after {runs}")
 
 
@@ -119,7 +119,7 @@ def _explain_unknown(outcome: StressOutcome) -> str:
     """Return the reason why a search could not check anything."""
     if not outcome.tally.runs:
         return "there was no time for a single run"
-    runs = format_count(outcome.tally.runs, "run")
+    runs = plural(outcome.tally.runs, "run")
     if _is_vacuous(outcome):
         return (
             f"no property was checked, and no fault was tried, in {runs}. Choose some with "
@@ -136,7 +136,7 @@ def format_unshrunk_failure(failure: FoundFailure) -> str:
         cause = f"a device fails: {location_or_problem}"
     else:
         cause = describe_violated(property_name)
-    return f"Broken after {format_count(failure.run_number, 'run')} ({cause})"
+    return f"Broken after {plural(failure.run_number, 'run')} ({cause})"
 
 
 def format_endless_loop(location: SourceLocation) -> str:
@@ -203,7 +203,7 @@ def _describe_run(
     if shows_steps:
         yield f"The run, with {_format_setup(config)}:"
     else:
-        steps = format_count(len(narrative.lines), "step")
+        steps = plural(len(narrative.lines), "step")
         yield f"The run, with {_format_setup(config)}, has {steps} (see --show-all)."
     if config.has_own_clocks:
         yield "  (each device has its own clock, and a message may take any time)"
@@ -253,7 +253,7 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
     largest_model = answer.models[-1]
     yield "Tried:"
     yield (
-        f"  {format_count(tally.runs, 'run')} of {format_range(tally.sizes)} devices, "
+        f"  {plural(tally.runs, 'run')} of {format_range(tally.sizes)} devices, "
         f"with {tally.messages:,} messages received"
     )
     if tally.own_clocks:
@@ -272,7 +272,7 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
     idle = _idle_properties(answer)
     for name, coverage in _coverage_by_property(answer).items():
         if coverage.runs:
-            yield f"  {name}: held in {format_count(coverage.runs, 'run')}"
+            yield f"  {name}: held in {plural(coverage.runs, 'run')}"
         elif name in idle:
             yield f"  {describe_nothing_to_check(name)} ({coverage.why_not})"
         else:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.base.phrases import listed
+from emulators.base.phrases import listed, plural
 from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.fault_kinds import FAULT_KINDS
@@ -45,19 +45,11 @@ class RunSize(NamedTuple):
 
     def __str__(self) -> str:
         """Return a text such as ``4 messages and a restart``, or a total for many fault kinds."""
-        if self.messages:
-            messages = format_count(self.messages, "message")
-        else:
-            messages = "no message received"
+        messages = plural(self.messages, "message") if self.messages else "no message received"
         faults = format_fault_counts(self.faults)
         if len(faults) > _MAX_LISTED_FAULT_KINDS:
             faults = [f"{self.faults.total()} faults"]
         return listed([messages, *faults])
-
-
-def format_count(count: int, noun: str) -> str:
-    """Return a text such as ``1 run`` or ``1,024 runs``."""
-    return f"1 {noun}" if count == 1 else f"{count:,} {noun}s"
 
 
 def format_fault_counts(faults: Counter[str]) -> list[str]:
