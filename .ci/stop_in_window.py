@@ -55,7 +55,7 @@ with tempfile.TemporaryDirectory() as folder:
     wait_until(lambda: "has begun" in view.output.toPlainText(), "the run has begun")
     first = psutil.Process(view.process.pid)
     processes = [first, *first.children(recursive=True)]
-    view.button.click()
+    view.stop_button.click()
     wait_until(lambda: view.status == 130, "it is shown as interrupted")
     wait_until(
         lambda: not any(child.is_running() for child in processes), f"{processes} have ended"

@@ -19,7 +19,7 @@ from emulators.course.catalog import current_course
 from emulators.grading.mutants import load_mutants
 from emulators.window.app import destroy_windows, get_application
 from emulators.window.start.start_window import StartWindow
-from emulators.window.start.student_work import names_of
+from emulators.window.start.student_work import list_case_names
 from emulators.window.widgets.theme import VARIABLE
 
 WRONG = {1: "stops_one_short", 12: "reply_is_not_passed_on", 18: "vote_counted_twice"}
@@ -67,7 +67,7 @@ def first_verdict(window: StartWindow, until: Callable[[], object] = lambda: Tru
     before = work.origins.copy()
     began = time.perf_counter()
     work.file.write_bytes(work.file.read_bytes() + b"# edited\n")
-    wait(lambda: checker.ahead or work.origins != before)
+    wait(lambda: checker.provisional_passes or work.origins != before)
     seconds = time.perf_counter() - began
     wait(until)
     checker.stop()
@@ -101,9 +101,9 @@ def rows(window: StartWindow, lecture: int, folder: Path) -> Iterator[list[str]]
     window.set_file(folder / solution.name)
     tasks = window.work.outline.tasks
     window.choose_task(
-        next(at for at, one in enumerate(tasks) if mutant.caught_by[0] in names_of(one))
+        next(at for at, one in enumerate(tasks) if mutant.caught_by[0] in list_case_names(one))
     )
-    new = first_verdict(window, lambda: window.work.state(window.work.task) == "failed")
+    new = first_verdict(window, lambda: window.work.get_task_state(window.work.task) == "failed")
     again = statistics.median(first_verdict(window) for _ in range(TURNS))
     of_grade = grade(lecture, folder)
     yield row("wrong, first save", new, of_grade)

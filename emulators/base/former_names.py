@@ -786,13 +786,14 @@ MOVED = {
     "website.messages": "checklists.results",
     "window.actions": "window.widgets.basic window.views.device_menu window.views.message_menu "
     "window.views.dialogs",
-    "window.main_window": "window.run_files",
+    "window.main_window": "window.run_files window.file_dialog",
     "window.model.navigation": "window.model.goals",
     "window.model.run_controller": "window.model.navigation",
     "window.model.run_thread": "window.model.run_controller window.model.navigation",
     "window.model.session": "window.model.garbage_collector",
     "window.model.snapshot": "visualization.description visualization.narration.scene",
     "window.presenter_remote": "window.key_listener",
+    "window.run_files": "window.file_dialog",
     "window.start.start_window": "window.start.run_view window.start.run_form",
     "window.views.branch_tree_view": "window.views.branch_comparison",
     "window.views.footer": "window.views.timeline",
@@ -3797,6 +3798,14 @@ RENAMED = {
     "window.app": {
         "application": "get_application",
     },
+    "window.main_window": {
+        "MainWindow.ask_picture": "ask_export",
+        "MainWindow.next_clocks": "cycle_clocks",
+        "MainWindow.next_layout": "cycle_layout",
+        "MainWindow.next_panel": "focus_next_pane",
+        "MainWindow.next_theme": "cycle_theme",
+        "MainWindow.present": "set_full_screen",
+    },
     "window.model.comparison": {
         "avoid": "avoid_violation",
         "compare": "compare_branches",
@@ -3858,6 +3867,20 @@ RENAMED = {
     "window.presenter_remote": {
         "PresenterRemote.listening": "is_listening",
         "why_unavailable": "find_unavailable_reason",
+    },
+    "window.run_files": {
+        "ask_for": "ask_for_file",
+    },
+    "window.start.run_form": {
+        "TYPES": "NETWORK_TYPES",
+    },
+    "window.start.run_view": {
+        "RunView.end_now": "kill",
+        "STATUS": "STATUS_TITLES",
+    },
+    "window.start.start_window": {
+        "StartWindow.arguments": "build_arguments",
+        "StartWindow.config": "build_config",
     },
     "window.views.branch_comparison": {
         "Pair": "EventPair",

@@ -1,4 +1,8 @@
-"""Keeps the actions of a window in step with its run: which are disabled and why, which are on."""
+"""Enables, disables and checks the actions of a window as its run changes.
+
+Each disabled action has a refusal: a sentence that tells the user why it cannot be used now.
+An empty refusal means that the action is enabled.
+"""
 
 from __future__ import annotations
 
@@ -9,13 +13,16 @@ from emulators.visualization.description import Step
 from emulators.visualization.failure.failures import DEADLOCK
 from emulators.window.actions import Actions
 from emulators.window.model.session import NO_SELECTION, Session
-from emulators.window.model.snapshot import Snapshot
+from emulators.window.model.snapshot import NO_STEP, Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.open_questions import has_pending_question
 from emulators.window.widgets.theme import short
 
 SELECT_A_DEVICE = "Select a device first: click it, or press ← or →"
-_FAULT_OF_ACTION = {"crash": "crash", "revive": "restart", "isolate": "isolate"}
+_BACKWARD_ACTIONS = ("back", "single-back", "change-back", "start")
+_FORWARD_ACTIONS = ("step", "single", "change", "round", "until", "run")
+_MESSAGE_ACTIONS = ("drop", "duplicate", "delay", "hold")
+_FAULTS_BY_ACTION = {"crash": "crash", "revive": "restart", "isolate": "isolate"}
 
 
 class ActionStates(QObject):
@@ -26,14 +33,15 @@ class ActionStates(QObject):
         self._session = session
         self._questions = questions
         self._actions = actions
-        for changed in (session.moved, session.device_selected, session.filter_changed):
-            changed.connect(self.update)
+        session.moved.connect(self.update)
+        session.device_selected.connect(self.update)
+        session.filter_changed.connect(self.update)
         session.code_toggled.connect(self.update)
         session.remote_changed.connect(lambda on: actions.mirror("remote", on))
         questions.changed.connect(self.update)
 
     def update(self) -> None:
-        """Give every action the state that fits the present step."""
+        """Give every action the state that fits the current step."""
         session = self._session
         actions = self._actions
         actions.mirror("broadcasts", session.step_filter.broadcasts)
@@ -41,99 +49,129 @@ class ActionStates(QObject):
         snapshot = session.snapshot
         if snapshot is None:
             return
-        refusals = _refusals_to_move(session, snapshot)
+
+        refusals = _find_navigation_refusals(session, snapshot)
         if session.story is None:
-            refusals |= _refusals_to_act(session, snapshot) | self._refusals_to_explain(snapshot)
+            refusals.update(_find_editing_refusals(session, snapshot))
+            refusals.update(self._find_explanation_refusals(snapshot))
             actions.mirror("clients", snapshot.has_been_live)
-            self._name_undo_and_redo(snapshot)
-        refusals["properties"] = _unless(snapshot.lights, "No properties are checked in this run")
+            self._label_undo_and_redo(snapshot)
+        refusals["properties"] = _refuse_if(
+            not snapshot.lights, "No properties are checked in this run"
+        )
         for name, reason in refusals.items():
             actions.set_refusal(name, reason)
 
-    def _name_undo_and_redo(self, snapshot: Snapshot) -> None:
-        """Name both after what they do, unless that might be the answer to a question."""
-        branch = next(view for view in snapshot.branches if view.number == snapshot.branch)
-        is_secret = branch.steps > snapshot.position and has_pending_question(snapshot)
-        texts = {"undo": self._session.undo_text, "redo": self._session.redo_text}
-        for name, text in texts.items():
-            is_named = bool(text) and not is_secret
-            self._actions[name].setText(_menu_text(text) if is_named else name.capitalize())
+    def _label_undo_and_redo(self, snapshot: Snapshot) -> None:
+        """Label Undo and Redo with their effect, unless that may give away a question's answer."""
+        branch = next(branch for branch in snapshot.branches if branch.number == snapshot.branch)
+        may_reveal_answer = branch.steps > snapshot.position and has_pending_question(snapshot)
+        effects = {"undo": self._session.undo_text, "redo": self._session.redo_text}
+        for name, effect in effects.items():
+            if effect and not may_reveal_answer:
+                label = short(effect).replace("&", "&&")  # a single & would mark a mnemonic
+            else:
+                label = name.capitalize()
+            self._actions[name].setText(label)
 
-    def _refusals_to_explain(self, snapshot: Snapshot) -> dict[str, str]:
+    def _find_explanation_refusals(self, snapshot: Snapshot) -> dict[str, str]:
+        """Return the refusals for the menu "Why", by action id."""
         has_question = self._questions.answer is not None or self._questions.can_go_back
-        has_failure = snapshot.failure_step >= 0
+        has_failure = snapshot.failure_step != NO_STEP
         return {
-            "why-back": _unless(has_question, "No question is open"),
-            "avoid": _unless(has_failure, "This run has no violation so far"),
-            "explore": _refusal_to_explore(snapshot),
+            "why-back": _refuse_if(not has_question, "No question is open"),
+            "avoid": _refuse_if(not has_failure, "This run has no violation so far"),
+            "explore": _find_explore_refusal(snapshot),
         }
 
 
-def _refusal_to_explore(snapshot: Snapshot) -> str:
-    if snapshot.step.failure is not None:
-        return "This run has already gone wrong: go back first"
-    return _unless(not snapshot.ended, "This is the end of the run: go back first")
-
-
 def find_avoidable_failure(step: Step) -> str:
-    """Return "violation" or "deadlock" if a step shows one, or else an empty text."""
+    """Return "violation" or "deadlock" if the step shows one, and otherwise an empty string.
+
+    These are the failures that a different order of messages might avoid.
+    """
     if not step.is_focused:
         return ""
     if step.failure is not None and step.failure.title == DEADLOCK:
         return "deadlock"
-    return "violation" if any(light.holds is False for light in step.lights) else ""
-
-
-def _refusals_to_move(session: Session, snapshot: Snapshot) -> dict[str, str]:
-    is_at_start = snapshot.position == 0
-    is_at_end = snapshot.ended
-    if session.story is not None:
-        # In a story, Next and Back also go through the captions and answers of a single step.
-        is_at_start = snapshot.position == session.story.steps[0].number
-        is_at_end = snapshot.position == session.story.steps[-1].number
-        if (caption := snapshot.caption) is not None:
-            is_question = bool(caption.answer) and not snapshot.is_answered
-            is_at_start &= caption == snapshot.captions[0] and not snapshot.is_answered
-            is_at_end &= caption == snapshot.captions[-1] and not is_question
-    backwards = _unless(not is_at_start, "This is the start of the run")
-    forwards = _unless(not is_at_end, "This is the end of the run")
-    has_selection = session.selected_device != NO_SELECTION
-    return {
-        **dict.fromkeys(("back", "single-back", "change-back", "start"), backwards),
-        **dict.fromkeys(("step", "single", "change", "round", "until", "run"), forwards),
-        "next": forwards or _unless(has_selection, SELECT_A_DEVICE),
-        "only": _unless(
-            has_selection or session.step_filter.device != NO_SELECTION, SELECT_A_DEVICE
-        ),
-    }
-
-
-def _refusals_to_act(session: Session, snapshot: Snapshot) -> dict[str, str]:
-    no_message = _unless(snapshot.waiting, "No message is in transit")
-    refusals = {
-        "undo": _unless(session.undo_text, "There is nothing to undo"),
-        "redo": _unless(session.redo_text, "There is nothing to redo"),
-        "unbookmark": _unless(snapshot.caption, "This step has no bookmark"),
-        **dict.fromkeys(("drop", "duplicate", "delay", "hold"), no_message),
-    }
-    for kind in ("heal", "release", "swap"):
-        refusals[kind] = capitalize_first(session.find_refusal(kind))
-    for name, kind in _FAULT_OF_ACTION.items():
-        refusals[name] = _refusal_of_fault(session, kind)
-    return refusals
-
-
-def _refusal_of_fault(session: Session, kind: str) -> str:
-    if session.selected_device == NO_SELECTION:
-        return SELECT_A_DEVICE
-    if reason := session.find_refusal(kind):
-        return f"Cannot {kind} {device_name(session.selected_device, session.names)}: {reason}"
+    # `holds` is None for a property that is still undecided.
+    if any(indicator.holds is False for indicator in step.lights):
+        return "violation"
     return ""
 
 
-def _unless(condition: object, reason: str) -> str:
-    return "" if condition else reason
+def _find_explore_refusal(snapshot: Snapshot) -> str:
+    """Return why no search can start from this step, or an empty string if one can."""
+    if snapshot.step.failure is not None:
+        return "This run has already gone wrong: go back first"
+    if snapshot.ended:
+        return "This is the end of the run: go back first"
+    return ""
 
 
-def _menu_text(text: str) -> str:
-    return short(text).replace("&", "&&")
+def _find_navigation_refusals(session: Session, snapshot: Snapshot) -> dict[str, str]:
+    """Return the refusals for the actions that move through the run, by action id."""
+    backward_refusal = _refuse_if(_is_at_start(session, snapshot), "This is the start of the run")
+    forward_refusal = _refuse_if(_is_at_end(session, snapshot), "This is the end of the run")
+    refusals = dict.fromkeys(_BACKWARD_ACTIONS, backward_refusal)
+    refusals.update(dict.fromkeys(_FORWARD_ACTIONS, forward_refusal))
+
+    selection_refusal = _refuse_if(session.selected_device == NO_SELECTION, SELECT_A_DEVICE)
+    refusals["next"] = forward_refusal or selection_refusal
+    # A filter for one device can be switched off even while no device is selected.
+    has_device_filter = session.step_filter.device != NO_SELECTION
+    refusals["only"] = "" if has_device_filter else selection_refusal
+    return refusals
+
+
+def _is_at_start(session: Session, snapshot: Snapshot) -> bool:
+    """Return whether Back has nowhere to go. In a story, it also goes through a step's captions."""
+    if session.story is None:
+        return snapshot.position == 0
+    if snapshot.position != session.story.steps[0].number:
+        return False
+    if snapshot.caption is None:
+        return True
+    return snapshot.caption == snapshot.captions[0] and not snapshot.is_answered
+
+
+def _is_at_end(session: Session, snapshot: Snapshot) -> bool:
+    """Return whether Next has nowhere to go. In a story, it also goes through a step's captions."""
+    if session.story is None:
+        return snapshot.ended
+    if snapshot.position != session.story.steps[-1].number:
+        return False
+    if snapshot.caption is None:
+        return True
+    has_hidden_answer = bool(snapshot.caption.answer) and not snapshot.is_answered
+    return snapshot.caption == snapshot.captions[-1] and not has_hidden_answer
+
+
+def _find_editing_refusals(session: Session, snapshot: Snapshot) -> dict[str, str]:
+    """Return the refusals for the actions that change the run or its bookmarks, by action id."""
+    refusals = {
+        "undo": _refuse_if(not session.undo_text, "There is nothing to undo"),
+        "redo": _refuse_if(not session.redo_text, "There is nothing to redo"),
+        "unbookmark": _refuse_if(snapshot.caption is None, "This step has no bookmark"),
+    }
+    for name in _MESSAGE_ACTIONS:
+        refusals[name] = _refuse_if(not snapshot.waiting, "No message is in transit")
+    for name in ("heal", "release", "swap"):
+        refusals[name] = capitalize_first(session.find_refusal(name))
+    for name, fault in _FAULTS_BY_ACTION.items():
+        refusals[name] = _find_fault_refusal(session, fault)
+    return refusals
+
+
+def _find_fault_refusal(session: Session, fault: str) -> str:
+    """Return why a fault cannot be injected into the selected device, or an empty string."""
+    if session.selected_device == NO_SELECTION:
+        return SELECT_A_DEVICE
+    if reason := session.find_refusal(fault):
+        return f"Cannot {fault} {device_name(session.selected_device, session.names)}: {reason}"
+    return ""
+
+
+def _refuse_if(is_refused: bool, reason: str) -> str:
+    """Return the reason if an action is refused, and otherwise the empty string that enables it."""
+    return reason if is_refused else ""

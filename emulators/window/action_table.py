@@ -1,4 +1,4 @@
-"""The table of all that a user can ask of the window, with its keys and texts.
+"""The table of all actions of the main window, with their keys, labels and tooltips.
 
 `menus` arranges these actions, `action_states` says when one cannot be used, and the reference
 page of keys is generated from this table.
@@ -11,8 +11,9 @@ from typing import Any
 
 from emulators.window.widgets import theme as themes
 
-PROGRAM, STORY = "program", "story"
-"""What a window shows: the run of a program, or a captioned run with no program behind it."""
+# A window shows either the run of a program, or a story: a captioned run without its program.
+PROGRAM = "program"
+STORY = "story"
 
 
 @dataclass(frozen=True)
@@ -24,28 +25,36 @@ class ActionEntry:
     keys: tuple[str, ...]
     tip: str
     method: str
-    """A method of the window or of one of its parts, as in ``session.step``."""
+    """The method to call, as an attribute path from the main window, such as ``session.step``."""
     arguments: tuple[Any, ...] = ()
     only_for: str = ""
     """`PROGRAM` or `STORY`, if the action makes no sense for the other."""
-    checked: bool = False
-    """Whether the action is a switch. Its method is then called with the new state."""
+    is_switch: bool = False
+    """Whether the action is either on or off. Its method is then called with the new state."""
     begins_on: bool = False
-    holds: bool = False
+    needs_key_held: bool = False
     """Whether the switch is on only while its key is held down."""
     repeats: bool = False
     """Whether the action is repeated while its key is held down."""
 
     def is_offered(self, is_story: bool) -> bool:
-        """Return whether the window of a story, or that of a program, has this action."""
-        return self.only_for in ("", STORY if is_story else PROGRAM)
+        """Return whether a window has this action, depending on whether it shows a story."""
+        if not self.only_for:
+            return True
+        window_kind = STORY if is_story else PROGRAM
+        return self.only_for == window_kind
 
 
-def _theme_entry(name: str, number: int) -> ActionEntry:
+def _create_theme_entry(name: str, number: int) -> ActionEntry:
+    """Return the action that switches to a theme. Its key is Ctrl and the number."""
     title = themes.theme(name).title
-    tip = f"Switch to the “{title}” color theme"
     return ActionEntry(
-        f"theme-{name}", title, (f"Ctrl+{number}",), tip, "session.set_theme", (name,)
+        id=f"theme-{name}",
+        text=title,
+        keys=(f"Ctrl+{number}",),
+        tip=f"Switch to the “{title}” color theme",
+        method="session.set_theme",
+        arguments=(name,),
     )
 
 
@@ -57,7 +66,7 @@ _FILE = (
         "Save this run to a file, with your actions and bookmarks", "ask_save", only_for=PROGRAM),
     ActionEntry("picture", "Export …", ("Ctrl+P",),
         "Export the bookmarked steps as slides or an animation, or the run as an HTML replay or "
-        "image", "ask_picture"),
+        "image", "ask_export"),
     ActionEntry("close", "Close", ("Ctrl+W", "Ctrl+Q"),
         "End the run and close the window", "close"),
 )
@@ -91,10 +100,10 @@ _RUN = (
         "while the run is playing", "session.toggle_running"),
     ActionEntry("fast", "Fast-forward", ("F",),
         "Fast-forward while you hold down the key. The menu item turns fast-forward on and off",
-        "session.fast_forward", checked=True, holds=True),
+        "session.fast_forward", is_switch=True, needs_key_held=True),
     ActionEntry("broadcasts", "Broadcast as one step", ("K",),
         "Treat a device's broadcast to several devices as a single step",
-        "session.join_broadcasts", checked=True),
+        "session.join_broadcasts", is_switch=True),
     ActionEntry("only", "Messages of the selected device", ("D",),
         "Stop only at messages to or from the selected device; press again to stop at all steps",
         "session.follow_device"),
@@ -173,13 +182,13 @@ _ACT = (
     ActionEntry("clients", "Clients by hand", ("V",),
         "Make the run live: it has no automatic clients, and waits for you instead of ending. "
         "Switching this off restarts the run",
-        "session.set_live", only_for=PROGRAM, checked=True),
+        "session.set_live", only_for=PROGRAM, is_switch=True),
     ActionEntry("swap", "Swap sync and async", ("E",),
         "Switch between the synchronous and the asynchronous network",
         "session.request", ("act", "swap", 0), only_for=PROGRAM),
     ActionEntry("type", "Type a command …", ("Ctrl+T",),
         "Type any command of the terminal, for example to go to a step, cut a link in one "
-        "direction or call a device's method", "ask_action", only_for=PROGRAM),
+        "direction or call a device's method", "ask_command", only_for=PROGRAM),
 )
 _WHY = (
     ActionEntry("why", "Why?", ("Y",),
@@ -187,7 +196,7 @@ _WHY = (
         "further back", "questions.ask_again", only_for=PROGRAM),
     ActionEntry("why-typed", "Type a question …", ("Shift+Y",),
         "Type a question about any value, annotation or message, as in the terminal",
-        "ask_why", only_for=PROGRAM),
+        "ask_question", only_for=PROGRAM),
     ActionEntry("why-back", "Back to the question", ("Backspace",),
         "Return to the step where you asked the question, and from there to the previous answer",
         "questions.back", only_for=PROGRAM),
@@ -204,25 +213,25 @@ _WHY = (
 _VIEW = (
     ActionEntry("lecture", "Lecture view", ("F4",),
         "Switch between the lecture view, which is meant for a class, and the full view",
-        "show_lecture_view", checked=True),
+        "show_lecture_view", is_switch=True),
     ActionEntry("present", "Full screen", ("F11",),
-        "Fill the screen and use large type", "present", checked=True),
+        "Fill the screen and use large type", "set_full_screen", is_switch=True),
     ActionEntry("remote", "Presenter remote", ("F9",),
         "Step with a clicker while your slides have the focus. Keystrokes in other applications "
-        "are monitored only while this mode is on", "session.set_remote", checked=True),
+        "are monitored only while this mode is on", "session.set_remote", is_switch=True),
     ActionEntry("side", "Device details", ("F7",),
         "Show or hide a device's state and, unless the code is hidden, the line that it is "
-        "executing", "show_side", only_for=PROGRAM, checked=True, begins_on=True),
+        "executing", "show_side", only_for=PROGRAM, is_switch=True, begins_on=True),
     ActionEntry("code", "Show the code", ("Ctrl+U",),
         "Show or hide the program's code, also in the answers to “why”. The code of a reference "
         "solution is hidden until you switch this on",
-        "session.show_code", only_for=PROGRAM, checked=True),
+        "session.show_code", only_for=PROGRAM, is_switch=True),
     ActionEntry("bottom", "Show the lists", ("F8",),
         "Show or hide the lists: events, messages in transit, history, output and more",
-        "show_lists", checked=True),
+        "show_lists", is_switch=True),
     ActionEntry("queue", "Messages in transit", ("Tab",),
         "Show or hide the list of messages that have been sent but not yet received",
-        "switch_queue"),
+        "toggle_queue"),
     ActionEntry("messages", "Events", ("M",),
         "Show a table of all the events in this run", "show_panel", ("Events",)),
     ActionEntry("history", "History", ("H",),
@@ -238,21 +247,22 @@ _VIEW = (
         "spacetime.show_all"),
     ActionEntry("follow", "Follow the newest event", ("Ctrl+F",),
         "Scroll the diagram to keep the newest event in view",
-        "spacetime.set_follow", checked=True, begins_on=True),
+        "spacetime.set_follow", is_switch=True, begins_on=True),
     ActionEntry("clocks", "Clocks: none, Lamport, vector", ("L",),
-        "Show no clocks, Lamport clocks or vector clocks in the diagram", "next_clocks"),
+        "Show no clocks, Lamport clocks or vector clocks in the diagram", "cycle_clocks"),
     ActionEntry("layout", "Next network layout", ("G",),
-        "Arrange the devices in a circle, a line, a star or a grid", "next_layout"),
+        "Arrange the devices in a circle, a line, a star or a grid", "cycle_layout"),
     ActionEntry("motion", "Animate messages", ("A",),
         "Animate messages in transit during single steps and slow playback",
-        "network.animate", checked=True, begins_on=True),
-    *(_theme_entry(name, number) for number, name in enumerate(themes.NAMES, start=1)),
+        "network.animate", is_switch=True, begins_on=True),
+    *(_create_theme_entry(name, number) for number, name in enumerate(themes.NAMES, start=1)),
     ActionEntry("theme", "Next theme", ("T",),
-        "Cycle through the light, dark and high-contrast themes", "next_theme"),
+        "Cycle through the light, dark and high-contrast themes", "cycle_theme"),
     ActionEntry("panel", "Focus the next pane", ("F6",),
-        "Move the keyboard focus to the next pane, or to the buttons", "next_panel"),
+        "Move the keyboard focus to the next pane, or to the buttons", "focus_next_pane"),
     ActionEntry("panel-back", "Focus the previous pane", ("Shift+F6",),
-        "Move the keyboard focus to the previous pane, or to the buttons", "next_panel", (False,)),
+        "Move the keyboard focus to the previous pane, or to the buttons",
+        "focus_previous_pane"),
 )
 _HELP = (
     ActionEntry("controls", "All keys", ("F1",), "Show all actions and their keys", "show_keys"),

@@ -1,7 +1,4 @@
-"""The Qt actions of a window, which its menus, buttons and keys share.
-
-They are made from `action_table`.
-"""
+"""Creates the Qt actions that a window's menus, buttons and keys share, from `action_table`."""
 
 from __future__ import annotations
 
@@ -18,13 +15,14 @@ from emulators.window.widgets.theme import Theme, as_tooltip
 
 
 class Actions(QObject):
-    """Creates the actions of one window, and disables those that would be refused.
+    """The actions of one window, indexed by their ids.
 
-    `call` carries out an action, and gets the new state of a switch.
+    `call` carries out an action. It receives the action's entry and the new state of a switch,
+    which is always True for other actions.
     """
 
     refused_key_pressed = signal(object)
-    """Brings the entry of a disabled action whose key was pressed."""
+    """Emitted with the entry of a disabled action when its key is pressed."""
 
     def __init__(
         self, call: Callable[[ActionEntry, bool], None], parent: QObject, is_story: bool = False
@@ -34,9 +32,8 @@ class Actions(QObject):
         self._entries = {entry.id: entry for entry in ACTIONS}
         self._actions = {entry.id: self._create_action(entry) for entry in ACTIONS}
         self._refusals = dict.fromkeys(self._entries, "")
-        # Qt ignores the keys of a disabled action, so a shortcut takes them over meanwhile.
-        self._refused_keys: dict[str, QShortcut] = {}
-        self._mirrored_id = ""
+        self._refusal_shortcuts: dict[str, QShortcut] = {}
+        self._id_being_mirrored = ""
         for entry, action in self:
             action.setVisible(entry.is_offered(is_story))
 
@@ -44,75 +41,85 @@ class Actions(QObject):
         return self._actions[name]
 
     def __iter__(self) -> Iterator[tuple[ActionEntry, QAction]]:
-        return ((entry, self._actions[entry.id]) for entry in ACTIONS)
+        for entry in ACTIONS:
+            yield entry, self._actions[entry.id]
 
-    def refusal(self, name: str) -> str:
-        """Return why an action is disabled, or an empty text."""
+    def get_refusal(self, name: str) -> str:
+        """Return why an action is disabled, or an empty string if it is enabled."""
         return self._refusals[name]
 
     def set_refusal(self, name: str, reason: str) -> None:
-        """Disable an action for a reason. An empty reason enables it."""
+        """Disable an action and show the reason as its tooltip. An empty reason enables it."""
         entry = self._entries[name]
         action = self._actions[name]
         if reason == self._refusals[name] or not action.isVisible():
             return
         self._refusals[name] = reason
-        action.setToolTip(as_tooltip(reason) or _tooltip(entry))
-        action.setEnabled(not reason)
-        if name not in self._refused_keys:
-            shortcut = self._refused_keys[name] = QShortcut(self.parent())
-            shortcut.setKeys(action.shortcuts())
-            shortcut.setAutoRepeat(entry.repeats)
-            shortcut.activated.connect(partial(self.refused_key_pressed.emit, entry))
-        self._refused_keys[name].setEnabled(bool(reason))
+        is_refused = bool(reason)
+        action.setToolTip(as_tooltip(reason) if is_refused else _format_tooltip(entry))
+        action.setEnabled(not is_refused)
+        if name not in self._refusal_shortcuts:
+            self._refusal_shortcuts[name] = self._create_refusal_shortcut(entry)
+        self._refusal_shortcuts[name].setEnabled(is_refused)
 
     def mirror(self, name: str, on: bool) -> None:
-        """Let a switch show a state that has come about otherwise, without calling its method."""
-        self._mirrored_id = name
+        """Check or uncheck a switch to reflect a change made elsewhere, without carrying it out."""
+        self._id_being_mirrored = name
         self._actions[name].setChecked(on)
-        self._mirrored_id = ""
+        self._id_being_mirrored = ""
 
     def _create_action(self, entry: ActionEntry) -> QAction:
         action = QAction(entry.text, self)
         action.setObjectName(entry.id)
-        action.setShortcuts(_key_sequences(entry))
+        action.setShortcuts(_list_key_sequences(entry))
         action.setAutoRepeat(entry.repeats)
-        action.setToolTip(_tooltip(entry))
-        action.setCheckable(entry.checked)
+        action.setToolTip(_format_tooltip(entry))
+        action.setCheckable(entry.is_switch)
         action.setChecked(entry.begins_on)
-        if entry.checked:
+        if entry.is_switch:
             action.toggled.connect(partial(self._on_toggled, entry))
         else:
             action.triggered.connect(lambda: self._call(entry, True))
         return action
 
+    def _create_refusal_shortcut(self, entry: ActionEntry) -> QShortcut:
+        """Create a shortcut for an action's keys, which Qt ignores while it is disabled."""
+        shortcut = QShortcut(self.parent())
+        shortcut.setKeys(self._actions[entry.id].shortcuts())
+        shortcut.setAutoRepeat(entry.repeats)
+        shortcut.activated.connect(partial(self.refused_key_pressed.emit, entry))
+        return shortcut
+
     def _on_toggled(self, entry: ActionEntry, on: bool) -> None:
-        if entry.id != self._mirrored_id:
+        """Carry out a switch that was toggled, unless `mirror` has toggled it."""
+        if entry.id != self._id_being_mirrored:
             self._call(entry, on)
 
 
-def _key_sequences(entry: ActionEntry) -> list[QKeySequence]:
-    """Return the keys of an action. A menu shows the first of them."""
+def _list_key_sequences(entry: ActionEntry) -> list[QKeySequence]:
+    """Return the keys of an action, beginning with the one that its menu item should show."""
     keys = [QKeySequence(key) for key in entry.keys]
     if entry.id == "redo":  # the only standard key on which the platforms disagree
-        standard = QKeySequence(QKeySequence.StandardKey.Redo)
-        keys.sort(key=lambda key: key != standard)
+        standard_key = QKeySequence(QKeySequence.StandardKey.Redo)
+        if standard_key in keys:
+            keys.remove(standard_key)
+            keys.insert(0, standard_key)
     return keys
 
 
-def _tooltip(entry: ActionEntry) -> str:
+def _format_tooltip(entry: ActionEntry) -> str:
     return as_tooltip(f"{entry.tip}\n{format_shortcut(entry)}")
 
 
 def format_shortcut(entry: ActionEntry) -> str:
     """Return the keys of an action as this platform writes them."""
-    native = QKeySequence.SequenceFormat.NativeText
-    text = " or ".join(QKeySequence(key).toString(native) for key in entry.keys)
-    return f"{text} (hold)" if entry.holds else text
+    native_format = QKeySequence.SequenceFormat.NativeText
+    text = " or ".join(QKeySequence(key).toString(native_format) for key in entry.keys)
+    return f"{text} (hold)" if entry.needs_key_held else text
 
 
 def format_controls_html(theme: Theme, is_story: bool = False) -> str:
-    """Return a table of all actions and their keys."""
+    """Return an HTML table of all the actions that a window offers, with their keys."""
     rows = "".join(
         f"<tr><td width='16%'><b>{escape(format_shortcut(entry))}</b></td>"
         f"<td width='24%'>{escape(entry.text)}</td>"

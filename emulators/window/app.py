@@ -1,19 +1,21 @@
-"""Starts the application: with a window to step through a run or a story, or the start window."""
+"""The entry points that commands use to open a window or to paint with Qt.
+
+They create the Qt application, run its event loop, and destroy the windows afterward.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import gc
 import math
-import signal
 import sys
 import traceback
 from collections.abc import Callable, Iterator
 from functools import cache
 from pathlib import Path
-from types import FrameType, TracebackType
+from types import TracebackType
 
-from PyQt6.QtCore import QBuffer, QEvent, Qt, QTimer
+from PyQt6.QtCore import QBuffer, QEvent, QSize, Qt, QTimer
 from PyQt6.QtGui import QImage, QPainter
 from PyQt6.QtSvg import QSvgRenderer
 from PyQt6.QtWidgets import QApplication, QLabel, QToolBar
@@ -28,26 +30,33 @@ from emulators.simulation.memory import install_psutil
 from emulators.visualization.story import Story
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
-from emulators.window.slides import write_slides
+from emulators.window.model.snapshot import Snapshot
+from emulators.window.slides import join_warnings, write_slides
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.font_coverage import font_warning, text_in_svg
 from emulators.window.widgets.theme import settings
 
-_LAST_PATIENCE = 15.0
-_INTERRUPTED = 130
-_OUTDATED = "⚠ This run is out of date: you have edited your program since it was made."
-_ONCE = Qt.ConnectionType.SingleShotConnection
+_SHUTDOWN_TIMEOUT_SECONDS = 15.0
+_SIGNAL_POLL_MS = 200
+_EXIT_INTERRUPTED = 130
+_OUTDATED_NOTICE = "⚠ This run is out of date: you have edited your program since it was made."
+
+_PREFERRED_PNG_SCALE = 2
+_MIN_PNG_SCALE = 0.5
+"""Below this scale, the text in a picture is unreadable."""
+_MAX_IMAGE_SIDE = 32_000
+"""The longest side, in pixels, of an image that Qt can paint on."""
 
 
 @cache
 def get_application() -> QApplication:
-    """Return the Qt application of this process; create it at the first call."""
-    made = QApplication.instance()
-    if not isinstance(made, QApplication):
-        made = QApplication(sys.argv[:1])
-        made.setApplicationName("Distributed systems")
-        made.setApplicationDisplayName(themes.PRODUCT)
-    return made
+    """Return the Qt application of this process, and create it if there is none yet."""
+    application = QApplication.instance()
+    if not isinstance(application, QApplication):
+        application = QApplication(sys.argv[:1])  # our options are not meant for Qt
+        application.setApplicationName("Distributed systems")
+        application.setApplicationDisplayName(themes.PRODUCT)
+    return application
 
 
 def run_stepping(
@@ -56,127 +65,157 @@ def run_stepping(
     step: int | None = None,
     is_outdated: bool = False,
 ) -> int:
-    """Open a window to step through a run, at a `step` if given; return when it is closed.
+    """Open a window to step through a run, and return an exit status once it is closed.
 
-    The window says so if the program `is_outdated`: the user has edited it since.
-    Raises `UsageError` for what can be seen to be wrong before anything runs. The status is 1 where
-    the run failed, or the display was lost.
+    With `recorded`, the window replays that recording, and opens it at `step` if that is given.
+    `is_outdated` adds a notice that the user has edited the program since the run was recorded.
+    The status is 1 if the run failed or the display was lost. Raises `UsageError` if the
+    configuration is invalid or the run cannot be loaded.
     """
     validate_config(config)
+    recording = recorded.path if isinstance(recorded, Recorded) else recorded
     try:
-        return _walk_through(config, recorded, step, is_outdated)
+        return _run_main_window(config, recording, step, is_outdated)
     finally:
         destroy_windows()
 
 
 def play_story(story: Story) -> int:
-    """Open a window that plays a story, with no program behind it; return when it is closed."""
+    """Open a window that plays a captioned run, and return an exit status once it is closed."""
     try:
-        return _walk_through(story, None)
+        return _run_main_window(story)
     finally:
         destroy_windows()
 
 
-def _walk_through(
+def _run_main_window(
     run: RunConfig | Story,
-    recorded: Recorded | Path | None,
+    recording: Path | None = None,
     step: int | None = None,
     is_outdated: bool = False,
 ) -> int:
-    made = get_application()
-    theme = str(settings().value("theme", themes.NAMES[0]))
-    path = recorded.path if isinstance(recorded, Recorded) else recorded
-    session = Session(run, path, theme, step)
-    problems: list[str] = []
-    session.failed.connect(problems.append)
+    """Show a run until the user closes its window, print its results, and return an exit status."""
+    application = get_application()
+    session = Session(run, recording, _read_theme_name(), step)
+    errors: list[str] = []
+    session.failed.connect(errors.append)
     window = MainWindow(session)
-    moves = window.actions_table["motion"]
-    moves.setChecked(str(settings().value("motion", 1)) == "1")
+    animation_switch = window.actions_table["motion"]
+    animation_switch.setChecked(str(settings().value("motion", 1)) == "1")
     if is_outdated:
-        _mark_as_outdated(window)
+        _add_outdated_notice(window)
+
     window.show()
     session.start()
-    with _show_exceptions(session.failed.emit):
-        status = _execute(made)
+    with _report_uncaught_exceptions(session.failed.emit):
+        status = _run_event_loop(application)
     window.hide()
-    session.close(_LAST_PATIENCE)
+    session.close(_SHUTDOWN_TIMEOUT_SECONDS)
     settings().setValue("theme", session.theme.name)
-    settings().setValue("motion", int(moves.isChecked()))
-    snapshot = session.snapshot
-    if snapshot is None:
-        raise UsageError(problems[-1] if problems else "the run could not be loaded")
+    settings().setValue("motion", int(animation_switch.isChecked()))
+
+    if session.snapshot is None:
+        raise UsageError(errors[-1] if errors else "the run could not be loaded")
+    _print_results(session.snapshot)
+    if status == 0 and _has_failed(session.snapshot, is_story=session.story is not None):
+        return 1
+    return status
+
+
+def _read_theme_name() -> str:
+    """Return the name of the color theme that the user chose last."""
+    return str(settings().value("theme", themes.NAMES[0]))
+
+
+def _print_results(snapshot: Snapshot) -> None:
     print(snapshot.output, end="", flush=True)
     for failure in snapshot.failures:
         print(failure, file=sys.stderr)
-    has_failed = session.story is None and any("failed" in view.flags for view in snapshot.devices)
-    return status or int(has_failed or bool(snapshot.failures))
 
 
-def _mark_as_outdated(window: MainWindow) -> None:
-    """Say above the run, for as long as it is shown, that its program has been edited since."""
-    bar, text = QToolBar("Earlier version", window), QLabel(_OUTDATED)
-    text.setStyleSheet("font-weight: bold; padding: 2px 16px")
-    bar.addWidget(text)
-    bar.setMovable(False)
-    window.addToolBar(bar)
+def _has_failed(snapshot: Snapshot, *, is_story: bool) -> bool:
+    """Return whether a run counts as failed. In a story, a failed device is intended."""
+    if snapshot.failures:
+        return True
+    return not is_story and any("failed" in device.flags for device in snapshot.devices)
+
+
+def _add_outdated_notice(window: MainWindow) -> None:
+    """Add a bar which says that the program has been edited, until another run is opened."""
+    toolbar = QToolBar("Earlier version", window)
+    label = QLabel(_OUTDATED_NOTICE)
+    label.setStyleSheet("font-weight: bold; padding: 2px 16px")
+    toolbar.addWidget(label)
+    toolbar.setMovable(False)
+    window.addToolBar(toolbar)
     session = window.session
-    session.moved.connect(lambda snapshot: session.opened.connect(bar.hide), _ONCE)
+
+    def hide_when_next_run_opens(snapshot: Snapshot) -> None:
+        session.opened.connect(toolbar.hide)
+
+    # The outdated run emits `opened` as well, so wait for its first snapshot.
+    session.moved.connect(hide_when_next_run_opens, Qt.ConnectionType.SingleShotConnection)
 
 
 def run_start_window() -> int:
-    """Open the start window; return when it is closed."""
-    from emulators.window.start.start_window import StartWindow  # no other window needs grading
+    """Open the start window, and return an exit status once it is closed."""
+    # This imports the grading code, which no other window needs.
+    from emulators.window.start.start_window import StartWindow
 
-    install_psutil()  # to stop a run
-    made = get_application()
-    themes.apply_theme(made, themes.theme(str(settings().value("theme", themes.NAMES[0]))))
+    install_psutil()  # it is needed to stop a run together with its child processes
+    application = get_application()
+    themes.apply_theme(application, themes.theme(_read_theme_name()))
     window = StartWindow()
     window.show()
+    signal_handlers = dict.fromkeys(TERMINATION_SIGNALS, lambda number, frame: application.quit())
     try:
-        with (
-            _show_exceptions(window.say),
-            handle_signals(dict.fromkeys(TERMINATION_SIGNALS, lambda *_: made.quit())),
-        ):
-            return _execute(made)
+        with _report_uncaught_exceptions(window.show_error), handle_signals(signal_handlers):
+            return _run_event_loop(application)
     finally:
         window.close()
-        del window
+        del window  # so that the garbage collection in `destroy_windows` can free it
         destroy_windows()
 
 
-_WIDEST, _SMALLEST = 32_000, 0.5
-"""Pixels of the longest side that Qt paints, and the scale below which nothing can be read."""
-
-
 def write_png(svg: str, path: Path) -> str:
-    """Write an SVG picture as PNG, in twice its size or as large as the limit allows.
+    """Write an SVG picture as PNG, at twice its size or as large as the limits allow.
 
-    Returns a warning if it was made smaller, or if a font is missing. Raises `OSError`, and
-    `UsageError` if nothing could be read in it.
+    Returns a warning if the picture had to shrink or a font is missing, and otherwise an empty
+    string. Raises `UsageError` if it would have to shrink so much that it is unreadable, and
+    `OSError` if the file cannot be written.
     """
-    get_application()
-    picture = QSvgRenderer(svg.encode())
-    width, height = picture.defaultSize().width(), picture.defaultSize().height()
-    scale = min(2, math.sqrt(MAX_PICTURE_PIXELS / (width * height)), _WIDEST / max(width, height))
-    if scale < _SMALLEST:
-        raise UsageError(
-            f"the picture is {width:,} by {height:,} points, too large for .png; export to .svg"
-        )
-    image = QImage(picture.defaultSize() * scale, QImage.Format.Format_RGB32)
-    painter = QPainter(image)
-    picture.render(painter)
-    painter.end()
-    content = QBuffer()
-    image.save(content, "PNG")
-    write_atomically(path, content.data().data())
+    get_application()  # Qt needs it to paint text
+    renderer = QSvgRenderer(svg.encode())
+    scale = _choose_png_scale(renderer.defaultSize())
+    image = QImage(renderer.defaultSize() * scale, QImage.Format.Format_RGB32)
+    with QPainter(image) as painter:
+        renderer.render(painter)
+    buffer = QBuffer()
+    image.save(buffer, "PNG")
+    write_atomically(path, buffer.data().data())
+
     warnings = [font_warning(path.name, text_in_svg(svg))]
     if scale < 1:
         warnings.append(f"{path} is drawn at {scale:.0%} of its size; .svg keeps all detail")
-    return "; also, ".join(filter(None, warnings))
+    return join_warnings(warnings)
+
+
+def _choose_png_scale(size: QSize) -> float:
+    """Return the scale at which to paint a picture. Raises `UsageError` if it is too large."""
+    width = size.width()
+    height = size.height()
+    max_scale_for_area = math.sqrt(MAX_PICTURE_PIXELS / (width * height))
+    max_scale_for_side = _MAX_IMAGE_SIDE / max(width, height)
+    scale = min(_PREFERRED_PNG_SCALE, max_scale_for_area, max_scale_for_side)
+    if scale < _MIN_PNG_SCALE:
+        raise UsageError(
+            f"the picture is {width:,} by {height:,} points, too large for .png; export to .svg"
+        )
+    return scale
 
 
 def write_story(story: Story, path: Path) -> str:
-    """Write the slides of a story as PDF or GIF; return a warning, or an empty text."""
+    """Write the slides of a story as PDF or GIF. Return a warning, or an empty string."""
     themes.apply_theme(get_application(), themes.theme("light"))
     try:
         return write_slides(story, path)
@@ -185,45 +224,46 @@ def write_story(story: Story, path: Path) -> str:
 
 
 def destroy_windows() -> None:
-    """Destroy all windows in an order that does not crash Qt.
+    """Destroy all windows now.
 
-    What is left when Python ends is destroyed in no order at all, which Qt does not always survive.
+    Whatever is left when Python exits is destroyed in an arbitrary order, which can crash Qt.
     """
-    made = get_application()
-    for widget in made.topLevelWidgets():
+    application = get_application()
+    for widget in application.topLevelWidgets():
         widget.deleteLater()
-    made.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+    application.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
     gc.collect()
 
 
 @contextlib.contextmanager
-def _show_exceptions(say: Callable[[str], object]) -> Iterator[None]:
-    """Context manager: show exceptions of the window in it, so that Qt does not end the process."""
+def _report_uncaught_exceptions(show_error: Callable[[str], object]) -> Iterator[None]:
+    """Report uncaught exceptions with `show_error`. By default, PyQt would abort the process."""
 
-    def tell(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
-        traceback.print_exception(kind, error, trace, file=sys.__stderr__)
-        text = f"a bug in the window, not in the exercise: {describe(error)}; please report it"
-        say(f"{text} with the traceback shown in the terminal")
+    def report(
+        error_type: type[BaseException], error: BaseException, trace: TracebackType | None
+    ) -> None:
+        traceback.print_exception(error_type, error, trace, file=sys.__stderr__)
+        show_error(
+            f"a bug in the window, not in the exercise: {describe(error)}; please report it "
+            "with the traceback shown in the terminal"
+        )
 
-    before, sys.excepthook = sys.excepthook, tell
+    previous_hook = sys.excepthook
+    sys.excepthook = report
     try:
         yield
     finally:
-        sys.excepthook = before
+        sys.excepthook = previous_hook
 
 
-def _execute(made: QApplication) -> int:
-    """Run the Qt application until its last window is closed or Ctrl-C is pressed."""
-
-    def interrupt(number: int, frame: FrameType | None) -> None:
-        made.exit(_INTERRUPTED)
-
-    before = signal.signal(signal.SIGINT, interrupt)
-    awake = QTimer()  # lets Python look for signals
-    awake.timeout.connect(lambda: None)
-    awake.start(200)
+def _run_event_loop(application: QApplication) -> int:
+    """Run Qt until the last window is closed or Ctrl-C is pressed, and return the exit status."""
+    # Python handles signals only while Python code runs, so wake it up regularly.
+    wakeup_timer = QTimer()
+    wakeup_timer.timeout.connect(lambda: None)
+    wakeup_timer.start(_SIGNAL_POLL_MS)
     try:
-        return made.exec()
+        with handle_signals({"SIGINT": lambda number, frame: application.exit(_EXIT_INTERRUPTED)}):
+            return application.exec()
     finally:
-        awake.stop()
-        signal.signal(signal.SIGINT, before)
+        wakeup_timer.stop()

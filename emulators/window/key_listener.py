@@ -1,8 +1,8 @@
-"""The process that hears the keys of a presenter remote, wherever the focus is.
+"""A child process that listens for the keys of a presenter remote, whichever window has the focus.
 
-It is not that of the window: on macOS, `pynput` is reported to crash a process in which Qt runs.
-Its first report is why it cannot listen, or None; the others are `STEP`, `BACK` or `SPACE`. What it
-hears is kept nowhere, and other keys are not reported.
+It is separate from the window because on macOS, `pynput` is reported to crash a process that runs
+Qt. The first report to the parent is None if the keys can be read, and otherwise the reason why
+not. Each later report is `STEP`, `BACK` or `SPACE`. Other keys are ignored, and no key is stored.
 """
 
 from __future__ import annotations
@@ -15,44 +15,51 @@ from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.processes import child_process
 from emulators.workers.process import write_pickled
 
-STEP, BACK, SPACE = "step", "back", "space"
-_MEANINGS = {"page_down": STEP, "right": STEP, "space": SPACE, "page_up": BACK, "left": BACK}
+STEP = "step"
+BACK = "back"
+SPACE = "space"
+_REPORTS_BY_KEY = {"page_down": STEP, "right": STEP, "space": SPACE, "page_up": BACK, "left": BACK}
+_MAX_ERROR_LENGTH = 200
+_MACOS_PERMISSION_HINT = (
+    "allow this terminal to monitor the keyboard in System Settings, Privacy & Security, "
+    "Accessibility"
+)
 
 
 def main() -> int:
-    """Report the keys until standard input is closed."""
+    """Report key presses to the parent process until it closes our standard input."""
     child_process.ignore_interrupts()
-    reports = child_process.take_standard_output()
-    listen(lambda report: write_pickled(reports, report))
+    pipe_to_parent = child_process.take_standard_output()
+    listen(lambda report: write_pickled(pipe_to_parent, report))
     sys.stdin.read()
     return 0
 
 
 def listen(report: Callable[[str | None], object]) -> None:
-    """Start to hear the keys in a thread, and report whether that works."""
-    is_reported = False
+    """Start a thread that passes the keys of a remote to `report`.
 
-    def pressed(key: Any) -> None:
-        if is_reported and (meaning := _MEANINGS.get(getattr(key, "name", ""))):
-            report(meaning)
+    Before any key, `report` is called with None for success, or with what went wrong.
+    """
+    has_reported_status = False
+
+    def on_press(key: Any) -> None:
+        name = getattr(key, "name", "")  # the keys of letters and digits have no name
+        if has_reported_status and name in _REPORTS_BY_KEY:
+            report(_REPORTS_BY_KEY[name])
 
     try:
         from pynput import keyboard
 
-        listener = keyboard.Listener(on_press=pressed)
+        listener = keyboard.Listener(on_press=on_press)
         listener.daemon = True
         listener.start()
         listener.wait()
     except ModuleNotFoundError as error:
         report(f"it needs the package {error.name}: {format_pip_command('pynput')}")
-    except Exception as error:  # of whatever system lies below
-        report((" ".join(str(error).split()) or type(error).__name__)[:200])
+    except Exception as error:  # each platform's backend raises its own exceptions
+        description = " ".join(str(error).split()) or type(error).__name__
+        report(description[:_MAX_ERROR_LENGTH])
     else:
-        report(None if getattr(listener, "IS_TRUSTED", True) else _NOT_TRUSTED)
-        is_reported = True
-
-
-_NOT_TRUSTED = (
-    "allow this terminal to monitor the keyboard in System Settings, Privacy & Security, "
-    "Accessibility"
-)
+        has_permission = getattr(listener, "IS_TRUSTED", True)  # only macOS has this attribute
+        report(None if has_permission else _MACOS_PERMISSION_HINT)
+        has_reported_status = True

@@ -1,4 +1,4 @@
-"""Moves the keyboard focus through a window, shows where it is, and speaks through it."""
+"""Moves the keyboard focus through the main window, marks it, and talks to screen readers."""
 
 from __future__ import annotations
 
@@ -11,34 +11,35 @@ from PyQt6.QtWidgets import QApplication, QLayout, QLineEdit, QTabBar, QWidget
 
 from emulators.window.widgets.basic import FOCUS_MARK_WIDTH, FlatButton, paint_focus_mark, signal
 
-_MOVES = (QEvent.Type.Move, QEvent.Type.Resize)
+_GEOMETRY_EVENTS = (QEvent.Type.Move, QEvent.Type.Resize)
 
 
 class FocusRing(QWidget):
-    """Marks any widget of a window as the one with the focus, by floating over its edge."""
+    """An overlay that draws a ring around the widget that has the keyboard focus."""
 
     def __init__(self, window: QWidget) -> None:
         super().__init__(window)
         self.target: QWidget | None = None
-        self._watched: list[QWidget] = []
+        self._watched_widgets: list[QWidget] = []
         self.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
         self.hide()
 
     def surround(self, target: QWidget | None) -> None:
-        """Mark a widget, or none."""
-        for widget in self._watched:
+        """Draw the ring around a widget, or hide it if `target` is None."""
+        for widget in self._watched_widgets:
             widget.removeEventFilter(self)
         self.target = target
-        self._watched = list(_with_ancestors(target))
-        for widget in self._watched:
+        # The target also changes its position in the window when one of its ancestors moves.
+        self._watched_widgets = list(_iterate_with_ancestors(target))
+        for widget in self._watched_widgets:
             widget.installEventFilter(self)
-        self._follow()
+        self._move_to_target()
         self.setVisible(target is not None)
 
     def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
         """Follow the marked widget when the layout changes."""
-        if event is not None and event.type() in _MOVES:
-            self._follow()
+        if event is not None and event.type() in _GEOMETRY_EVENTS:
+            self._move_to_target()
         return False
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
@@ -46,13 +47,14 @@ class FocusRing(QWidget):
         with QPainter(self) as painter:
             paint_focus_mark(painter, self)
 
-    def _follow(self) -> None:
+    def _move_to_target(self) -> None:
         if self.target is None:
             return
         width = FOCUS_MARK_WIDTH
-        area = QRect(self.target.mapTo(self.parentWidget(), QPoint()), self.target.size())
-        self.setGeometry(area.adjusted(-width, -width, width, width))
-        # With a hole, the ring is not painted again whenever the widget within it is.
+        top_left = self.target.mapTo(self.parentWidget(), QPoint())
+        target_area = QRect(top_left, self.target.size())
+        self.setGeometry(target_area.adjusted(-width, -width, width, width))
+        # Cut out the middle, so that repainting the target does not repaint the ring as well.
         hole = self.rect().adjusted(2 * width, 2 * width, -2 * width, -2 * width)
         self.setMask(QRegion(self.rect()).subtracted(QRegion(hole)))
         self.raise_()
@@ -61,62 +63,69 @@ class FocusRing(QWidget):
 class KeyboardFocus(QObject):
     """Moves the focus through the `regions` of a window, in their order.
 
-    The focus rests on `home`. It is marked once the keyboard has moved it, so that a class which
-    watches somebody use the mouse does not see a ring around the picture.
+    `home` is the widget that has the focus by default. The focus ring appears only once the
+    keyboard has moved the focus, so a class that watches somebody use the mouse never sees it.
     """
 
     button_focused = signal(bool)
-    """Tells whether the focus is on a button, whenever it moves."""
+    """Emitted whenever the focus moves, with whether it is now on a button."""
 
     def __init__(self, window: QWidget, regions: Sequence[QWidget], home: QWidget) -> None:
         super().__init__(window)
         self._window = window
         self._regions = regions
         self._home = home
-        self._is_marked = False
-        self._speaker: QWidget | None = None
-        self._speaker_name = ""
-        self._spoken_name = ""
+        self._shows_ring = False
+        # The widget that `announce` has renamed, with its accessible names before and after.
+        self._announcing_widget: QWidget | None = None
+        self._original_name = ""
+        self._announced_name = ""
         self.ring = FocusRing(window)
         application = QApplication.instance()
         assert isinstance(application, QApplication)
         application.focusChanged.connect(self._on_focus_changed)
 
-    def controls(self) -> list[QWidget]:
-        """Return all that can have the focus now, in the order in which it is read."""
-        widgets = (widget for region in self._regions for widget in _in_layout_order(region))
-        return list(dict.fromkeys(filter(self._takes_focus, widgets)))
+    def list_controls(self) -> list[QWidget]:
+        """Return the widgets that can take the focus now, in reading order."""
+        controls: list[QWidget] = []
+        for region in self._regions:
+            for widget in _iterate_in_layout_order(region):
+                if self._accepts_focus(widget) and widget not in controls:
+                    controls.append(widget)
+        return controls
 
-    def move(self, forwards: bool, by_pane: bool) -> None:
-        """Give the focus to the next or previous control. `by_pane`, a row of buttons is one."""
-        controls = self.controls()
-        focus = self._window.focusWidget()
-        position = controls.index(focus) if focus in controls else -1
-        order = controls[position + 1 :] + controls[: position + 1]
-        if not forwards:
-            position = max(position, 0)
-            order = (controls[position:] + controls[:position])[::-1]
+    def move(self, *, forward: bool, by_pane: bool) -> None:
+        """Give the focus to the next or the previous control, wrapping around at the ends.
+
+        With `by_pane`, a whole row of buttons counts as one control.
+        """
+        controls = self.list_controls()
+        candidates = controls if forward else list(reversed(controls))
+        focused_widget = self._window.focusWidget()
+        if focused_widget in candidates:
+            next_index = candidates.index(focused_widget) + 1
+            candidates = candidates[next_index:] + candidates[:next_index]
         if by_pane:
-            first_buttons = _first_button_of_each_row(controls)
-            order = [
+            first_buttons = _find_first_button_of_each_row(controls)
+            candidates = [
                 control
-                for control in order
+                for control in candidates
                 if not isinstance(control, FlatButton) or control in first_buttons
             ]
-        reason = Qt.FocusReason.TabFocusReason if forwards else Qt.FocusReason.BacktabFocusReason
-        order[0].setFocus(reason)
-        self.show_mark()
+        reason = Qt.FocusReason.TabFocusReason if forward else Qt.FocusReason.BacktabFocusReason
+        candidates[0].setFocus(reason)
+        self.show_ring()
 
-    def show_mark(self) -> None:
-        """Mark the focus from now on, until the mouse moves it or it goes home."""
-        self._is_marked = True
-        self._update_mark()
+    def show_ring(self) -> None:
+        """Show the focus ring until the mouse moves the focus or `go_home` is called."""
+        self._shows_ring = True
+        self._update_ring()
 
     def go_home(self) -> None:
-        """Give the focus back to where it rests, without a mark."""
-        self._is_marked = False
+        """Return the focus to the default widget, and hide the focus ring."""
+        self._shows_ring = False
         self._home.setFocus()
-        self._update_mark()
+        self._update_ring()
 
     def announce(self, text: str) -> None:
         """Let a screen reader say a text.
@@ -124,77 +133,98 @@ class KeyboardFocus(QObject):
         PyQt cannot send Qt's announcement event. Screen readers do say the new name of the
         control with the focus, so the text is added to that name until the focus moves on.
         """
-        focus = self._window.focusWidget()
-        if focus is None or isinstance(focus, QLineEdit):
+        widget = self._window.focusWidget()
+        if widget is None or isinstance(widget, QLineEdit):
             return
-        if focus is not self._speaker or focus.accessibleName() != self._spoken_name:
-            self._restore_name()
-            self._speaker = focus
-            self._speaker_name = focus.accessibleName()
-        self._spoken_name = f"{text}. {self._speaker_name}"
-        focus.setAccessibleName(self._spoken_name)
+        has_announcement = (
+            widget is self._announcing_widget and widget.accessibleName() == self._announced_name
+        )
+        if not has_announcement:
+            self._remove_announcement()
+            self._announcing_widget = widget
+            self._original_name = widget.accessibleName()
+        self._announced_name = f"{text}. {self._original_name}"
+        widget.setAccessibleName(self._announced_name)
 
-    def _restore_name(self) -> None:
-        speaker, self._speaker = self._speaker, None
-        if speaker is not None and speaker.accessibleName() == self._spoken_name:
-            speaker.setAccessibleName(self._speaker_name)
+    def _remove_announcement(self) -> None:
+        """Restore the accessible name that `announce` changed, unless it has changed again."""
+        widget = self._announcing_widget
+        self._announcing_widget = None
+        if widget is not None and widget.accessibleName() == self._announced_name:
+            widget.setAccessibleName(self._original_name)
 
-    def _on_focus_changed(self, old: QWidget | None, new: QWidget | None) -> None:
-        if sip.isdeleted(self._window):  # it gives up the focus while it is destroyed
+    def _on_focus_changed(self, old_focus: QWidget | None, new_focus: QWidget | None) -> None:
+        """Move the ring along with the focus, and do not let the focus get lost."""
+        if sip.isdeleted(self._window):  # a window gives up the focus while it is destroyed
             return
         if not self._window.isVisible() or not self._window.isActiveWindow():
             return
-        if new is not None and new.window() is not self._window:
+        if new_focus is not None and new_focus.window() is not self._window:
             return
-        self._restore_name()
+        self._remove_announcement()
         # Qt passes the focus on when a widget is hidden or disabled. A button that got it that way
-        # would be marked, although nobody has chosen it.
-        has_slipped = old is not None and not (old.isVisible() and old.isEnabled())
-        if new is None or (has_slipped and isinstance(new, FlatButton)):
+        # would look selected, although nobody has chosen it.
+        was_passed_on = old_focus is not None and not _is_usable(old_focus)
+        if new_focus is None or (was_passed_on and isinstance(new_focus, FlatButton)):
             self._home.setFocus()
             return
         if QApplication.mouseButtons() != Qt.MouseButton.NoButton:
-            self._is_marked = False
-        self._update_mark()
+            self._shows_ring = False
+        self._update_ring()
 
-    def _update_mark(self) -> None:
-        focus = self._window.focusWidget()
-        is_button = isinstance(focus, FlatButton)  # which paints its own mark
-        self.ring.surround(focus if self._is_marked and not is_button else None)
+    def _update_ring(self) -> None:
+        widget = self._window.focusWidget()
+        is_button = isinstance(widget, FlatButton)
+        if self._shows_ring and not is_button:  # a button paints its own ring
+            self.ring.surround(widget)
+        else:
+            self.ring.surround(None)
         self.button_focused.emit(is_button)
 
-    def _takes_focus(self, widget: QWidget) -> bool:
+    def _accepts_focus(self, widget: QWidget) -> bool:
+        """Return whether the Tab key should stop at a widget."""
         if isinstance(widget, QTabBar) and widget.count() < 2:
             return False
+        has_tab_focus_policy = bool(widget.focusPolicy().value & Qt.FocusPolicy.TabFocus.value)
         return (
-            bool(widget.focusPolicy().value & Qt.FocusPolicy.TabFocus.value)
+            has_tab_focus_policy
             and widget.focusProxy() is None
             and widget.window() is self._window
-            and widget.isVisible()
-            and widget.isEnabled()
+            and _is_usable(widget)
         )
 
 
-def _in_layout_order(widget: QWidget) -> Iterator[QWidget]:
-    """Yield a widget and all within it, in the order of their layouts."""
+def _is_usable(widget: QWidget) -> bool:
+    return widget.isVisible() and widget.isEnabled()
+
+
+def _iterate_in_layout_order(widget: QWidget) -> Iterator[QWidget]:
+    """Yield a widget and all its descendants, in the order of their layouts."""
     yield widget
     children = widget.findChildren(QWidget, options=Qt.FindChildOption.FindDirectChildrenOnly)
-    # Tabs have no layout, and are read before their page.
-    children.sort(key=lambda child: not isinstance(child, QTabBar))
-    for child in dict.fromkeys([*_widgets_of(widget.layout()), *children]):
-        yield from _in_layout_order(child)
+    tab_bars = [child for child in children if isinstance(child, QTabBar)]
+    # Children that no layout manages come last. Among them, a tab bar is read before its pages.
+    ordered_children = [*_iterate_layout_widgets(widget.layout()), *tab_bars, *children]
+    for child in dict.fromkeys(ordered_children):  # only the first occurrence counts
+        yield from _iterate_in_layout_order(child)
 
 
-def _widgets_of(layout: QLayout | None) -> Iterator[QWidget]:
+def _iterate_layout_widgets(layout: QLayout | None) -> Iterator[QWidget]:
+    """Yield the widgets of a layout and of the layouts nested in it."""
     if layout is None:
         return
-    for item in filter(None, map(layout.itemAt, range(layout.count()))):
-        if (widget := item.widget()) is not None:
+    for index in range(layout.count()):
+        item = layout.itemAt(index)
+        if item is None:
+            continue
+        widget = item.widget()
+        if widget is not None:
             yield widget
-        yield from _widgets_of(item.layout())
+        yield from _iterate_layout_widgets(item.layout())
 
 
-def _first_button_of_each_row(controls: Sequence[QWidget]) -> list[QWidget]:
+def _find_first_button_of_each_row(controls: Sequence[QWidget]) -> list[QWidget]:
+    """Return the first button of each row. Buttons with the same parent form a row."""
     first_buttons: dict[QWidget | None, QWidget] = {}
     for control in controls:
         if isinstance(control, FlatButton):
@@ -202,7 +232,8 @@ def _first_button_of_each_row(controls: Sequence[QWidget]) -> list[QWidget]:
     return list(first_buttons.values())
 
 
-def _with_ancestors(widget: QWidget | None) -> Iterator[QWidget]:
+def _iterate_with_ancestors(widget: QWidget | None) -> Iterator[QWidget]:
+    """Yield a widget, then its parent, and so on up to the window."""
     while widget is not None:
         yield widget
         widget = widget.parentWidget()

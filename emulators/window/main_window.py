@@ -9,19 +9,22 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 from operator import attrgetter
+from typing import NamedTuple
 
 from PyQt6.QtCore import QEvent, Qt
 from PyQt6.QtGui import QCloseEvent, QKeyEvent, QResizeEvent
-from PyQt6.QtWidgets import QApplication, QLabel, QMainWindow, QVBoxLayout, QWidget
+from PyQt6.QtWidgets import QApplication, QMainWindow, QVBoxLayout, QWidget
 
 from emulators.visualization.network.layout import LAYOUTS
 from emulators.visualization.sentences import name_device
 from emulators.window.action_states import SELECT_A_DEVICE, ActionStates
 from emulators.window.action_table import ActionEntry
 from emulators.window.actions import Actions
+from emulators.window.diagram_picture import DiagramPicture
 from emulators.window.keyboard_focus import KeyboardFocus
+from emulators.window.legend import LegendLabel
 from emulators.window.menus import add_menus
-from emulators.window.model.session import NO_SELECTION, Session
+from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.notices import Notices
@@ -42,39 +45,54 @@ from emulators.window.views.strips import FailureStrip
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.basic import FlatButton, fit_to_screen
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, short
+from emulators.window.widgets.theme import LEAST_TYPE, Theme, short
 
-_CLOSING_TIMEOUT = 0.4
-_WIDTH, _HEIGHT = 1280, 720
+_CLOSING_TIMEOUT_SECONDS = 0.4
+_DEFAULT_WIDTH = 1280
+_DEFAULT_HEIGHT = 720
 _MAX_FONT_GROWTH = 1.125
 _POINTS_PER_INCH = 72
 
 
+class _ListsState(NamedTuple):
+    """Whether the lists below the diagrams are visible, and which of their tabs is selected."""
+
+    is_visible: bool
+    tab_index: int
+
+
 class MainWindow(QMainWindow):
-    """Window to step through a run: what happens in words, the pictures, and the controls."""
+    """The window for stepping through a run, with a headline, two diagrams and the controls.
+
+    `action_table` refers to many of its methods and attributes by name.
+    """
 
     def __init__(self, session: Session) -> None:
         super().__init__()
         self.session = session
-        session.theme_changed.connect(_apply_theme)  # before all views, which measure their text
+        # This is connected first, because the views measure their text when the theme changes.
+        session.theme_changed.connect(_apply_theme)
         _apply_theme(session.theme)
-        self.actions_table = Actions(self._call, self, session.story is not None)
+        self.actions_table = Actions(self._perform_action, self, is_story=session.story is not None)
         self.questions = WhyNavigator(session)
         self._action_states = ActionStates(session, self.questions, self.actions_table)
         self._hidden_in_full_screen: list[QWidget] = []
-        self._lists_before_queue: tuple[bool, int] | None = None
-        self._usual_geometry = self.geometry()
-        self._clocks = CLOCKS[0]
+        self._lists_before_queue: _ListsState | None = None
+        self._normal_geometry = self.geometry()
+        self._clock_kind = CLOCKS[0]
+
         self._create_views()
         self._lay_out()
-        self._connect()
-        fit_to_screen(self, _WIDTH, _HEIGHT)
-        self._name_window()
+        self._create_menus()
+        self._connect_signals()
+
+        fit_to_screen(self, _DEFAULT_WIDTH, _DEFAULT_HEIGHT)
+        self._update_title()
         self.network.setFocus()
         self._action_states.update()
         self.area.make_room()
-        is_for_class = session.config is None or session.config.is_live
-        self.actions_table["lecture"].setChecked(is_for_class)
+        starts_in_lecture_view = session.config is None or session.config.is_live
+        self.actions_table["lecture"].setChecked(starts_in_lecture_view)
 
     # -- building
 
@@ -103,32 +121,32 @@ class MainWindow(QMainWindow):
         self.side = self.area.side
         self.lists = self.area.lists
         self.pictures = self.area.pictures
-        self.legend = QLabel()
-        self.legend.setAccessibleDescription("What the annotations beside the devices mean")
-        self.legend.setWordWrap(True)
-        self.legend.setTextFormat(Qt.TextFormat.PlainText)
-        self.legend.setContentsMargins(MARGIN, 4, MARGIN, 0)
+        self.legend = LegendLabel()
         self.footer = Footer(session, self.actions_table)
-        self.files = RunFiles(session, self, self.editor, (self.network, self.spacetime.surface))
+        picture = DiagramPicture(self.network, self.spacetime.surface)
+        self.files = RunFiles(session, self, self.editor, picture)
 
     def _lay_out(self) -> None:
+        """Arrange the views, and add the banner and the focus ring that float above them."""
         center = QWidget()
         layout = QVBoxLayout(center)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.setSpacing(0)
         for widget in (self.header, self.headline, self.failure):
             layout.addWidget(widget)
-        layout.addWidget(self.area, 1)
+        layout.addWidget(self.area, stretch=1)
         layout.addWidget(self.legend)
         layout.addWidget(self.footer)
         self.setCentralWidget(center)
         self.headline.add_editor(self.editor)
+
         self.banner = FloatingBanner(center, self.footer.hint, self.pictures)
         self.notices = Notices(self.session, self.questions, self.banner)
         panes = (self.network, self.spacetime, self.inspector, self.why, self.panels)
         regions = (self.header, self.editor, *panes, self.footer)
         self.keyboard = KeyboardFocus(self, regions, home=self.network)
 
+    def _create_menus(self) -> None:
         menu_bar = self.menuBar()
         assert menu_bar is not None
         menu_bar.setAccessibleName("Menus")
@@ -136,7 +154,7 @@ class MainWindow(QMainWindow):
         # The keys also have to work in full screen, where the menu bar is hidden.
         self.addActions(action for _, action in self.actions_table)
 
-    def _connect(self) -> None:
+    def _connect_signals(self) -> None:
         session = self.session
         session.moved.connect(self._on_moved)
         session.running.connect(self._announce_step)
@@ -144,10 +162,10 @@ class MainWindow(QMainWindow):
         session.program_missing.connect(self.files.ask_program)
         session.theme_changed.connect(self._fit_fonts)
         # Queued, because the dialog in which the command was typed is still closing.
-        session.view_wanted.connect(self._show_view, Qt.ConnectionType.QueuedConnection)
-        self.questions.changed.connect(self._close_lists_without_room)
-        self.files.renamed.connect(self._name_window)
-        self.notices.said.connect(self.keyboard.announce)
+        session.view_wanted.connect(self._perform_view_command, Qt.ConnectionType.QueuedConnection)
+        self.questions.changed.connect(self._close_lists_if_crowded)
+        self.files.name_changed.connect(self._update_title)
+        self.notices.notice_shown.connect(self.keyboard.announce)
         self.notices.busy_text_changed.connect(self.footer.show_busy)
         self.keyboard.button_focused.connect(self.footer.explain_button_keys)
         self.actions_table.refused_key_pressed.connect(self._on_refused_key)
@@ -156,29 +174,35 @@ class MainWindow(QMainWindow):
 
     # -- actions on the run
 
-    def _call(self, entry: ActionEntry, on: bool) -> None:
+    def _perform_action(self, entry: ActionEntry, on: bool) -> None:
+        """Call the method that an action names. `on` is the new state, if it is a switch."""
         method = attrgetter(entry.method)(self)
-        if entry.checked:
+        if entry.is_switch:
             method(on)
         else:
             method(*entry.arguments)
 
     def _on_refused_key(self, entry: ActionEntry) -> None:
+        """Say why the action whose key was pressed is disabled."""
         if self.session.is_busy:
             # The reason may be outdated by the time the run gets to this key, so let it decide.
-            self._call(entry, True)
+            self._perform_action(entry, on=True)
         else:
-            self.session.noted.emit(self.actions_table.refusal(entry.id))
+            self.session.noted.emit(self.actions_table.get_refusal(entry.id))
 
     def act_on_message(self, kind: str) -> None:
-        """Carry out an action on the selected message. Without one, show the list of messages."""
+        """Apply an action such as "drop" to the selected message.
+
+        If no message is selected, show the list of messages so that the user can choose one.
+        """
         session = self.session
-        serial = session.selected_message
-        message = next((message for message in session.waiting if message.serial == serial), None)
+        message = None
+        if session.snapshot is not None:
+            message = session.snapshot.find_message(session.selected_message)
         if message is None:
             self.show_queue()
             return
-        session.request("act", kind, serial)
+        session.request("act", kind, message.serial)
         if kind == "pick":
             receiver = name_device(message.destination, session.names).text
             session.noted.emit(f"Next to be received: {short(message.text)}, by {receiver}")
@@ -190,101 +214,115 @@ class MainWindow(QMainWindow):
         else:
             self.session.request("act", kind, self.session.selected_device)
 
-    def ask_action(self) -> None:
-        """Ask for a command of the terminal, and carry it out."""
+    def ask_command(self) -> None:
+        """Let the user type a stepping command as in the terminal, and carry it out."""
         create_command_dialog(self.session, self).open()
 
     def ask_partition(self) -> None:
-        """Ask which devices to cut off, and do that."""
+        """Ask which devices to cut off from the others, and partition the network."""
         PartitionForm(self.session, self.network).open()
 
-    def ask_why(self) -> None:
-        """Ask for a question in words, and answer it."""
+    def ask_question(self) -> None:
+        """Let the user type a "why" question, and answer it."""
         create_question_dialog(self.session, self).open()
 
     # -- actions on the views
 
     def show_lecture_view(self, on: bool) -> None:
         """Switch between the lecture view and the full view."""
-        for part in (self.header, self.headline, self.area, self.footer):
-            part.show_lecture_view(on)
+        for view in (self.header, self.headline, self.area, self.footer):
+            view.show_lecture_view(on)
 
-    def present(self, on: bool) -> None:
-        """Switch full screen with large type on or off."""
+    def set_full_screen(self, on: bool) -> None:
+        """Enter or leave full screen, which has large type and hides the menu bar and the lists."""
         if on:
-            parts = (self.menuBar(), self.lists)
-            self._hidden_in_full_screen = [part for part in parts if part and not part.isHidden()]
-        for part in self._hidden_in_full_screen:
-            part.setVisible(not on)
+            self._hidden_in_full_screen = [
+                widget
+                for widget in (self.menuBar(), self.lists)
+                if widget and not widget.isHidden()
+            ]
+        for widget in self._hidden_in_full_screen:
+            widget.setVisible(not on)
         self.questions.set_quiet(on)
         self.area.make_room()
         self.session.set_presentation(on)
         if on:
-            self._usual_geometry = self.geometry()
-            if (screen := self.screen()) is not None:  # for a screen without a window manager
-                self.setGeometry(screen.geometry())
-            self.showFullScreen()
+            self._fill_screen()
         else:
             self.showNormal()
-            self.setGeometry(self._usual_geometry)
+            self.setGeometry(self._normal_geometry)
+
+    def _fill_screen(self) -> None:
+        self._normal_geometry = self.geometry()
+        screen = self.screen()
+        if screen is not None:
+            # Without a window manager, `showFullScreen` does not resize the window.
+            self.setGeometry(screen.geometry())
+        self.showFullScreen()
 
     def show_side(self, on: bool) -> None:
         """Show or hide the device details. This never reveals code that is hidden."""
         self.area.show_side(on)
-        self._close_lists_without_room()
+        self._close_lists_if_crowded()
 
     def show_lists(self, on: bool) -> None:
-        """Show or hide the lists below the pictures."""
+        """Show or hide the lists below the diagrams. In a short window, the details give way."""
         if not on and self.lists.isAncestorOf(self.focusWidget()):
             self.keyboard.go_home()
         self.lists.setVisible(on)
         if self._has_too_many_panes:
-            self.area.show_side(False)
+            self.area.show_side(on=False)
 
-    def _close_lists_without_room(self) -> None:
+    def _close_lists_if_crowded(self) -> None:
         if self._has_too_many_panes:
-            self._switch_lists(False)
+            self._switch_lists(on=False)
 
     @property
     def _has_too_many_panes(self) -> bool:
-        """Whether details, answer and lists are all open, which would outgrow a low screen."""
+        """Whether the details, an answer and the lists are all open in too short a window."""
         panes = (self.side, self.area.answer, self.lists)
-        return self.height() < _HEIGHT and not any(pane.isHidden() for pane in panes)
+        are_all_open = not any(pane.isHidden() for pane in panes)
+        return are_all_open and self.height() < _DEFAULT_HEIGHT
 
     def show_panel(self, title: str) -> None:
-        """Show one of the lists, or hide it if it is shown."""
+        """Show the list with this title. If it is visible already, hide the lists instead."""
         panel = self.panels.panels[title]
-        was_shown = panel.isVisible()
+        was_visible = panel.isVisible()
         self.panels.setCurrentWidget(panel)
-        self._switch_lists(not was_shown)
+        self._switch_lists(on=not was_visible)
 
-    def switch_queue(self) -> None:
-        """Show the list of messages in transit, or close it if the same key has opened it."""
-        if not self._close_queue():
+    def toggle_queue(self) -> None:
+        """Show the list of messages in transit, or close it if `show_queue` has opened it."""
+        has_closed_queue = self._close_queue()
+        if not has_closed_queue:
             self.show_queue()
 
     def show_queue(self) -> None:
-        """Show the list of messages in transit, and give it the keyboard."""
-        if not self.panels.transit.isVisible():
-            self._lists_before_queue = self.lists.isVisible(), self.panels.currentIndex()
-        self.panels.setCurrentWidget(self.panels.transit)
-        self._switch_lists(True)
-        self.panels.transit.take_focus()
-        self.keyboard.show_mark()
+        """Show the list of messages in transit, and give it the keyboard focus."""
+        queue = self.panels.transit
+        if not queue.isVisible():
+            self._lists_before_queue = _ListsState(
+                self.lists.isVisible(), self.panels.currentIndex()
+            )
+        self.panels.setCurrentWidget(queue)
+        self._switch_lists(on=True)
+        queue.take_focus()
+        self.keyboard.show_ring()
 
     def _close_queue(self) -> bool:
-        """Undo `show_queue`, and return whether its list was still shown."""
-        before, self._lists_before_queue = self._lists_before_queue, None
-        if before is None or not self.panels.transit.isVisible():
+        """Restore the lists as they were before `show_queue`. Return False if there is no need."""
+        previous_state = self._lists_before_queue
+        self._lists_before_queue = None
+        if previous_state is None or not self.panels.transit.isVisible():
             return False
-        were_shown, panel = before
         self.keyboard.go_home()
-        self.panels.setCurrentIndex(panel)
-        self._switch_lists(were_shown)
+        self.panels.setCurrentIndex(previous_state.tab_index)
+        self._switch_lists(on=previous_state.is_visible)
         return True
 
-    def _switch_lists(self, on: bool) -> None:
-        # Full screen hides the lists and leaves their switch on, so the switch alone would not do.
+    def _switch_lists(self, *, on: bool) -> None:
+        """Show or hide the lists, and update their switch in the menu."""
+        # Toggling the switch is not enough, because it stays on while full screen hides the lists.
         self.actions_table.mirror("bottom", on)
         self.show_lists(on)
 
@@ -295,33 +333,37 @@ class MainWindow(QMainWindow):
         dialog.show()
         dialog.activateWindow()
 
-    def _show_view(self, command: str) -> None:
-        """Do what a typed command of the terminal, such as `queue`, means in a window."""
-        views: dict[str, Callable[[], object]] = {
+    def _perform_view_command(self, command: str) -> None:
+        """Carry out a typed command, such as `queue`, that concerns the window and not the run."""
+        handlers: dict[str, Callable[[], object]] = {
             "queue": self.show_queue,
             "menu": self.network.open_menu,
-            "state": partial(self.show_side, True),
+            "state": partial(self.show_side, on=True),
             "help": self.show_keys,
             "quit": self.close,
         }
-        views[command]()
+        handlers[command]()
 
-    def next_clocks(self) -> None:
+    def cycle_clocks(self) -> None:
         """Show the next kind of logical clocks in the diagram: none, Lamport, vector."""
-        self._clocks = _next_of(CLOCKS, self._clocks)
-        self.spacetime.show_clocks(self._clocks)
+        self._clock_kind = _get_next_choice(CLOCKS, self._clock_kind)
+        self.spacetime.show_clocks(self._clock_kind)
 
-    def next_layout(self) -> None:
-        """Change the layout of the network diagram: circle, line, star or grid."""
-        self.network.arrange(_next_of(LAYOUTS, self.network.layout_name))
+    def cycle_layout(self) -> None:
+        """Change to the next layout of the network diagram: circle, line, star or grid."""
+        self.network.arrange(_get_next_choice(LAYOUTS, self.network.layout_name))
 
-    def next_theme(self) -> None:
+    def cycle_theme(self) -> None:
         """Change to the next color theme."""
-        self.session.set_theme(_next_of(themes.NAMES, self.session.theme.name))
+        self.session.set_theme(_get_next_choice(themes.NAMES, self.session.theme.name))
 
-    def next_panel(self, forwards: bool = True) -> None:
-        """Move the keyboard focus to the next or the previous pane."""
-        self.keyboard.move(forwards, by_pane=True)
+    def focus_next_pane(self) -> None:
+        """Move the keyboard focus to the next pane."""
+        self.keyboard.move(forward=True, by_pane=True)
+
+    def focus_previous_pane(self) -> None:
+        """Move the keyboard focus to the previous pane."""
+        self.keyboard.move(forward=False, by_pane=True)
 
     # -- actions on files
 
@@ -334,79 +376,92 @@ class MainWindow(QMainWindow):
         self.files.ask_open()
 
     def open_run(self, path: str) -> None:
-        """Open a recorded run in place of this one; ask first if anything would be lost."""
+        """Replace the current run with a recorded one. Ask first if anything would be lost."""
         self.files.open(path)
 
-    def ask_picture(self) -> None:
+    def ask_export(self) -> None:
         """Ask for a file and export the run."""
         self.files.ask_export()
 
     def export(self, path: str) -> None:
-        """Write the run in the format that the extension of a file names."""
+        """Export the run in the format that the file's suffix stands for."""
         self.files.export(path)
 
     # -- following the run
 
     def _on_opened(self) -> None:
         self.area.forget_crowding()
-        self._name_window()
+        self._update_title()
 
-    def _name_window(self) -> None:
+    def _update_title(self) -> None:
         config = self.session.config
         story = self.session.story
         if config is not None:
-            run = f"{config.heading.replace(', ', ': ', 1)}, {config.devices} devices"
-            self.setWindowTitle(f"{run} · {self.files.name}" if self.files.name else run)
+            heading = config.heading.replace(", ", ": ", 1)
+            title = f"{heading}, {config.devices} devices"
+            if self.files.name:
+                title += f" · {self.files.name}"
+            self.setWindowTitle(title)
         elif story is not None:
             self.setWindowTitle(f"{story.title}: {story.about}")
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        legend = next((view.legend for view in snapshot.devices if view.legend), "")
-        self.legend.setText(legend)
-        self.legend.setVisible(bool(legend))
+        self.legend.show_devices(snapshot.devices)
         self.area.make_room()
         self._announce_step()
 
     def _announce_step(self) -> None:
-        """Let a screen reader say the step, unless Play goes on faster than anybody can speak."""
-        if not self.session.is_too_fast_to_animate:
-            step = self.headline.spoken_text
-            notice = self.banner.text
-            self.keyboard.announce(f"{notice}. {step}" if notice else step)
+        """Let a screen reader say the current step, unless playback is too fast for speech."""
+        if self.session.is_too_fast_to_animate:
+            return
+        announcement = self.headline.spoken_text
+        if self.banner.text:
+            announcement = f"{self.banner.text}. {announcement}"
+        self.keyboard.announce(announcement)
 
-    def _on_editor_toggled(self, on: bool) -> None:
-        self.headline.make_room_for_editor(self.editor.sizeHint().height() if on else 0)
-        if not on:
+    def _on_editor_toggled(self, is_open: bool) -> None:
+        """Reserve space in the headline while the caption editor is open."""
+        if is_open:
+            self.headline.make_room_for_editor(self.editor.sizeHint().height())
+        else:
+            self.headline.make_room_for_editor(0)
             self.keyboard.go_home()
 
     def _fit_fonts(self) -> None:
-        """Choose type that the last row can read. A larger window mostly shows more."""
+        """Choose fonts that the back of a classroom can read.
+
+        They grow only a little with the window, so that a larger window mostly shows more.
+        """
+        window_scale = min(self.width() / _DEFAULT_WIDTH, self.height() / _DEFAULT_HEIGHT)
+        growth = min(max(window_scale, 1), _MAX_FONT_GROWTH)
+        min_pixels = round(LEAST_TYPE * growth * self.session.theme.font_scale)
+        min_points = min_pixels * _POINTS_PER_INCH / self.logicalDpiY()
         font = QApplication.font()
+        font.setPointSizeF(max(font.pointSizeF(), min_points))
+
+        # The legend ignores the theme's scale, to leave more space for the annotations.
+        self.legend.setFont(themes.sized(font, LEAST_TYPE * growth))
         center = self.centralWidget()
-        growth = min(_MAX_FONT_GROWTH, max(1, min(self.width() / _WIDTH, self.height() / _HEIGHT)))
-        pixels = round(LEAST_TYPE * growth * self.session.theme.font_scale)
-        font.setPointSizeF(max(font.pointSizeF(), pixels * _POINTS_PER_INCH / self.logicalDpiY()))
-        self.legend.setFont(themes.sized(font, LEAST_TYPE * growth))  # it leaves the marks room
         if center is not None and center.font() != font:
             center.setFont(font)
 
     # -- Qt's events
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Adapt the type to the window."""
+        """Adapt the fonts and the panes to the new size."""
         super().resizeEvent(event)
         self._fit_fonts()
         self.area.make_room()
 
     def event(self, event: QEvent | None) -> bool:
-        """Stop fast-forward when the window loses the keyboard while its key is held."""
+        """Stop fast-forward when the window loses the focus, as it would miss the key release."""
         if event is not None and event.type() == QEvent.Type.WindowDeactivate:
             self.actions_table["fast"].setChecked(False)
         return super().event(event)
 
     def focusNextPrevChild(self, next: bool) -> bool:  # noqa: A002, N802
         """Let Tab and Shift+Tab follow the order in which the window is read."""
-        self.keyboard.move(next, by_pane=False)
+        self.keyboard.move(forward=next, by_pane=False)
         return True
 
     def keyReleaseEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
@@ -416,13 +471,13 @@ class MainWindow(QMainWindow):
         super().keyReleaseEvent(event)
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Take back with Escape what was done last."""
+        """Handle the Escape key."""
         if event is not None and event.key() == Qt.Key.Key_Escape:
-            self._escape()
+            self._on_escape()
         super().keyPressEvent(event)
 
-    def _escape(self) -> None:
-        """Stop or close the innermost thing that is in progress."""
+    def _on_escape(self) -> None:
+        """Stop or close the innermost thing that is open. If nothing is, clear the selection."""
         has_closed_queue = self._close_queue()
         if self.session.is_busy:
             self.questions.cancel()
@@ -439,7 +494,7 @@ class MainWindow(QMainWindow):
             self.actions_table["present"].setChecked(False)
         else:
             self.session.select(NO_SELECTION)
-            self.session.select_message(0)
+            self.session.select_message(NO_MESSAGE)
             self.session.select_device(NO_SELECTION)
             self.keyboard.go_home()
 
@@ -450,7 +505,7 @@ class MainWindow(QMainWindow):
             return
         self.hide()
         self.notices.stop()
-        self.session.close(_CLOSING_TIMEOUT)
+        self.session.close(_CLOSING_TIMEOUT_SECONDS)
         super().closeEvent(event)
 
 
@@ -460,5 +515,6 @@ def _apply_theme(theme: Theme) -> None:
         themes.apply_theme(application, theme)
 
 
-def _next_of(choices: Sequence[str], current: str) -> str:
+def _get_next_choice(choices: Sequence[str], current: str) -> str:
+    """Return the choice after `current`, or the first one if `current` is the last."""
     return choices[(choices.index(current) + 1) % len(choices)]

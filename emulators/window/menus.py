@@ -7,7 +7,6 @@ message types and bookmarks follow the run, and each has a submenu to itself.
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import partial
 from typing import NamedTuple
 
 from PyQt6.QtCore import Qt
@@ -20,61 +19,66 @@ from emulators.window.views.step_menus import FilterMenu, SpeedMenu
 from emulators.window.widgets import theme as themes
 
 _LINE = "-"
-"""Stands for a separator."""
+"""The menu item that stands for a separator line."""
 
 
-class _Group(NamedTuple):
-    """A menu. An item is the id of an action, a submenu, or a function that creates one."""
+class _MenuSpec(NamedTuple):
+    """A menu's contents. An item is an action id, a submenu, or a function that creates one."""
 
     title: str
-    items: tuple[str | _Group | Callable[[Session, Actions], QMenu | None], ...]
+    items: tuple[str | _MenuSpec | Callable[[Session, Actions], QMenu | None], ...]
 
 
-def _speed_menu(session: Session, actions: Actions) -> QMenu:
+# These share one signature, so that `_MENUS` can list them as items.
+
+
+def _create_speed_menu(session: Session, actions: Actions) -> QMenu:
     return SpeedMenu(session)
 
 
-def _filter_menu(session: Session, actions: Actions) -> QMenu:
+def _create_filter_menu(session: Session, actions: Actions) -> QMenu:
     return FilterMenu(session, actions)
 
 
-def _bookmark_menu(session: Session, actions: Actions) -> QMenu | None:
+def _create_bookmark_menu(session: Session, actions: Actions) -> QMenu | None:
+    """Create the list of bookmarks, or return None for a story, which has no such menu."""
     return BookmarkMenu(session) if session.story is None else None
 
 
 # fmt: off
 _MENUS = (
-    _Group("&File", ("open", "save", "picture", _LINE, "close")),
-    _Group("&Edit", ("undo", "redo", _LINE, "bookmark", "unbookmark")),
-    _Group("&Run", (
-        "step", "back", "single", "single-back", _filter_menu, _LINE,
-        "run", "fast", _speed_menu, _LINE,
+    _MenuSpec("&File", ("open", "save", "picture", _LINE, "close")),
+    _MenuSpec("&Edit", ("undo", "redo", _LINE, "bookmark", "unbookmark")),
+    _MenuSpec("&Run", (
+        "step", "back", "single", "single-back", _create_filter_menu, _LINE,
+        "run", "fast", _create_speed_menu, _LINE,
         "restart", "new-seed",
     )),
-    _Group("&Go", (
+    _MenuSpec("&Go", (
         "change", "change-back", "round", "next", _LINE,
-        "turn", "turn-back", _bookmark_menu, _LINE,
+        "turn", "turn-back", _create_bookmark_menu, _LINE,
         "start", "until", "end",
     )),
-    _Group("&Act", (
+    _MenuSpec("&Act", (
         "device",
-        _Group("Selected device", ("crash", "revive", "isolate")),
-        _Group("Selected message", ("pick", "drop", "duplicate", "delay", "hold")), _LINE,
+        _MenuSpec("Selected device", ("crash", "revive", "isolate")),
+        _MenuSpec("Selected message", ("pick", "drop", "duplicate", "delay", "hold")), _LINE,
         "partition", "heal", "release", _LINE,
         "clients", "swap", _LINE,
         "type",
     )),
-    _Group("&Why", ("why", "why-typed", "why-back", _LINE, "properties", "avoid", "explore")),
-    _Group("&View", (
+    _MenuSpec("&Why", ("why", "why-typed", "why-back", _LINE, "properties", "avoid", "explore")),
+    _MenuSpec("&View", (
         "lecture", "present", "remote", _LINE,
         "side", "code",
-        _Group("Lists", ("bottom", _LINE, "queue", "messages", "history", "output", "breakpoints")),
-        _LINE,
-        _Group("Diagrams", ("whole", "follow", "clocks", _LINE, "layout", "motion")),
-        _Group("Theme", (*(f"theme-{name}" for name in themes.NAMES), _LINE, "theme")),
-        _Group("Keyboard focus", ("panel", "panel-back")),
+        _MenuSpec("Lists", (
+            "bottom", _LINE, "queue", "messages", "history", "output", "breakpoints",
+        )), _LINE,
+        _MenuSpec("Diagrams", ("whole", "follow", "clocks", _LINE, "layout", "motion")),
+        _MenuSpec("Theme", (*(f"theme-{name}" for name in themes.NAMES), _LINE, "theme")),
+        _MenuSpec("Keyboard focus", ("panel", "panel-back")),
     )),
-    _Group("&Help", ("controls",)),
+    _MenuSpec("&Help", ("controls",)),
 )
 # fmt: on
 
@@ -82,33 +86,42 @@ _MENUS = (
 def add_menus(parent: QMenuBar | QMenu, session: Session, actions: Actions) -> dict[str, QMenu]:
     """Add all menus to a menu bar or to another menu, and return them by title."""
     menus = {}
-    for group in _MENUS:
-        menu = _create_menu(group, session, actions)
+    for spec in _MENUS:
+        menu = _create_menu(spec, session, actions)
         if menu is not None:
-            _attach(menu, parent)
-            menus[group.title.replace("&", "")] = menu
+            _attach_menu(menu, parent)
+            menus[_remove_mnemonic(spec.title)] = menu
     return menus
 
 
-def _create_menu(group: _Group, session: Session, actions: Actions) -> QMenu | None:
-    """Return the menu of a group, or None if this window has none of its actions."""
-    menu = QMenu(group.title)
-    for item in group.items:
+def _create_menu(spec: _MenuSpec, session: Session, actions: Actions) -> QMenu | None:
+    """Create a menu with its submenus, or return None if this window has none of its actions."""
+    menu = QMenu(spec.title)
+    for item in spec.items:
         if item == _LINE:
             menu.addSeparator()  # Qt hides one that separates nothing
         elif isinstance(item, str):
             if actions[item].isVisible():
                 menu.addAction(actions[item])
         else:
-            create = partial(_create_menu, item) if isinstance(item, _Group) else item
-            if (submenu := create(session, actions)) is not None:
-                _attach(submenu, menu)
-    return None if all(action.isSeparator() for action in menu.actions()) else menu
+            if isinstance(item, _MenuSpec):
+                submenu = _create_menu(item, session, actions)
+            else:
+                submenu = item(session, actions)
+            if submenu is not None:
+                _attach_menu(submenu, menu)
+    if all(action.isSeparator() for action in menu.actions()):
+        return None
+    return menu
 
 
-def _attach(menu: QMenu, parent: QMenuBar | QMenu) -> None:
+def _attach_menu(menu: QMenu, parent: QMenuBar | QMenu) -> None:
     menu.setParent(parent, menu.windowFlags())
-    menu.setAttribute(Qt.WidgetAttribute.WA_WindowPropagation)  # it takes the parent's font
+    menu.setAttribute(Qt.WidgetAttribute.WA_WindowPropagation)  # inherit the parent's font
     menu.setToolTipsVisible(True)  # the tooltip of a disabled item says why it is disabled
-    menu.setAccessibleName(menu.title().replace("&", ""))
+    menu.setAccessibleName(_remove_mnemonic(menu.title()))
     parent.addMenu(menu)
+
+
+def _remove_mnemonic(title: str) -> str:
+    return title.replace("&", "")

@@ -1,4 +1,4 @@
-"""Decides what the window says in passing: remarks, errors, and what a slow step is busy with."""
+"""Decides when the main window shows notes and errors, and what it says during a slow step."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.widgets.basic import Banner, signal
 
-_BUSY_DELAY = 700
-"""Milliseconds after which the window says what the run is busy with."""
+_BUSY_DELAY_MS = 700
+"""How long the run may work without progress before the window says what it is busy with."""
 
 
 class Notices(QObject):
-    """Shows remarks and errors in a banner.
+    """Shows notes and errors in a banner.
 
-    A remark is about the last thing done, and goes away with the next. An error of the program
-    stays until it is closed, or until the run goes back before it.
+    A note is about the user's last action, and disappears with the next one. An error in the
+    program stays until the user closes it, or goes back to a step before it.
     """
 
-    said = signal(str)
+    notice_shown = signal(str)
     busy_text_changed = signal(str)
 
     def __init__(self, session: Session, questions: WhyNavigator, banner: Banner) -> None:
@@ -31,38 +31,47 @@ class Notices(QObject):
         self._banner = banner
         self._program_errors: tuple[str, ...] = ()
         self._busy_timer = QTimer(self)
-        self._busy_timer.setInterval(_BUSY_DELAY)
-        self._busy_timer.timeout.connect(self._say_busy)
-        session.failed.connect(self._say_error)
-        session.noted.connect(self._say_remark)
-        session.move_requested.connect(self._drop_remark)
-        session.playback.switched.connect(self._add_remark)
+        self._busy_timer.setInterval(_BUSY_DELAY_MS)
+        self._busy_timer.timeout.connect(self._update_busy_text)
+
+        session.failed.connect(self._show_error)
+        session.noted.connect(self._show_note)
+        session.move_requested.connect(self._hide_note)
+        session.playback.switched.connect(self._append_note)
         session.theme_changed.connect(banner.dress)
         session.opened.connect(self._on_opened)
         session.moved.connect(self._on_moved)
-        session.busy.connect(self._on_busy)
+        session.busy.connect(self._on_busy_changed)
         session.progressed.connect(self._postpone_busy_text)
         banner.dress(session.theme)
 
     def stop(self) -> None:
-        """Stop watching for slow steps, because the window closes."""
+        """Stop watching for slow steps. Call this when the window closes."""
         self._busy_timer.stop()
 
-    def _say_error(self, text: str) -> None:
+    @property
+    def _shows_program_error(self) -> bool:
+        return self._banner.text in self._program_errors
+
+    def _show_error(self, text: str) -> None:
         self._banner.say(text, self._session.theme)
-        self.said.emit(text)
+        self.notice_shown.emit(text)
 
-    def _say_remark(self, text: str) -> None:
+    def _show_note(self, text: str) -> None:
         self._banner.say(text, self._session.theme, bad=False)
-        self.said.emit(text)
+        self.notice_shown.emit(text)
 
-    def _add_remark(self, text: str) -> None:
-        """Say something more about the last thing done, unless an error is shown."""
-        if not self._session.is_presented and self._banner.text not in self._program_errors:
-            self._say_remark(f"{self._banner.text}. {text}" if self._banner.text else text)
+    def _append_note(self, text: str) -> None:
+        """Add a sentence to the banner, except in full screen or while it shows a program error."""
+        if self._session.is_presented or self._shows_program_error:
+            return
+        if self._banner.text:
+            self._show_note(f"{self._banner.text}. {text}")
+        else:
+            self._show_note(text)
 
-    def _drop_remark(self) -> None:
-        if self._banner.text not in self._program_errors:
+    def _hide_note(self) -> None:
+        if not self._shows_program_error:
             self._banner.hide()
 
     def _on_opened(self) -> None:
@@ -70,32 +79,35 @@ class Notices(QObject):
         self._program_errors = ()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
+        """Show the first new error of the program, or hide one that the run has gone back past."""
         self._postpone_busy_text()
-        # The failure of a step is told by the headline, or by the strip below it.
+        # If this very step has failed, the headline or the strip below it says so already.
         errors = () if snapshot.step.failure else snapshot.failures
-        if new_errors := [text for text in errors if text not in self._program_errors]:
-            self._say_error(new_errors[0])
+        new_errors = [error for error in errors if error not in self._program_errors]
+        if new_errors:
+            self._show_error(new_errors[0])
         elif len(errors) < len(self._program_errors):
             self._banner.hide()
         self._program_errors = errors
 
-    def _on_busy(self, on: bool) -> None:
-        if on:
-            self._drop_remark()
+    def _on_busy_changed(self, is_busy: bool) -> None:
+        if is_busy:
+            self._hide_note()
             self._busy_timer.start()
         else:
             self._busy_timer.stop()
             self.busy_text_changed.emit("")
 
     def _postpone_busy_text(self) -> None:
-        """Start the wait again, because the run has just made progress."""
+        """Restart the delay before the busy text, because the run has just made progress."""
         if self._busy_timer.isActive():
             self._busy_timer.start()
 
-    def _say_busy(self) -> None:
-        self.busy_text_changed.emit(self._describe_work())
+    def _update_busy_text(self) -> None:
+        self.busy_text_changed.emit(self._describe_activity())
 
-    def _describe_work(self) -> str:
+    def _describe_activity(self) -> str:
+        """Return what the run is busy with, or an empty string during playback."""
         session = self._session
         if session.is_running:
             return ""
@@ -107,5 +119,5 @@ class Notices(QObject):
         if current_line is None:
             return "Working … Escape cancels"
         device, location = current_line
-        who = "the file" if device is None else device_name(device, session.names)
-        return f"{capitalize_first(who)} is busy at {location}"
+        subject = "the file" if device is None else device_name(device, session.names)
+        return f"{capitalize_first(subject)} is busy at {location}"

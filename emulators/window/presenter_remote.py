@@ -1,7 +1,8 @@
-"""Presenter remote: steps through a run while the slides have the focus.
+"""Lets a lecturer step through a run with a presenter remote while the slides have the focus.
 
-A remote is a small keyboard: it presses page down, right or space to go on, page up or left to go
-back. key_listener.py hears these keys wherever the focus is; where it cannot, `start` says why.
+A remote is a small keyboard. It sends Page Down, Right or Space to go forward, and Page Up or Left
+to go back. The process in `key_listener` reads these keys, and this module turns them into calls.
+It does not need Qt, so the terminal uses it too.
 """
 
 from __future__ import annotations
@@ -12,19 +13,19 @@ import threading
 import time
 from collections.abc import Callable, Mapping
 from importlib.util import find_spec
+from typing import NamedTuple
 
 from emulators.base.errors import UsageError
 from emulators.window import key_listener
 from emulators.workers.process import WorkerProcess
 
-_SAME = 0.15
-"""Seconds within which one press is heard from the keyboard and from the remote."""
+_MAX_DUPLICATE_DELAY_SECONDS = 0.15
 
 
 class PresenterRemote:
-    """Reads the keys of a presenter remote, even if another program has the keyboard.
+    """Calls `step` or `back`, from a background thread, when a key of the remote is pressed.
 
-    The space bar is a `step` too, unless `space` is given.
+    The space bar calls `space` if that is given, and otherwise `step`.
     """
 
     def __init__(
@@ -33,7 +34,7 @@ class PresenterRemote:
         back: Callable[[], object],
         space: Callable[[], object] | None = None,
     ) -> None:
-        self._calls: dict[object, Callable[[], object]] = {
+        self._callbacks: dict[object, Callable[[], object]] = {
             key_listener.STEP: step,
             key_listener.BACK: back,
             key_listener.SPACE: space or step,
@@ -46,34 +47,42 @@ class PresenterRemote:
         return self._listener is not None
 
     def start(self) -> None:
-        """Begin to read the keys. Raises `UsageError` if that is impossible."""
+        """Start reading the keys. Raises `UsageError` if that is impossible on this system."""
         if self.is_listening:
             return
         if reason := find_unavailable_reason():
             raise UsageError(f"the remote does not work here: {reason}")
-        find_spec("pynput")  # installs it
+        find_spec("pynput")  # our import hook installs the package if it is missing
         listener = WorkerProcess(key_listener.__name__)
-        if problem := listener.receive():
+        if startup_error := listener.receive():
             listener.close()
-            raise UsageError(f"the remote does not work here: {problem}")
+            raise UsageError(f"the remote does not work here: {startup_error}")
         self._listener = listener
-        threading.Thread(target=self._pass_on, args=[listener], name="remote", daemon=True).start()
+        threading.Thread(
+            target=self._dispatch_keys, args=[listener], name="remote", daemon=True
+        ).start()
 
     def stop(self) -> None:
         """Stop reading the keys."""
-        listener, self._listener = self._listener, None
+        listener = self._listener
+        self._listener = None
         if listener is not None:
             listener.close()
 
-    def _pass_on(self, listener: WorkerProcess) -> None:
-        while (call := self._calls.get(listener.receive())) and listener is self._listener:
-            call()
+    def _dispatch_keys(self, listener: WorkerProcess) -> None:
+        """Call the callback of each key that the listener reports, until it ends or is stopped."""
+        while True:
+            report = listener.receive()
+            has_ended = report not in self._callbacks
+            if has_ended or listener is not self._listener:
+                return
+            self._callbacks[report]()
 
 
 def find_unavailable_reason(
     platform: str = sys.platform, environment: Mapping[str, str] = os.environ
 ) -> str:
-    """Return why keys of other windows cannot be read on this system, or an empty text."""
+    """Return why this system cannot report keys pressed in other windows, or an empty string."""
     if not platform.startswith(("linux", "freebsd")):
         return ""
     if environment.get("WAYLAND_DISPLAY") or environment.get("XDG_SESSION_TYPE") == "wayland":
@@ -83,20 +92,33 @@ def find_unavailable_reason(
     return ""
 
 
+class _KeyPress(NamedTuple):
+    time: float
+    listener: str
+    meaning: str
+
+
 class DuplicateKeys:
-    """Detects key presses that keyboard and presenter remote both report."""
+    """Detects a key press that arrives twice: from the keyboard and from the remote's listener."""
 
     def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
         self._clock = clock
-        self._heard: list[tuple[float, str, str]] = []
+        self._recent_presses: list[_KeyPress] = []
 
     def is_new(self, listener: str, meaning: str) -> bool:
-        """Return whether a key press was not reported by the other source just before."""
+        """Record a key press, and return False if another listener has just reported the same one.
+
+        `listener` names the source of the report, and `meaning` is what the key does.
+        """
         now = self._clock()
-        self._heard = [one for one in self._heard if now - one[0] <= _SAME]
-        for one in self._heard:
-            if one[1] != listener and one[2] == meaning:
-                self._heard.remove(one)
+        self._recent_presses = [
+            press
+            for press in self._recent_presses
+            if now - press.time <= _MAX_DUPLICATE_DELAY_SECONDS
+        ]
+        for press in self._recent_presses:
+            if press.listener != listener and press.meaning == meaning:
+                self._recent_presses.remove(press)  # each press has at most one duplicate
                 return False
-        self._heard.append((now, listener, meaning))
+        self._recent_presses.append(_KeyPress(now, listener, meaning))
         return True

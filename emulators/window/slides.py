@@ -1,15 +1,19 @@
-"""Slides of a story: its captioned steps as the pages of a PDF, or the frames of a GIF."""
+"""Exports a captioned run as the pages of a PDF or the frames of a GIF.
+
+The slides are painted by the views of the main window, in a widget that never appears on screen.
+"""
 
 from __future__ import annotations
 
 import io
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import closing
 from pathlib import Path
+from typing import NamedTuple
 
 from PyQt6.QtCore import QBuffer, QCoreApplication, QEvent, QMarginsF, QPoint, QSize, QSizeF, Qt
-from PyQt6.QtGui import QImage, QPageSize, QPainter, QPdfWriter
-from PyQt6.QtWidgets import QHBoxLayout, QLabel, QVBoxLayout, QWidget
+from PyQt6.QtGui import QImage, QPageSize, QPainter, QPdfWriter, qBlue, qGreen, qRed
+from PyQt6.QtWidgets import QHBoxLayout, QVBoxLayout, QWidget
 
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
@@ -18,6 +22,7 @@ from emulators.bootstrap.required_packages import SetupError
 from emulators.visualization.description import Step
 from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.story import Story
+from emulators.window.legend import LegendLabel
 from emulators.window.model.session import Session
 from emulators.window.views.header import Header
 from emulators.window.views.headline import Headline
@@ -29,31 +34,44 @@ from emulators.window.widgets.font_coverage import font_warning, text_painted_by
 from emulators.window.widgets.indexed_image import bytes_of, in_few_colors
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, PRESENTATION, palette, sized
 
-SIZE = QSize(1280, 720)
-MOST_UNCAPTIONED = 30
-"""Slides of a run without captions."""
+SLIDE_SIZE = QSize(1280, 720)
 _DOTS_PER_INCH = 96
-_GLANCE, _PER_CHARACTER, _BEFORE_REPEATING = 1200, 35, 2000
-"""Milliseconds for which a frame is shown: for its picture, for its words, and for the last."""
+_MAX_UNCAPTIONED_SLIDES = 30
+_RESERVED_SLIDES = 3
+"""A run without captions always has slides for its first step, its last step and its failure."""
+_LAYOUT_PASSES = 3
+"""Laying out a widget can change its size hint, and so request another layout of its parent."""
+
+# How long a frame of a GIF is shown.
+_FRAME_BASE_MS = 1200
+_FRAME_MS_PER_CHARACTER = 35
+_PAUSE_BEFORE_LOOP_MS = 2000
+
+
+class _Crowding(NamedTuple):
+    """How short of space the network diagram is, summed over all slides. Less is better."""
+
+    fold_count: int
+    crowded_slide_count: int
 
 
 class Slide(QWidget):
-    """A step of a story as a presentation shows it, without controls. It is never on the screen."""
+    """An off-screen widget that shows one step of a story in large type, without any controls."""
 
     def __init__(self, story: Story, theme: str) -> None:
         super().__init__()
-        session = self.session = Session(story, theme=theme)
+        session = Session(story, theme=theme)
         session.set_presentation(True)
+        self.session = session
+        self._story = story
         self.setAttribute(Qt.WidgetAttribute.WA_DontShowOnScreen)
         self.setAttribute(Qt.WidgetAttribute.WA_QuitOnClose, False)
         self.setPalette(palette(session.theme))
         self.setFont(sized(self.font(), LEAST_TYPE * PRESENTATION))
-        self.resize(SIZE)
+        self.resize(SLIDE_SIZE)
+
         self.headline = Headline(session)
-        self.legend = QLabel()
-        self.legend.setTextFormat(Qt.TextFormat.PlainText)
-        self.legend.setWordWrap(True)
-        self.legend.setContentsMargins(MARGIN, 4, MARGIN, 0)
+        self.legend = LegendLabel()
         self.legend.setFont(sized(self.font(), LEAST_TYPE))
         self.network = NetworkView(session)
         self.spacetime = SpaceTimeView(session)
@@ -61,147 +79,194 @@ class Slide(QWidget):
         self.pictures.show_lecture_view(True)
         self.pictures.share_width(EQUAL_WIDTHS)
         self.pictures.hide_grip()
-        middle = QHBoxLayout()
-        middle.setContentsMargins(MARGIN, 2, MARGIN, 0)
-        middle.addWidget(self.pictures)
+        self._lay_out()
+        self.show()
+        self._widen_network_if_crowded()
+
+    def _lay_out(self) -> None:
+        pictures_row = QHBoxLayout()
+        pictures_row.setContentsMargins(MARGIN, 2, MARGIN, 0)
+        pictures_row.addWidget(self.pictures)
+
         layout = QVBoxLayout(self)
         layout.setContentsMargins(0, 0, 0, MARGIN)
         layout.setSpacing(0)
         layout.setSizeConstraint(QVBoxLayout.SizeConstraint.SetNoConstraint)
-        for part in (Header(session), self.headline, FailureStrip(session)):
-            layout.addWidget(part)
-        layout.addLayout(middle, 1)
+        layout.addWidget(Header(self.session))
+        layout.addWidget(self.headline)
+        layout.addWidget(FailureStrip(self.session))
+        layout.addLayout(pictures_row, stretch=1)
         layout.addWidget(self.legend)
-        self.show()
-        if any(crowding := self._crowding()):
-            self.pictures.share_width(WIDE_NETWORK_WIDTHS)  # on all slides, and only if that helps
-            if self._crowding() >= crowding:
-                self.pictures.share_width(EQUAL_WIDTHS)
 
-    def _crowding(self) -> tuple[int, int]:
-        """Return how much the network folds on all slides, and on how many it is crowded."""
-        folded = crowded = 0
-        for _ in self.each():
+    def _widen_network_if_crowded(self) -> None:
+        """Give the network diagram more width on all slides, if that makes it less crowded."""
+        original_crowding = self._measure_crowding()
+        if original_crowding.crowded_slide_count == 0:
+            return
+        self.pictures.share_width(WIDE_NETWORK_WIDTHS)
+        if self._measure_crowding() >= original_crowding:
+            self.pictures.share_width(EQUAL_WIDTHS)
+
+    def _measure_crowding(self) -> _Crowding:
+        """Go through all slides, and measure how much the network diagram has to leave out."""
+        fold_count = 0
+        crowded_slide_count = 0
+        for _ in self.show_each():
             if self.network.picture and self.network.is_crowded:
-                folded += self.network.picture.folded
-                crowded += 1
-        return folded, crowded
+                fold_count += self.network.picture.folded
+                crowded_slide_count += 1
+        return _Crowding(fold_count, crowded_slide_count)
 
-    def each(self) -> Iterator[str]:
-        """Show one slide after the other, and yield the words of each."""
+    def show_each(self) -> Iterator[str]:
+        """Show the slides one after another, and yield the text of each while it is shown."""
         session = self.session
-        assert session.story is not None
-        shown_step = None
-        for number in _slide_steps(session.story):
-            if number == shown_step:
-                session.step()  # to the answer, or to the step's next caption
+        previous_number = None
+        for step_number in _list_slide_steps(self._story):
+            if step_number == previous_number:
+                session.step()  # reveals the answer, or the next caption of the same step
             else:
-                session.request("go_to", number)
-            shown_step = number
-            self._settle()
+                session.request("go_to", step_number)
+            previous_number = step_number
+            _process_pending_updates()
+
             assert session.snapshot is not None
             step = session.snapshot.step
-            self.legend.setText(next((view.legend for view in step.devices if view.legend), ""))
-            self.legend.setVisible(bool(self.legend.text()))
-            self._settle()
+            self.legend.show_devices(step.devices)
+            _process_pending_updates()
             yield to_plain_text(step.sentence) + self.headline.caption
 
-    def _settle(self) -> None:
-        """Carry out requests and lay out, but take no input: the person's window has to wait."""
-        for kind in (QEvent.Type.MetaCall, *[QEvent.Type.LayoutRequest] * 3):
-            QCoreApplication.sendPostedEvents(None, kind.value)
+
+def _process_pending_updates() -> None:
+    """Deliver queued signals and update the layouts, without handling any input from the user."""
+    QCoreApplication.sendPostedEvents(None, QEvent.Type.MetaCall.value)
+    for _ in range(_LAYOUT_PASSES):
+        QCoreApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest.value)
 
 
-def _slide_steps(story: Story) -> list[int]:
-    """Return the step of each slide. A question has one slide, and its answer the next.
+def _list_slide_steps(story: Story) -> list[int]:
+    """Return the step number of each slide. A question and its answer have one slide each."""
+    if not story.captions:
+        return _choose_representative_steps(story)
+    step_numbers = []
+    for caption in story.captions:
+        step_numbers.append(caption.step)
+        if caption.answer:
+            step_numbers.append(caption.step)
+    return step_numbers
 
-    Without captions, the slides show the key moments and a sample of the other steps.
+
+def _choose_representative_steps(story: Story) -> list[int]:
+    """Return the numbers of a few steps that summarize a run without captions.
+
+    Key moments get up to half of the slides. The rest go to steps that change an annotation.
     """
-    if story.captions:
-        numbers = []
-        for caption in story.captions:
-            numbers.append(caption.step)
-            if caption.answer:
-                numbers.append(caption.step)
-        return numbers
-    first, *inner = story.steps
-    focused = [step for step in inner if step.is_focused][:1]
-    key_steps = [step for step in inner if step.key_moment and step.key_moment.step == step.number]
-    room = MOST_UNCAPTIONED - 3  # besides the first step, the last, and that of a failure
-    key_steps = _sample(key_steps, room // 2)
-    changing = [step for step in inner if step.changes_mark] or inner
-    others = _sample(changing, room - len(key_steps))
-    return sorted({step.number for step in (first, *key_steps, *others, *focused, story.steps[-1])})
+    first_step, *later_steps = story.steps
+    slide_budget = _MAX_UNCAPTIONED_SLIDES - _RESERVED_SLIDES
+    key_steps = [step for step in later_steps if _is_key_moment(step)]
+    steps = _sample_evenly(key_steps, slide_budget // 2)
+
+    annotation_steps = [step for step in later_steps if step.changes_mark]
+    steps += _sample_evenly(annotation_steps or later_steps, slide_budget - len(steps))
+
+    steps += [first_step, story.steps[-1]]
+    failure_step = next((step for step in later_steps if step.is_focused), None)
+    if failure_step is not None:
+        steps.append(failure_step)
+    return sorted({step.number for step in steps})
 
 
-def _sample(steps: list[Step], limit: int) -> list[Step]:
-    return steps[:: len(steps) // limit + 1]
+def _is_key_moment(step: Step) -> bool:
+    """Return whether a key moment happens at this very step, and not at an earlier one."""
+    return step.key_moment is not None and step.key_moment.step == step.number
+
+
+def _sample_evenly(steps: list[Step], limit: int) -> list[Step]:
+    """Return at most `limit` of the steps, evenly spaced."""
+    stride = len(steps) // limit + 1
+    return steps[::stride]
 
 
 def write_slides(story: Story, path: Path, theme: str = "light") -> str:
-    """Write the slides of a story as PDF or GIF; return a remark on them, or an empty text.
+    """Write the slides of a story as PDF or GIF. Return a warning, or an empty string.
 
-    Raises `UsageError`.
+    Raises `UsageError` if the file cannot be written.
     """
-    is_animation = path.suffix.lower() == ".gif"
     with closing(Slide(story, theme)) as slide:
-        slide.deleteLater()
-        content = _animation(slide) if is_animation else _document(slide, story)
-        text = "".join(text_painted_by(slide) for _ in slide.each())
+        slide.deleteLater()  # this takes effect only when control returns to the event loop
+        is_gif = path.suffix.lower() == ".gif"
+        content = _render_gif(slide) if is_gif else _render_pdf(slide, story)
+        painted_text = "".join(text_painted_by(slide) for _ in slide.show_each())
     try:
         write_atomically(path, content)
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
-    remarks = [font_warning(path.name, text)]
+
+    warnings = [font_warning(path.name, painted_text)]
     if not story.captions:
-        count = len(_slide_steps(story))
-        remarks.append(
-            f"the run has no bookmarks, so {path.name} shows {count} of its steps, "
+        slide_count = len(_list_slide_steps(story))
+        warnings.append(
+            f"the run has no bookmarks, so {path.name} shows {slide_count} of its steps, "
             "from the first to the last; bookmark steps to choose them yourself"
         )
-    return "; also, ".join(filter(None, remarks))
+    return join_warnings(warnings)
 
 
-def _document(slide: Slide, story: Story) -> bytes:
-    content = QBuffer()
-    content.open(QBuffer.OpenModeFlag.WriteOnly)
-    writer = QPdfWriter(content)
+def join_warnings(warnings: Iterable[str]) -> str:
+    """Join the warnings about an exported file into one sentence, skipping empty ones."""
+    return "; also, ".join(warning for warning in warnings if warning)
+
+
+def _render_pdf(slide: Slide, story: Story) -> bytes:
+    """Return a PDF with one page for each slide."""
+    buffer = QBuffer()
+    buffer.open(QBuffer.OpenModeFlag.WriteOnly)
+    writer = QPdfWriter(buffer)
     writer.setTitle(f"{story.title}: {story.about}")
     writer.setResolution(_DOTS_PER_INCH)
-    writer.setPageSize(QPageSize(QSizeF(SIZE) / _DOTS_PER_INCH, QPageSize.Unit.Inch))
+    writer.setPageSize(QPageSize(QSizeF(SLIDE_SIZE) / _DOTS_PER_INCH, QPageSize.Unit.Inch))
     writer.setPageMargins(QMarginsF())
     with QPainter(writer) as painter:
-        for number, _ in enumerate(slide.each()):
-            if number:
+        for page_index, _ in enumerate(slide.show_each()):
+            if page_index > 0:
                 writer.newPage()
             slide.render(painter, QPoint())
-    return content.data().data()
+    return buffer.data().data()
 
 
-def install_for_animations() -> None:
-    """Install the package that writes a GIF, if it is missing. Raises `UsageError`."""
+def install_gif_support() -> None:
+    """Install the package that writes GIFs if it is missing. Raises `UsageError` if that fails."""
     try:
-        # Starting the command again would close the window.
+        # Without `restarted`, the installer may restart the command, which would close the window.
         install_group("animations", restarted=True)
     except SetupError as error:
         raise UsageError(str(error)) from None
 
 
-def _animation(slide: Slide) -> bytes:
-    install_for_animations()
+def _render_gif(slide: Slide) -> bytes:
+    """Return a looping GIF in which each slide stays long enough to be read."""
+    install_gif_support()
     from PIL import Image
 
-    frames, durations = [], []
-    for words in slide.each():
-        image = QImage(SIZE, QImage.Format.Format_RGB32)
+    frames = []
+    durations = []
+    for text in slide.show_each():
+        image = QImage(SLIDE_SIZE, QImage.Format.Format_RGB32)
         slide.render(image)
-        image = in_few_colors(image)
-        frames.append(Image.frombytes("P", (SIZE.width(), SIZE.height()), bytes_of(image)))
-        frames[-1].putpalette(b"".join(rgb.to_bytes(4, "big")[1:] for rgb in image.colorTable()))
-        durations.append(_GLANCE + _PER_CHARACTER * len(words))
-    durations[-1] += _BEFORE_REPEATING
-    content = io.BytesIO()
-    frames[0].save(
-        content, "GIF", save_all=True, append_images=frames[1:], duration=durations, loop=0
+        indexed_image = in_few_colors(image)
+        frame = Image.frombytes("P", (image.width(), image.height()), bytes_of(indexed_image))
+        frame.putpalette(_encode_palette(indexed_image))
+        frames.append(frame)
+        durations.append(_FRAME_BASE_MS + _FRAME_MS_PER_CHARACTER * len(text))
+    durations[-1] += _PAUSE_BEFORE_LOOP_MS
+
+    buffer = io.BytesIO()
+    first_frame, *later_frames = frames
+    first_frame.save(
+        buffer, "GIF", save_all=True, append_images=later_frames, duration=durations, loop=0
     )
-    return content.getvalue()
+    return buffer.getvalue()
+
+
+def _encode_palette(image: QImage) -> bytes:
+    """Return the color table of an indexed image as Pillow expects it: three bytes per color."""
+    return b"".join(bytes([qRed(rgb), qGreen(rgb), qBlue(rgb)]) for rgb in image.colorTable())

@@ -62,7 +62,7 @@ def test_an_unfinished_case_is_named_like_an_unfinished_run_and_keeps_its_value(
 
 def test_a_case_that_could_not_run_is_red_everywhere():
     assert Outcome.COULD_NOT_RUN.tone == outcomes.BAD
-    assert '"could not run": BAD' in source_of("emulators/window/start/task_page.py")
+    assert '"could not run": BAD' in source_of("emulators/window/start/case_summary.py")
     assert '"could not run": SIGNS.bad' in source_of("site/src/screen/task_card.ts")
     assert re.search(
         r"could-not-run[^{]*\{[^}]*--error", source_of("emulators/grading/reports/page.css")

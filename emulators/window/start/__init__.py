@@ -1,9 +1,10 @@
 """The start window, which shows a student's tasks, checks them, and starts runs of the program.
 
-Start with `start_window`.
+The student's program never runs in the window's own process. Start reading at `start_window`.
 
 start_window    handles the user's actions
 window_layout   arranges the parts of the window
+workspace       knows which folder or file holds the program of each lecture
 student_work    a lecture's tasks, with the results of one program
 checker         checks a program in a process that was started in advance
 locator         searches for a faulty line in another process; locate_row has its button
@@ -11,12 +12,12 @@ file_watcher    notices when a program has been saved
 job_process     a process for one job, which is ended together with its children
 lecture_list    the lectures with their points
 task_bar        the tasks of a lecture with their status
-task_page       the text of a task, and its checks
+task_page       the text of a task and its checks; case_summary words each check
 result_card     a verdict with its explanation, and the button that opens its run
 run_form        the options of a run
 run_tabs        starts commands, each in a tab
 run_view        the verdict of one command; output_view shows what it prints
 text_view       a text of the course; markdown_html converts it
 editor          opens a file in the user's editor
-style           the appearance of all these
+style           the style sheet, and the small widgets that all of these share
 """

@@ -1,4 +1,8 @@
-"""Checker: tests a program in another process, and has the next process ready before it is due."""
+"""Runs the test cases of a student's program in another process, and records their results.
+
+Starting Python and importing a lecture takes time. So a spare process does both in advance, and
+the first verdict appears soon after the student saves.
+"""
 
 from __future__ import annotations
 
@@ -9,178 +13,238 @@ from pathlib import Path
 from PyQt6.QtCore import QObject, QTimer
 
 from emulators.base.outcomes import BAD
-from emulators.bootstrap.dependencies import child_main_code
 from emulators.checklists.job import Concluded, Explanation, News, PassedAhead
 from emulators.checklists.lecture_version import lecture_digest
 from emulators.checklists.program_version import ProgramVersion
 from emulators.checklists.results import CaseNews, CaseResult, Place, Verdict
 from emulators.course.catalog import current_course
-from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.window.start.job_process import WHAT_ENDS_PYTHON, JobProcess, sudden_end
-from emulators.window.start.student_work import Origin, StudentWork
+from emulators.window.start.job_process import (
+    EXIT_NOT_STARTED,
+    SUDDEN_EXIT_HINT,
+    JobProcess,
+    describe_sudden_exit,
+)
+from emulators.window.start.student_work import ResultOrigin, StudentWork
 from emulators.window.widgets.basic import signal
 
-_PAUSE = 400
-"""Milliseconds before a spare process is started, which would slow down the first verdict."""
-_MOST_ERRORS = 50_000
-"""Characters that are kept of the errors that a process prints."""
-_LONGEST = 200
-_FRAME = re.compile(r'File "(.+)", line (\d+)')
+_SPARE_DELAY_MS = 400
+"""Starting the next spare process at once would slow down the first verdict of a check."""
+_MAX_STDERR_LENGTH = 50_000
+_MAX_ERROR_LINE_LENGTH = 200
+_TRACEBACK_FRAME = re.compile(r'File "(.+)", line (\d+)')
 
 
 class Checker(QObject):
-    """Does one check at a time, and enters its results into a `work`.
-
-    `waiting` are the cases without a result so far, of which it is `testing` one, and `ahead` are
-    those that pass if the cases that they need do. `total` counts all that are asked for. It is
-    `tracing` the case that has just failed.
-    """
+    """Runs one check at a time, and records its results in a `StudentWork`."""
 
     changed = signal()
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
         self.work: StudentWork | None = None
-        self.waiting: set[str] = set()
-        self.ahead: set[str] = set()
-        self.testing, self.tracing, self.total = "", "", 0
-        self._others: Sequence[str] = ()
-        self._has_failed = False
-        self._errors = ""
-        self._next_work: StudentWork | None = None
-        self._preloaded: dict[StudentWork, str] = {}
-        """The works whose lectures the spare process has imported, with their digests then."""
-        self._origin: Origin
+        self.case_count = 0
+        self.pending_cases: set[str] = set()
+        """The cases that have no result yet in this check."""
+        self.provisional_passes: set[str] = set()
+        """The cases that have passed, but depend on cases that are still pending."""
+        self.current_case = ""
+        """The case that is being tested, if any."""
+        self.traced_case = ""
+        """The case that has just failed and is being run again to explain why, if any."""
+        self._follow_up_cases: Sequence[str] = ()
+        self._have_all_passed = True
+        self._stderr = ""
+        self._origin: ResultOrigin
         self._process: JobProcess | None = None
+
         self._spare: JobProcess | None = None
-        self._pause = QTimer(self)
-        self._pause.setSingleShot(True)
-        self._pause.timeout.connect(self._warm_up)
+        self._work_to_preload: StudentWork | None = None
+        self._preloaded_digests: dict[StudentWork, str] = {}
+        """The digest of each lecture at the time when the spare process imported it."""
+        self._spare_timer = QTimer(self)
+        self._spare_timer.setSingleShot(True)
+        self._spare_timer.timeout.connect(self._preload_lecture)
 
     @property
     def is_running(self) -> bool:
-        """Whether a check goes on."""
+        """Whether a check is in progress."""
         return self._process is not None
 
     def prepare(self, work: StudentWork) -> None:
-        """Have a process ready for the lecture of a work soon."""
-        self._next_work = work
-        self._pause.start(_PAUSE)
+        """Let a spare process import the lecture of `work`, after a short delay."""
+        self._work_to_preload = work
+        self._spare_timer.start(_SPARE_DELAY_MS)
 
-    def check(self, work: StudentWork, cases: Sequence[str], others: Sequence[str] = ()) -> None:
-        """Test some cases in place of the present check; if all pass, go on to the `others`."""
-        self._end()
-        self._process = process = self._ready()
-        self._spare, self.work, work.problem = None, work, None
-        self._origin = Origin(work.program, work.version, process.folder, work.digest)
-        self.waiting, self.total, self._others = {*cases}, len(cases), others
-        self._has_failed, self._errors = False, ""
-        process.told.connect(self._on_news)
-        process.printed.connect(self._on_printed)
+    def check(
+        self, work: StudentWork, cases: Sequence[str], follow_up_cases: Sequence[str] = ()
+    ) -> None:
+        """Cancel any running check and test `cases`. If they all pass, test `follow_up_cases`."""
+        self._end_check()
+        process = self._ensure_spare()
+        self._spare = None
+        self._process = process
+
+        work.problem = None
+        self.work = work
+        self.pending_cases = set(cases)
+        self.case_count = len(cases)
+        self._follow_up_cases = follow_up_cases
+        self._have_all_passed = True
+        self._stderr = ""
+        self._origin = ResultOrigin(work.program, work.version, process.folder, work.digest)
+
+        process.news_received.connect(self._on_news)
+        process.output_received.connect(self._on_output)
         process.ended.connect(self._on_ended)
-        number, program = work.lecture.number, str(work.program)
-        process.job.ask({"lecture": number, "program": program, "cases": cases, "others": others})
-        process.write("")
-        process.listen()
+        process.job.ask(
+            {
+                "lecture": work.lecture.number,
+                "program": str(work.program),
+                "cases": cases,
+                "others": follow_up_cases,
+            }
+        )
+        process.write_line("")  # an empty line tells the spare process to begin its job
+        process.start_reading_news()
         self.prepare(work)
         if not process.is_running:
-            self._on_ended(2)
+            self._on_ended(EXIT_NOT_STARTED)
         self.changed.emit()
 
     def stop(self) -> None:
-        """End the present check. Its results so far stay."""
-        self._end()
+        """End the running check, and keep its results so far."""
+        self._end_check()
         self.changed.emit()
 
     def close(self) -> None:
-        """End all processes."""
-        self._pause.stop()
-        self._end()
-        _discard(self._spare)
-        self._spare = None
+        """End the running check and the spare process."""
+        self._spare_timer.stop()
+        self._end_check()
+        self._discard_spare()
 
-    def _ready(self) -> JobProcess:
+    def _end_check(self) -> None:
+        if self._process is not None:
+            self._process.discard()
+        self._process = None
+        self.current_case = ""
+        self.traced_case = ""
+        self.pending_cases = set()
+        self.provisional_passes = set()
+
+    # -- the spare process
+
+    def _ensure_spare(self) -> JobProcess:
+        """Return the spare process. Start a new one if it is missing, dead or out of date."""
         if self._spare is None or not self._spare.is_running or self._is_spare_outdated():
-            _discard(self._spare)
-            self._preloaded = {}
+            self._discard_spare()
+            self._preloaded_digests = {}
             self._spare = JobProcess(self)
-            self._spare.start(
-                ["-c", child_main_code("emulators.checklists.check_process"), str(PROJECT_ROOT)]
-            )
+            self._spare.start_module("emulators.checklists.check_process")
         return self._spare
 
     def _is_spare_outdated(self) -> bool:
+        """Return whether a lecture has been edited since the spare process imported it."""
         return any(
             lecture_digest(work.lecture, work.file) != digest
-            for work, digest in self._preloaded.items()
+            for work, digest in self._preloaded_digests.items()
         )
 
-    def _warm_up(self) -> None:
-        work = self._next_work
+    def _preload_lecture(self) -> None:
+        """Tell the spare process to import the lecture that `prepare` was last called for."""
+        work = self._work_to_preload
         assert work is not None
-        spare = self._ready()
-        self._preloaded[work] = lecture_digest(work.lecture, work.file)
-        spare.write(str(work.lecture.number))
+        spare = self._ensure_spare()
+        self._preloaded_digests[work] = lecture_digest(work.lecture, work.file)
+        spare.write_line(str(work.lecture.number))
 
-    def _end(self) -> None:
-        _discard(self._process)
-        self._process, self.testing, self.tracing = None, "", ""
-        self.waiting, self.ahead = set(), set()
+    def _discard_spare(self) -> None:
+        if self._spare is not None:
+            self._spare.discard()
+        self._spare = None
+
+    # -- reports from the running check
 
     def _on_news(self, news: News) -> None:
         work = self.work
         assert work is not None
-        if ProgramVersion.of(work.file) != self._origin.version:  # it may be about either version
-            self._end()
+        if ProgramVersion.of(work.file) != self._origin.version:
+            # The program was saved during the check, so the result could be of either version.
+            self._end_check()
         elif isinstance(news, CaseNews):
-            self._on_case(work, news)
+            if news.result is None:
+                self._on_case_started(news.name)
+            else:
+                self._on_case_finished(work, news.name, news.result)
         elif isinstance(news, PassedAhead):
-            self.ahead.add(news.name)
+            self.provisional_passes.add(news.name)
         elif isinstance(news, Explanation):
             work.explanations[news.case] = news
         elif isinstance(news, Concluded):
             work.problem = news.verdict
         self.changed.emit()
 
-    def _on_case(self, work: StudentWork, news: CaseNews) -> None:
-        name, result = news.name, news.result
-        self.testing = "" if result else name
-        self.tracing = name if result and result.state == "failed" else ""
-        if result is None:
-            return
-        is_first_failure = result.state == "failed" and not self._has_failed
-        work.enter(name, result, self._origin, is_first_failure)
-        self._has_failed |= result.state != "passed"
-        self.waiting.discard(name)
-        self.ahead.discard(name)
-        if not self.waiting and not self._has_failed:
-            fresh = (name for name in self._others if work.origins.get(name) is not self._origin)
-            self.waiting, self._others = {*fresh}, ()
-            self.total += len(self.waiting)
+    def _on_case_started(self, name: str) -> None:
+        self.current_case = name
+        self.traced_case = ""
 
-    def _on_printed(self, text: str, is_error: bool) -> None:
-        self._errors = (self._errors + text * is_error)[-_MOST_ERRORS:]
+    def _on_case_finished(self, work: StudentWork, name: str, result: CaseResult) -> None:
+        """Record the result of a case. After the last one, move on to the follow-up cases."""
+        has_failed = result.state == "failed"
+        self.current_case = ""
+        self.traced_case = name if has_failed else ""
+        is_first_failure = has_failed and self._have_all_passed
+        work.record_result(name, result, self._origin, is_first_failure=is_first_failure)
+        if result.state != "passed":
+            self._have_all_passed = False
+        self.pending_cases.discard(name)
+        self.provisional_passes.discard(name)
+        if not self.pending_cases and self._have_all_passed:
+            self._queue_follow_up_cases(work)
+
+    def _queue_follow_up_cases(self, work: StudentWork) -> None:
+        """Mark the follow-up cases as pending, except those that this check has tested already."""
+        self.pending_cases = {
+            name for name in self._follow_up_cases if work.origins.get(name) is not self._origin
+        }
+        self._follow_up_cases = ()
+        self.case_count += len(self.pending_cases)
+
+    def _on_output(self, text: str, is_stderr: bool) -> None:
+        """Keep the end of the standard error stream, in case the process crashes."""
+        if is_stderr:
+            self._stderr += text
+            self._stderr = self._stderr[-_MAX_STDERR_LENGTH:]
 
     def _on_ended(self, status: int) -> None:
+        """Finish the check. If the process ended too early, record that as the problem."""
         work = self.work
         assert work is not None
-        if self.waiting and work.problem is None:
-            work.problem = self._sudden_end(status)
-        if self.testing and work.problem:
-            lost = CaseResult("could not run", happened=work.problem.text)
-            work.enter(self.testing, lost, self._origin, not self._has_failed)
+        if self.pending_cases and work.problem is None:
+            work.problem = self._explain_sudden_exit(status)
+        if self.current_case and work.problem:
+            result = CaseResult("could not run", happened=work.problem.text)
+            work.record_result(
+                self.current_case, result, self._origin, is_first_failure=self._have_all_passed
+            )
         self.stop()
 
-    def _sudden_end(self, status: int) -> Verdict:
-        """Return the verdict on a process that is gone, with its last line in the program."""
-        places = (Place(file, int(line)) for file, line in _FRAME.findall(self._errors))
-        folder, own = current_course().folder, self._origin.version.contents
-        place = next((place for place in places if Path(folder, place.file) in own), None)
-        last = "" if place else "".join(self._errors.strip().splitlines()[-1:])
-        return Verdict(sudden_end(status), BAD, f"{WHAT_ENDS_PYTHON}\n{last[:_LONGEST]}", place)
+    def _explain_sudden_exit(self, status: int) -> Verdict:
+        """Return the verdict for a process that died before it had tested all cases.
 
+        It points to the line where the program was, or else quotes the last line of the errors.
+        """
+        location = self._find_crash_location()
+        stderr_lines = self._stderr.strip().splitlines()
+        last_error = ""
+        if location is None and stderr_lines:
+            last_error = stderr_lines[-1][:_MAX_ERROR_LINE_LENGTH]
+        hint = f"{SUDDEN_EXIT_HINT}\n{last_error}"
+        return Verdict(describe_sudden_exit(status), BAD, hint, location)
 
-def _discard(process: JobProcess | None) -> None:
-    if process is not None:
-        process.end_now(clearing=0)
-        process.deleteLater()
+    def _find_crash_location(self) -> Place | None:
+        """Return the first line of the student's files that a traceback in the errors mentions."""
+        course_folder = current_course().folder
+        for file, line in _TRACEBACK_FRAME.findall(self._stderr):
+            if Path(course_folder, file) in self._origin.version.contents:
+                return Place(file, int(line))
+        return None

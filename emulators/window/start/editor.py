@@ -1,8 +1,7 @@
-"""The user's editor, in which files are opened: the chosen one, or else that of the system."""
+"""Opens files in the editor that the user has chosen, or else in the system's default editor."""
 
 from __future__ import annotations
 
-import contextlib
 import os
 import subprocess
 import sys
@@ -13,59 +12,86 @@ from PyQt6.QtCore import QObject, QTimer
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import settings
 
-_KEY = "editor"
-"""In the settings: the program that the user has chosen."""
-_LOOK = 100
-"""Milliseconds between two looks at the programs that were started."""
+_SETTINGS_KEY = "editor"
+_POLL_INTERVAL_MS = 100
 
 
-def choose(program: str) -> None:
-    """Use a program as the editor from now on; for an empty text, that of the system."""
-    settings().setValue(_KEY, program)
+def set_preferred_editor(program: str) -> None:
+    """Use a program as the editor from now on. An empty string selects the system's editor."""
+    settings().setValue(_SETTINGS_KEY, program)
 
 
-class Editor(QObject):
-    """Starts editors, which outlive the window. It has `failed` for a file that none has opened."""
+class EditorLauncher(QObject):
+    """Starts editors, which keep running when the window closes."""
 
     failed = signal(object)
+    """Emitted with the path of a file if its editor could not start, or exited with an error."""
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
-        self._started: dict[subprocess.Popen[bytes], Path] = {}
-        self._timer = QTimer(self)
-        self._timer.timeout.connect(self._look)
+        self._files_by_process: dict[subprocess.Popen[bytes], Path] = {}
+        self._poll_timer = QTimer(self)
+        self._poll_timer.timeout.connect(self._poll_processes)
 
     def open(self, file: Path) -> None:
-        """Open a file for editing. On Windows and macOS, to merely open it may run it."""
-        if chosen := str(settings().value(_KEY, "")):
-            words = ["open", "-a", chosen] if chosen.endswith(".app") else [chosen]
-        elif sys.platform == "win32":
-            with contextlib.suppress(OSError):
-                os.startfile(file, "edit")
-                return
-            words = ["notepad"]
-        else:
-            words = ["open", "-t"] if sys.platform == "darwin" else ["xdg-open"]
-        if (process := _start(*words, str(file))) is None:
+        """Open a file for editing.
+
+        On Windows and macOS, this asks explicitly for an editor. The default action for a Python
+        file could be to run it.
+        """
+        preferred_editor = str(settings().value(_SETTINGS_KEY, ""))
+        if not preferred_editor and _open_with_windows_editor(file):
+            return
+        process = _start_detached(*_build_editor_command(preferred_editor), str(file))
+        if process is None:
             self.failed.emit(file)
         else:
-            self._started[process] = file
-            self._timer.start(_LOOK)
+            self._files_by_process[process] = file
+            self._poll_timer.start(_POLL_INTERVAL_MS)
 
-    def _look(self) -> None:
-        for process in [process for process in self._started if process.poll() is not None]:
-            file = self._started.pop(process)
-            if process.returncode > 0:
+    def _poll_processes(self) -> None:
+        """Forget the editors that have exited, and report those that exited with an error."""
+        for process, file in list(self._files_by_process.items()):
+            status = process.poll()
+            if status is None:
+                continue
+            del self._files_by_process[process]
+            if status > 0:  # a negative status only means that somebody has killed the editor
                 self.failed.emit(file)
-        if not self._started:
-            self._timer.stop()
+        if not self._files_by_process:
+            self._poll_timer.stop()
 
 
-def _start(*words: str) -> subprocess.Popen[bytes] | None:
-    nothing = subprocess.DEVNULL
+def _open_with_windows_editor(file: Path) -> bool:
+    """Try the editor that Windows has registered for a file, and return whether that worked."""
+    if sys.platform == "win32":
+        try:
+            os.startfile(file, "edit")
+        except OSError:
+            return False
+        return True
+    return False
+
+
+def _build_editor_command(preferred_editor: str) -> list[str]:
+    """Return the command that starts an editor, without the name of the file."""
+    if preferred_editor.endswith(".app"):  # a macOS application bundle
+        return ["open", "-a", preferred_editor]
+    if preferred_editor:
+        return [preferred_editor]
+    commands_by_platform = {"win32": ["notepad"], "darwin": ["open", "-t"]}
+    return commands_by_platform.get(sys.platform, ["xdg-open"])
+
+
+def _start_detached(*command: str) -> subprocess.Popen[bytes] | None:
+    """Start a program that can outlive this process. Return None if it cannot be started."""
     try:
         return subprocess.Popen(
-            words, stdin=nothing, stdout=nothing, stderr=nothing, start_new_session=True
+            command,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
         )
     except OSError:
         return None

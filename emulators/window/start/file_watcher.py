@@ -1,4 +1,8 @@
-"""File watcher: tells when an editor may have saved a program, however it does that."""
+"""Notices when the student saves a program.
+
+Editors save in different ways: they overwrite the file, empty it first, or replace it with a new
+one. So a notification from the operating system only prompts us to compare the contents.
+"""
 
 from __future__ import annotations
 
@@ -7,12 +11,12 @@ from PyQt6.QtCore import QFileSystemWatcher, QObject, QTimer
 from emulators.checklists.program_version import ProgramVersion
 from emulators.window.widgets.basic import signal
 
-_QUIET = 20
-"""Milliseconds without a further change after which a file counts as written."""
-_ABSENCE = 500
-"""The same for a file that is missing or empty, as in the middle of saving."""
-_LOOK = 1_000
-"""Milliseconds between two looks, for drives that tell of no changes."""
+_SETTLE_MS = 20
+"""A file counts as completely written once it has not changed for this long."""
+_MISSING_FILE_GRACE_MS = 500
+"""How long to wait for a file that has vanished or become empty, as it may while being saved."""
+_POLL_INTERVAL_MS = 1_000
+"""Some drives send no notifications, so the files are also compared regularly."""
 
 
 class FileWatcher(QObject):
@@ -23,49 +27,68 @@ class FileWatcher(QObject):
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
         self._version: ProgramVersion | None = None
-        self._is_patient = True
-        self._system = QFileSystemWatcher(self)
-        self._quiet, self._regular = QTimer(self), QTimer(self)
-        self._quiet.setSingleShot(True)
-        self._quiet.timeout.connect(self._look)
-        for sign in (self._system.fileChanged, self._system.directoryChanged):
-            sign.connect(lambda path: self._quiet.start(_QUIET))
-        self._regular.timeout.connect(self._look_unless_waiting)
+        self._has_waited_for_missing_file = False
+        self._system_watcher = QFileSystemWatcher(self)
+        self._system_watcher.fileChanged.connect(self._on_path_changed)
+        self._system_watcher.directoryChanged.connect(self._on_path_changed)
+        self._settle_timer = QTimer(self)
+        self._settle_timer.setSingleShot(True)
+        self._settle_timer.timeout.connect(self._compare_files)
+        self._poll_timer = QTimer(self)
+        self._poll_timer.timeout.connect(self._poll)
 
     def watch(self, version: ProgramVersion | None) -> None:
-        """Watch the files of a version, or none."""
-        self._version, self._is_patient = version, True
-        self._renew()
+        """Watch for changes from this version of a program, or stop watching if it is None."""
+        self._version = version
+        self._has_waited_for_missing_file = False
+        self._register_paths()
         if version is None:
-            self._quiet.stop()
-            self._regular.stop()
+            self._settle_timer.stop()
+            self._poll_timer.stop()
         else:
-            self._regular.start(_LOOK)
+            self._poll_timer.start(_POLL_INTERVAL_MS)
 
-    def _renew(self) -> None:
-        """Name the files to the system again: one that was replaced is another file to it."""
-        if watched := self._system.files() + self._system.directories():
-            self._system.removePaths(watched)
-        files = [self._version.file, *self._version.contents] if self._version else []
-        paths = {str(path) for file in files for path in (file, file.parent) if path.exists()}
-        if paths:
-            self._system.addPaths(paths)
-
-    def _look_unless_waiting(self) -> None:
-        if not self._quiet.isActive():
-            self._look()
-
-    def _look(self) -> None:
-        if (before := self._version) is None:
+    def _register_paths(self) -> None:
+        """Register the files and their folders anew. Qt loses track of a file that is replaced."""
+        old_paths = self._system_watcher.files() + self._system_watcher.directories()
+        if old_paths:
+            self._system_watcher.removePaths(old_paths)
+        if self._version is None:
             return
-        self._renew()
-        now = ProgramVersion.of(before.file)
-        is_gone = any(old and not now.contents.get(file) for file, old in before.contents.items())
-        if is_gone and self._is_patient:
-            self._is_patient = False
-            self._quiet.start(_ABSENCE)
+        files = {self._version.file, *self._version.contents}
+        folders = {file.parent for file in files}
+        existing_paths = [str(path) for path in files | folders if path.exists()]
+        if existing_paths:
+            self._system_watcher.addPaths(existing_paths)
+
+    def _on_path_changed(self, path: str) -> None:
+        self._settle_timer.start(_SETTLE_MS)
+
+    def _poll(self) -> None:
+        """Compare the files, unless a comparison is scheduled already."""
+        if not self._settle_timer.isActive():
+            self._compare_files()
+
+    def _compare_files(self) -> None:
+        """Emit `saved` if the program has changed. If a file is missing, wait for it once."""
+        old_version = self._version
+        if old_version is None:
             return
-        self._is_patient = True
-        if now != before:
-            self.watch(now)
+        self._register_paths()
+        new_version = ProgramVersion.of(old_version.file)
+        if _has_lost_file(old_version, new_version) and not self._has_waited_for_missing_file:
+            self._has_waited_for_missing_file = True
+            self._settle_timer.start(_MISSING_FILE_GRACE_MS)
+            return
+        self._has_waited_for_missing_file = False
+        if new_version != old_version:
+            self.watch(new_version)
             self.saved.emit()
+
+
+def _has_lost_file(old_version: ProgramVersion, new_version: ProgramVersion) -> bool:
+    """Return whether a file that had content is now missing or empty."""
+    return any(
+        old_content and not new_version.contents.get(file)
+        for file, old_content in old_version.contents.items()
+    )

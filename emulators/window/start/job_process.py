@@ -1,88 +1,115 @@
-"""A process that does a job for the start window. Whatever a program does, it does there."""
+"""A child process that does one job for the start window: a check, a search or a command.
+
+The student's code runs only in such processes, so it can neither crash nor block the window.
+Requests and news are exchanged through files in a temporary folder; see `checklists.job`.
+"""
 
 from __future__ import annotations
 
 import codecs
 import contextlib
 import os
-import signal as signals
+import signal as os_signal
 import sys
 from collections.abc import Sequence
 
 from PyQt6.QtCore import QObject, QProcess, QProcessEnvironment, QTemporaryDir, QTimer
 
+from emulators.bootstrap.dependencies import child_main_code
 from emulators.bootstrap.file_locations import JOB_VARIABLE
 from emulators.checklists.job import Job
 from emulators.course.catalog import current_course
 from emulators.processes.process_tree import ProcessTree
+from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.window.widgets.basic import signal
 
-INTERRUPTED = 130
-WHAT_ENDS_PYTHON = "Look for a C library, or for a call that takes very long or uses up all memory."
-_LOOK = 15
-"""Milliseconds between two looks for news."""
-_PATIENCE = 1500
-"""Milliseconds in which a process that is stopped may say how far it has come."""
-_CLEARING = 0.5
-"""Seconds in which the processes of a killed run may end by themselves, and remove their files."""
+EXIT_SUCCESS = 0
+EXIT_FAILURE = 1
+EXIT_NOT_STARTED = 2
+EXIT_INTERRUPTED = 130
+EXIT_CRASHED = -1
+_REGULAR_EXIT_CODES = (EXIT_SUCCESS, EXIT_FAILURE, EXIT_NOT_STARTED)
+SUDDEN_EXIT_HINT = "Look for a C library, or for a call that takes very long or uses up all memory."
+
+_NEWS_POLL_MS = 15
+_STOP_TIMEOUT_MS = 1500
+"""How long a process that is asked to stop has to report how far it got, before it is killed."""
+_CLEANUP_SECONDS = 0.5
+"""How long the children of a killed process have to remove their files and exit."""
 
 
 class JobFolder(QTemporaryDir):
-    """The folder of a job. It is removed when nothing shows its recordings any more."""
+    """The folder of a job. It is removed once no result refers to its recordings any more."""
 
 
 class JobProcess(QObject):
-    """A Python process with a `job`. It has `told` news, `printed` text or errors, and `ended`.
+    """A Python process that works on `job`, together with all the processes that it starts."""
 
-    Its status is negative if the interpreter has crashed.
-    """
-
-    told = signal(object)
-    printed = signal(str, bool)
+    news_received = signal(object)
+    output_received = signal(str, bool)
+    """Emitted with a piece of text, and whether it was written to standard error."""
     ended = signal(int)
+    """Emitted with the exit code, or with `EXIT_INTERRUPTED` or `EXIT_CRASHED`."""
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
         self.folder = JobFolder()
         self.job = Job(self.folder.path())
-        self.is_stopped = False
+        self.is_stop_requested = False
         self.pid = 0
-        self._tree: ProcessTree | None = None
-        self._decoders = [codecs.getincrementaldecoder("utf-8")("replace") for _ in range(2)]
-        self._looking, self._killing = QTimer(self), QTimer(self)
-        self._looking.timeout.connect(self._pass_news)
-        self._killing.setSingleShot(True)
-        self._killing.timeout.connect(self._kill)
-        self._process = process = QProcess(self)
+        self._process_tree: ProcessTree | None = None
+        # A read can end in the middle of a character, so each stream keeps its own decoder.
+        decoder_class = codecs.getincrementaldecoder("utf-8")
+        self._stdout_decoder = decoder_class(errors="replace")
+        self._stderr_decoder = decoder_class(errors="replace")
+        self._news_timer = QTimer(self)
+        self._news_timer.timeout.connect(self._read_news)
+        self._kill_timer = QTimer(self)
+        self._kill_timer.setSingleShot(True)
+        self._kill_timer.timeout.connect(self._kill_process_tree)
+        self._process = self._create_process()
+
+    def _create_process(self) -> QProcess:
         environment = QProcessEnvironment.systemEnvironment()
         environment.insert("PYTHONUTF8", environment.value("PYTHONUTF8", "1"))
         environment.insert("PYTHONHASHSEED", "0")
         environment.insert("PYTHONUNBUFFERED", "1")
         environment.insert("PYTHONIOENCODING", "utf-8")
         environment.insert(JOB_VARIABLE, self.folder.path())
+
+        process = QProcess(self)
         process.setProcessEnvironment(environment)
         process.setWorkingDirectory(current_course().folder)
-        if sys.platform != "win32":  # a group, so that orphans are found too
+        if sys.platform != "win32":
+            # With a process group of its own, even orphaned children can be found and killed.
             process.setUnixProcessParameters(QProcess.UnixProcessFlag.CreateNewSession)
-        process.readyReadStandardOutput.connect(self._read)
-        process.readyReadStandardError.connect(self._read)
+        process.readyReadStandardOutput.connect(self._read_output)
+        process.readyReadStandardError.connect(self._read_output)
         process.finished.connect(self._on_finished)
         process.errorOccurred.connect(self._on_error)
+        return process
 
     def start(self, arguments: Sequence[str]) -> None:
-        """Start Python with some arguments."""
+        """Start the Python interpreter with these command-line arguments."""
         self._process.start(sys.executable, arguments)
         self.pid = self._process.processId()
 
-    def write(self, line: str) -> None:
-        """Send a line to its standard input."""
+    def start_module(self, module_name: str) -> None:
+        """Start Python and let it run the `main` function of one of our modules."""
+        self.start(["-c", child_main_code(module_name), str(PROJECT_ROOT)])
+
+    def write_line(self, line: str) -> None:
+        """Send a line to the standard input of the process."""
         self._process.write(f"{line}\n".encode())
 
-    def listen(self) -> None:
-        """Pass on its news from now on. A program that reads its input finds the end of that."""
+    def start_reading_news(self) -> None:
+        """Emit the job's news from now on.
+
+        This also closes the standard input, so that a program which reads it does not hang.
+        """
         self._process.closeWriteChannel()
         if self.is_running:
-            self._looking.start(_LOOK)
+            self._news_timer.start(_NEWS_POLL_MS)
 
     @property
     def is_running(self) -> bool:
@@ -90,54 +117,71 @@ class JobProcess(QObject):
         return self._process.state() != QProcess.ProcessState.NotRunning
 
     def stop(self) -> None:
-        """Ask the process to end; kill what is left of it and of those that it has started."""
-        if self.is_running and not self.is_stopped:
-            self.is_stopped, self._tree = True, ProcessTree(self.pid)
-            self._process.terminate()  # a console program of Windows does not hear it
-            self._killing.start(_PATIENCE)
+        """Ask the process to end. After a timeout, kill whatever is left of it and its children."""
+        if not self.is_running or self.is_stop_requested:
+            return
+        self.is_stop_requested = True
+        self._process_tree = ProcessTree(self.pid)
+        self._process.terminate()  # on Windows, console programs ignore this
+        self._kill_timer.start(_STOP_TIMEOUT_MS)
 
-    def end_now(self, clearing: float = _CLEARING) -> None:
-        """Kill the processes, and tell nothing more."""
+    def kill(self, cleanup_seconds: float = _CLEANUP_SECONDS) -> None:
+        """Kill the process and its children right away, and emit no more signals."""
         self.blockSignals(True)
         self.stop()
-        self._kill(clearing)
+        self._kill_process_tree(cleanup_seconds)
         if self.is_running:
-            self._process.waitForFinished(_PATIENCE)
+            self._process.waitForFinished(_STOP_TIMEOUT_MS)
 
-    def _kill(self, clearing: float = _CLEARING) -> None:
-        if self._tree is not None:
-            self._tree.kill(clearing)
+    def discard(self) -> None:
+        """Kill the processes without giving them time to clean up, and delete this object."""
+        self.kill(cleanup_seconds=0)
+        self.deleteLater()
+
+    def _kill_process_tree(self, cleanup_seconds: float = _CLEANUP_SECONDS) -> None:
+        if self._process_tree is not None:
+            self._process_tree.kill(cleanup_seconds)
         self._process.kill()
 
-    def _read(self) -> None:
-        parts = self._process.readAllStandardOutput(), self._process.readAllStandardError()
-        for is_error, part in enumerate(parts):
-            if text := self._decoders[is_error].decode(part.data()):
-                self.printed.emit(text, bool(is_error))
+    def _read_output(self) -> None:
+        """Emit whatever the process has printed since the last call."""
+        stdout = self._stdout_decoder.decode(self._process.readAllStandardOutput().data())
+        stderr = self._stderr_decoder.decode(self._process.readAllStandardError().data())
+        if stdout:
+            self.output_received.emit(stdout, False)
+        if stderr:
+            self.output_received.emit(stderr, True)
 
-    def _pass_news(self) -> None:
+    def _read_news(self) -> None:
         for news in self.job.news():
-            self.told.emit(news)
+            self.news_received.emit(news)
 
-    def _on_finished(self, code: int, how: QProcess.ExitStatus) -> None:
-        self._looking.stop()
+    def _on_finished(self, exit_code: int, exit_status: QProcess.ExitStatus) -> None:
+        """Kill any remaining children, deliver the last output and news, and emit `ended`."""
+        self._news_timer.stop()
         if sys.platform != "win32" and self.pid:
-            with contextlib.suppress(OSError):  # nobody is left
-                os.killpg(self.pid, signals.SIGKILL)
-        self._read()
-        self._pass_news()
-        has_crashed = how != QProcess.ExitStatus.NormalExit
-        is_killed = self.is_stopped and (has_crashed or code not in (0, 1, 2))
-        self.ended.emit(INTERRUPTED if is_killed else -1 if has_crashed else code)
+            with contextlib.suppress(OSError):  # the process group is empty already
+                os.killpg(self.pid, os_signal.SIGKILL)
+        self._read_output()
+        self._read_news()
+
+        has_crashed = exit_status != QProcess.ExitStatus.NormalExit
+        if self.is_stop_requested and (has_crashed or exit_code not in _REGULAR_EXIT_CODES):
+            self.ended.emit(EXIT_INTERRUPTED)
+        elif has_crashed:
+            self.ended.emit(EXIT_CRASHED)
+        else:
+            self.ended.emit(exit_code)
 
     def _on_error(self, error: QProcess.ProcessError) -> None:
+        """Report a failure to start. It is the only error after which Qt emits no `finished`."""
         if error == QProcess.ProcessError.FailedToStart:
-            self._looking.stop()
-            self.printed.emit(f"{sys.executable} cannot be started\n", True)
-            self.ended.emit(2)
+            self._news_timer.stop()
+            self.output_received.emit(f"{sys.executable} cannot be started\n", True)
+            self.ended.emit(EXIT_NOT_STARTED)
 
 
-def sudden_end(status: int) -> str:
-    """Return in words that a process has ended without a result."""
-    how = "crashed" if status < 0 else f"exited with status {status}"
-    return f"Python {how} before there was a result."
+def describe_sudden_exit(status: int) -> str:
+    """Return a sentence which says that a process has ended without a result."""
+    outcome = "crashed" if status < 0 else f"exited with status {status}"
+    return f"Python {outcome} before there was a result."

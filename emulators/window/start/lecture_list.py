@@ -1,4 +1,4 @@
-"""List of the lectures, each with its points so far."""
+"""The list of lectures in the sidebar of the start window, each with its points so far."""
 
 from __future__ import annotations
 
@@ -15,15 +15,17 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.course.declaration import Lecture
-from emulators.window.start.student_work import Score
+from emulators.window.start.student_work import LectureScore
 from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, pen
 
-_POINTS = Qt.ItemDataRole.UserRole
-_PADDING = 6
-_WRAPPED = Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextWordWrap
-_RIGHT = Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignRight
-_STALE = "Your program or the lecture has changed since it was graded. Grade it again."
+_SCORE_ROLE = Qt.ItemDataRole.UserRole
+_SIDE_PADDING = 6
+_ROW_PADDING_IN_LINES = 0.42
+_SELECTION_RADIUS = 6
+_TITLE_FLAGS = Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextWordWrap
+_RIGHT_ALIGNED = Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignRight
+_STALE_NOTE = "Your program or the lecture has changed since it was graded. Grade it again."
 
 
 class LectureList(QListWidget):
@@ -34,85 +36,90 @@ class LectureList(QListWidget):
         self.lectures = list(lectures)
         self.theme = theme
         describe_widget(self, "Lectures", "All lectures with their points")
-        self.setItemDelegate(_LectureRow(self))
+        self.setItemDelegate(_LectureRowDelegate(self))
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setResizeMode(QListWidget.ResizeMode.Adjust)
         for lecture in self.lectures:
-            QListWidgetItem(f"{lecture.number:\u2007>2}  {lecture.title}", self)
+            # A figure space is as wide as a digit, so the numbers line up.
+            padded_number = str(lecture.number).rjust(2, "\N{FIGURE SPACE}")
+            QListWidgetItem(f"{padded_number}  {lecture.title}", self)
 
-    def show_score(self, row: int, score: Score | None) -> None:
-        """Show the points of a lecture."""
+    def show_score(self, row: int, score: LectureScore | None) -> None:
+        """Show the points of the lecture in a row. None means that it has not been graded."""
         item = self.item(row)
         assert item is not None
-        lines = [self.lectures[row].title]
+        title = self.lectures[row].title
+        description = title
+        tooltip = title
         if score is not None:
-            lines.append(in_words(score))
-        item.setData(Qt.ItemDataRole.AccessibleDescriptionRole, lines[-1])
-        if score is not None and score.is_stale:
-            lines.append(_STALE)
-        item.setToolTip(as_tooltip("\n".join(lines)))
-        item.setData(_POINTS, score)
+            description = score.describe()
+            tooltip += f"\n{description}"
+            if score.is_stale:
+                tooltip += f"\n{_STALE_NOTE}"
+        item.setData(Qt.ItemDataRole.AccessibleDescriptionRole, description)
+        item.setToolTip(as_tooltip(tooltip))
+        item.setData(_SCORE_ROLE, score)
         self.scheduleDelayedItemsLayout()  # the points take width from the title
 
 
-def in_words(score: Score) -> str:
-    """Return points as a phrase."""
-    text = f"{score.points:g} of {score.most:g} points"
-    if score.bonus:
-        text += f" + {score.bonus:g} bonus"
-    if score.is_stale:
-        text += " before your edit"
-    return text
-
-
-class _LectureRow(QStyledItemDelegate):
+class _LectureRowDelegate(QStyledItemDelegate):
     """Paints a row in three columns: the number, the title and the points."""
 
     def __init__(self, view: LectureList) -> None:
         super().__init__(view)
         self._view = view
 
-    def _title_area(self, row: QRect, metrics: QFontMetrics, score: Score | None) -> QRect:
-        number_width = metrics.horizontalAdvance("00  ")
-        points_width = 0 if score is None else metrics.horizontalAdvance(f" {score}")
-        return row.adjusted(_PADDING + number_width, 0, -_PADDING - points_width, 0)
-
     def sizeHint(self, option: QStyleOptionViewItem, index: QModelIndex) -> QSize:  # noqa: N802
+        """Return the height that the wrapped title needs. The list itself decides the width."""
         viewport = self._view.viewport()
         assert viewport is not None
         metrics = option.fontMetrics
-        area = self._title_area(viewport.rect(), metrics, index.data(_POINTS))
+        title_area = _compute_title_area(viewport.rect(), metrics, index.data(_SCORE_ROLE))
         title = self._view.lectures[index.row()].title
-        title_height = metrics.boundingRect(area, _WRAPPED, title).height()
-        return QSize(0, title_height + round(0.42 * metrics.height()))
+        title_height = metrics.boundingRect(title_area, _TITLE_FLAGS, title).height()
+        return QSize(0, title_height + round(_ROW_PADDING_IN_LINES * metrics.height()))
 
     def paint(
         self, painter: QPainter | None, option: QStyleOptionViewItem, index: QModelIndex
     ) -> None:
+        """Paint the title, the number to its left, and the points at the right edge."""
         assert painter is not None
         theme = self._view.theme
         lecture = self._view.lectures[index.row()]
-        score = index.data(_POINTS)
+        score = index.data(_SCORE_ROLE)
         painter.save()
         if option.state & QStyle.StateFlag.State_Selected:
             self._paint_selection(painter, option.rect)
+
         painter.setFont(option.font)
         painter.setPen(QColor(theme.text))
-        title_area = self._title_area(option.rect, option.fontMetrics, score)
-        painter.drawText(title_area, _WRAPPED, lecture.title)
+        title_area = _compute_title_area(option.rect, option.fontMetrics, score)
+        painter.drawText(title_area, _TITLE_FLAGS, lecture.title)
         number_area = QRect(option.rect.topLeft(), title_area.bottomLeft())
-        painter.drawText(number_area, _RIGHT, f"{lecture.number}\u00a0\u00a0")
+        gap = 2 * "\N{NO-BREAK SPACE}"
+        painter.drawText(number_area, _RIGHT_ALIGNED, f"{lecture.number}{gap}")
+
         if score is not None:
             painter.setPen(QColor(theme.good if score.is_full else theme.muted))
-            painter.drawText(option.rect.adjusted(0, 0, -_PADDING, 0), _RIGHT, str(score))
+            score_area = option.rect.adjusted(0, 0, -_SIDE_PADDING, 0)
+            painter.drawText(score_area, _RIGHT_ALIGNED, str(score))
         painter.restore()
 
     def _paint_selection(self, painter: QPainter, row: QRect) -> None:
+        """Paint the frame of the selected row. It is highlighted while the list has the focus."""
         theme = self._view.theme
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         if self._view.hasFocus():
-            painter.setPen(pen(QColor(theme.inside), 2))
+            painter.setPen(pen(QColor(theme.inside), width=2))
         else:
-            painter.setPen(pen(QColor(theme.text), 1))
+            painter.setPen(pen(QColor(theme.text), width=1))
         painter.setBrush(QColor(theme.surface))
-        painter.drawRoundedRect(QRectF(row).adjusted(1, 1, -1, -1), 6, 6)
+        frame = QRectF(row).adjusted(1, 1, -1, -1)
+        painter.drawRoundedRect(frame, _SELECTION_RADIUS, _SELECTION_RADIUS)
+
+
+def _compute_title_area(row: QRect, metrics: QFontMetrics, score: LectureScore | None) -> QRect:
+    """Return the part of a row that is left for the title, between the number and the points."""
+    number_width = metrics.horizontalAdvance("00  ")
+    score_width = 0 if score is None else metrics.horizontalAdvance(f" {score}")
+    return row.adjusted(_SIDE_PADDING + number_width, 0, -_SIDE_PADDING - score_width, 0)

@@ -1,80 +1,91 @@
-"""Locator: searches for the line that makes a case fail, in a process of its own."""
+"""Runs the search for the line that makes a case fail, in a process of its own."""
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from PyQt6.QtCore import QObject
 
-from emulators.bootstrap.dependencies import child_main_code
 from emulators.checklists.job import News
 from emulators.checklists.results import Located, ProgressNews
 from emulators.explanation.reporting import list_shown_lines
-from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.window.start.job_process import JobProcess, sudden_end
+from emulators.window.start.job_process import JobProcess, describe_sudden_exit
 from emulators.window.start.student_work import StudentWork
 from emulators.window.widgets.basic import signal
 
-_STARTING = ProgressNews("Looking for the line …", 0)
+_INITIAL_PROGRESS = ProgressNews("Looking for the line …", 0)
+
+
+class _SearchKey(NamedTuple):
+    """Identifies a search: a case, and the version of the program and the lecture that it uses."""
+
+    work_digest: str
+    case: str
 
 
 class Locator(QObject):
-    """Does one search at a time, and remembers each result for as long as its program is the same.
+    """Runs one search at a time, and caches each result for that version of the program.
 
-    While it `is_running`, `progress` says how far it has come.
+    While a search is running, `progress` says how far it has got.
     """
 
     changed = signal()
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
-        self.progress = _STARTING
+        self.progress = _INITIAL_PROGRESS
         self._process: JobProcess | None = None
-        self._subject = ("", "")
-        """The digest of the work, and the name of the case."""
-        self._results: dict[tuple[str, str], Located] = {}
+        self._search = _SearchKey(work_digest="", case="")
+        self._results: dict[_SearchKey, Located] = {}
 
     @property
     def is_running(self) -> bool:
-        """Whether a search goes on."""
+        """Whether a search is in progress."""
         return self._process is not None
 
     def is_searching(self, work: StudentWork, case: str) -> bool:
-        """Return whether the present search is about a case."""
-        return self.is_running and self._subject == (work.digest, case)
+        """Return whether a search for this case, in the current program, is in progress."""
+        return self.is_running and self._search == _SearchKey(work.digest, case)
 
-    def result(self, work: StudentWork, case: str) -> Located | None:
-        """Return what a search has found for a case, with the program as it is now."""
-        return self._results.get((work.digest, case))
+    def get_result(self, work: StudentWork, case: str) -> Located | None:
+        """Return the result of a search for this case in the current program, if there was one."""
+        return self._results.get(_SearchKey(work.digest, case))
 
     def start(self, work: StudentWork, case: str) -> None:
-        """Search for the line that makes a case fail, in place of the present search."""
+        """Cancel any running search, and look for the line that makes a case fail."""
         self.close()
-        self._subject = (work.digest, case)
-        self._results.pop(self._subject, None)
-        self.progress = _STARTING
+        self._search = _SearchKey(work.digest, case)
+        self._results.pop(self._search, None)
+        self.progress = _INITIAL_PROGRESS
         explanation = work.explanations.get(case)
-        lines = [line for _, line in list_shown_lines(explanation.why if explanation else None)]
-        self._process = process = JobProcess(self)
-        process.told.connect(self._on_news)
+        why = explanation.why if explanation else None
+        suspect_lines = [line for _, line in list_shown_lines(why)]
+
+        process = JobProcess(self)
+        self._process = process
+        process.news_received.connect(self._on_news)
         process.ended.connect(self._on_ended)
-        number = work.lecture.number
         process.job.ask(
-            {"lecture": number, "program": str(work.program), "case": case, "lines": lines}
+            {
+                "lecture": work.lecture.number,
+                "program": str(work.program),
+                "case": case,
+                "lines": suspect_lines,
+            }
         )
-        main = child_main_code("emulators.checklists.locate_process")
-        process.start(["-c", main, str(PROJECT_ROOT)])
-        process.listen()
+        process.start_module("emulators.checklists.locate_process")
+        process.start_reading_news()
         self.changed.emit()
 
     def stop(self) -> None:
-        """End the present search, if there is one, and say so in place of its result."""
+        """End the running search, if any. Its result then says that it was stopped."""
         if self.is_running:
-            self._end_without_line("the search was stopped.")
+            self._finish_without_line("the search was stopped.")
 
     def close(self) -> None:
-        """End the process, and tell nobody."""
+        """End the running search, if any, without recording a result or emitting `changed`."""
         if self._process is not None:
-            self._process.end_now(clearing=0)
-            self._process.deleteLater()
+            self._process.discard()
             self._process = None
 
     def _on_news(self, news: News) -> None:
@@ -82,16 +93,16 @@ class Locator(QObject):
             self.progress = news
             self.changed.emit()
         elif isinstance(news, Located):
-            self._end(news)
+            self._finish(news)
 
     def _on_ended(self, status: int) -> None:
-        self._end_without_line(sudden_end(status))
+        """Handle a process that has ended before it delivered a result."""
+        self._finish_without_line(describe_sudden_exit(status))
 
-    def _end_without_line(self, reason: str) -> None:
-        _, case = self._subject
-        self._end(Located(case, f"No line was found: {reason}"))
+    def _finish_without_line(self, reason: str) -> None:
+        self._finish(Located(self._search.case, f"No line was found: {reason}"))
 
-    def _end(self, result: Located) -> None:
-        self._results[self._subject] = result
+    def _finish(self, result: Located) -> None:
+        self._results[self._search] = result
         self.close()
         self.changed.emit()

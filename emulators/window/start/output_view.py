@@ -1,4 +1,7 @@
-"""Output of a process, shown so that no flood of it can hold up the window."""
+"""Shows the output of a process, in a way that keeps the window responsive even under a flood.
+
+Text is buffered and inserted in batches. If it arrives too fast, the oldest part is dropped.
+"""
 
 from __future__ import annotations
 
@@ -7,20 +10,28 @@ import time
 from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import NamedTuple
 
 from PyQt6.QtCore import QTimer
 from PyQt6.QtGui import QColor, QFontDatabase, QResizeEvent, QTextCharFormat, QTextCursor
 
 from emulators.window.widgets.basic import OutputText
 
-_MOST_LINES = 20_000
-_MOST_WAITING = 400_000
-"""Characters that wait to be shown; older ones are left out."""
-_LONGEST = 1_000
-"""Characters after which a line is broken: Qt lays out a whole line again whenever it grows."""
-_TOO_LONG = re.compile(rf"(?m)(?<![^\n])[^\n]{{{_LONGEST + 1},}}")
-_REST = 4
-"""How many times as long as it takes to show text the view waits before it shows more."""
+_MAX_LINES = 20_000
+_MAX_BUFFERED_CHARACTERS = 400_000
+_MAX_LINE_LENGTH = 1_000
+"""Longer lines are broken, because Qt lays out a whole line again whenever it grows."""
+_OVERLONG_LINE = re.compile(rf"(?m)(?<![^\n])[^\n]{{{_MAX_LINE_LENGTH + 1},}}")
+_MIN_FLUSH_INTERVAL_MS = 30
+_IDLE_FACTOR = 4
+"""After inserting text, the view waits this many times as long as the insertion took."""
+_END_TOLERANCE_LINES = 2
+"""A view that is scrolled to within this many lines of the end counts as being at the end."""
+
+
+class _Chunk(NamedTuple):
+    text: str
+    color: str
 
 
 class OutputView(OutputText):
@@ -28,62 +39,71 @@ class OutputView(OutputText):
 
     def __init__(self) -> None:
         super().__init__("What the run prints")
-        self.setMaximumBlockCount(_MOST_LINES)
+        self.setMaximumBlockCount(_MAX_LINES)
         self.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
-        self._waiting: deque[tuple[str, str]] = deque()
-        self._size = 0
-        self._has_gap = False
-        self._timer = QTimer(self)
-        self._timer.setSingleShot(True)
-        self._timer.timeout.connect(self.catch_up)
+        self._buffer: deque[_Chunk] = deque()
+        self._buffered_length = 0
+        self._has_dropped_text = False
+        self._flush_timer = QTimer(self)
+        self._flush_timer.setSingleShot(True)
+        self._flush_timer.timeout.connect(self.flush)
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Keep the end in view, if it is."""
-        with self._following():
+        """Keep the end of the text in view, if it was in view before."""
+        with self._keep_end_in_view():
             super().resizeEvent(event)
 
     @contextmanager
-    def _following(self) -> Iterator[None]:
-        bar = self.verticalScrollBar()
-        assert bar is not None
-        follows = bar.value() >= bar.maximum() - 2
+    def _keep_end_in_view(self) -> Iterator[None]:
+        """Scroll to the end after the block, if the view was at the end before it."""
+        scroll_bar = self.verticalScrollBar()
+        assert scroll_bar is not None
+        was_at_end = scroll_bar.value() >= scroll_bar.maximum() - _END_TOLERANCE_LINES
         yield
-        if follows:
-            bar.setValue(bar.maximum())
+        if was_at_end:
+            scroll_bar.setValue(scroll_bar.maximum())
 
     def add(self, text: str, color: str = "") -> None:
-        """Append a text soon."""
-        self._waiting.append((text, color))
-        self._size += len(text)
-        while self._size > _MOST_WAITING and len(self._waiting) > 1:
-            self._size -= len(self._waiting.popleft()[0])
-            self._has_gap = True
-        if not self._timer.isActive():
-            self._timer.start()
+        """Buffer text, which appears with the next flush. An empty `color` means the default."""
+        self._buffer.append(_Chunk(text, color))
+        self._buffered_length += len(text)
+        while self._buffered_length > _MAX_BUFFERED_CHARACTERS and len(self._buffer) > 1:
+            oldest_chunk = self._buffer.popleft()
+            self._buffered_length -= len(oldest_chunk.text)
+            self._has_dropped_text = True
+        if not self._flush_timer.isActive():
+            self._flush_timer.start()
 
-    def catch_up(self) -> None:
-        """Show all that waits."""
-        began = time.monotonic()
-        with self._following():
-            self._insert()
-        self._waiting.clear()
-        self._size, self._has_gap = 0, False
-        self._timer.setInterval(30 + round(1000 * _REST * (time.monotonic() - began)))
+    def flush(self) -> None:
+        """Show all buffered text. The longer that takes, the later the next flush comes."""
+        start_time = time.monotonic()
+        with self._keep_end_in_view():
+            self._insert_buffered_text()
+        self._buffer.clear()
+        self._buffered_length = 0
+        self._has_dropped_text = False
+        elapsed_ms = 1000 * (time.monotonic() - start_time)
+        self._flush_timer.setInterval(_MIN_FLUSH_INTERVAL_MS + round(_IDLE_FACTOR * elapsed_ms))
 
-    def _insert(self) -> None:
+    def _insert_buffered_text(self) -> None:
         cursor = QTextCursor(self.document())
         cursor.movePosition(QTextCursor.MoveOperation.End)
         cursor.beginEditBlock()
-        if self._has_gap:
+        if self._has_dropped_text:
             cursor.insertText("\n… too much output: some of it is omitted …\n", QTextCharFormat())
-        for text, color in self._waiting:
-            shape = QTextCharFormat()
-            if color:
-                shape.setForeground(QColor(color))
-            is_full = cursor.positionInBlock() > _LONGEST
-            cursor.insertText("\n" * is_full + _TOO_LONG.sub(_broken, text), shape)
+        for chunk in self._buffer:
+            text_format = QTextCharFormat()
+            if chunk.color:
+                text_format.setForeground(QColor(chunk.color))
+            text = _OVERLONG_LINE.sub(_break_line, chunk.text)
+            if cursor.positionInBlock() > _MAX_LINE_LENGTH:  # earlier chunks have filled the line
+                text = "\n" + text
+            cursor.insertText(text, text_format)
         cursor.endEditBlock()
 
 
-def _broken(line: re.Match[str]) -> str:
-    return "\n".join(line[0][at : at + _LONGEST] for at in range(0, len(line[0]), _LONGEST))
+def _break_line(match: re.Match[str]) -> str:
+    """Break the matched line into lines of the maximum length."""
+    line = match.group()
+    starts = range(0, len(line), _MAX_LINE_LENGTH)
+    return "\n".join(line[start : start + _MAX_LINE_LENGTH] for start in starts)

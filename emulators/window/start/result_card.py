@@ -1,200 +1,256 @@
-"""Card with a verdict. Unfolded, it shows why, and offers to open the run."""
+"""A card with a verdict. When unfolded, it explains the verdict and offers to open the run."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from html import escape
 from pathlib import Path
 from typing import NamedTuple
 
 from msgspec.structs import replace
-from PyQt6.QtCore import QRectF, Qt, QUrl
-from PyQt6.QtGui import (
-    QColor,
-    QKeyEvent,
-    QMouseEvent,
-    QPainter,
-    QPaintEvent,
-    QResizeEvent,
-)
+from PyQt6.QtCore import QMargins, QRectF, Qt, QUrl
+from PyQt6.QtGui import QColor, QKeyEvent, QMouseEvent, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 
-from emulators.base.outcomes import SIGNS
+from emulators.base.outcomes import NEUTRAL, SIGNS
 from emulators.checklists.job import Explanation
 from emulators.checklists.results import Place
 from emulators.checklists.wording import sentences
 from emulators.course.catalog import current_course
 from emulators.explanation.answer import Why, WhyLine
-from emulators.window.start.student_work import Origin
-from emulators.window.start.style import button, label
+from emulators.window.start.student_work import ResultOrigin
+from emulators.window.start.style import create_button, create_label
 from emulators.window.start.text_view import TextView
 from emulators.window.views.rich_text import format_paragraph
 from emulators.window.views.why_html import WhyHtml
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme, pen
 
-_MARGINS = 28
-_LINK = re.compile(r"<(/?)a\b(?: href='[^']*')?|</?u>")
+_SIDE_MARGIN = 14
+_FOLDED_MARGINS = QMargins(_SIDE_MARGIN, 4, _SIDE_MARGIN, 4)
+_UNFOLDED_MARGINS = QMargins(_SIDE_MARGIN, 10, _SIDE_MARGIN, 10)
+_TITLE_CLICK_TOLERANCE = 4
+_BORDER_INSET = 1.5
+_BORDER_RADIUS = 9
+_FOCUS_RING_RADIUS = 4
+_BOLD_WEIGHT = 700
+_NORMAL_WEIGHT = 400
+_LINK_TAG = re.compile(r"<(/?)a\b(?: href='[^']*')?")
+_UNDERLINE_TAG = re.compile(r"</?u>")
 _CODE_SPAN = re.compile(r"`([^`]+)`")
-_PRESSING = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)
+_ACTIVATION_KEYS = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)
 
 
-class Finding(NamedTuple):
-    """What a card shows: a `title` in a `tone`, with an `aside`; then what has `happened`.
-
-    `remark` is the last line. An `explanation` is of the program that its `origin` has.
-    """
+class CardContent(NamedTuple):
+    """What a result card shows. A folded card shows only the title row."""
 
     title: str
-    tone: str = ""
+    tone: str = NEUTRAL
+    """One of the tones in `outcomes`. It selects the sign and the color of the title."""
     aside: str = ""
-    happened: str = ""
+    """A short text to the right of the title, such as the points."""
+    description: str = ""
+    """What happened. It is the first paragraph of the body."""
     hint: str = ""
-    remark: str = ""
-    place: Place | None = None
+    footnote: str = ""
+    location: Place | None = None
+    """The line of the program that the verdict is about."""
     explanation: Explanation | None = None
-    origin: Origin | None = None
+    origin: ResultOrigin | None = None
+    """The version of the program that the location and the explanation refer to."""
     tooltip: str = ""
 
     @property
     def why(self) -> Why:
-        """The chain, which may be empty. Without lines of its own, it has that of the `place`."""
-        why = (self.explanation.why if self.explanation else None) or Why()
-        if why.lines or self.place is None:
+        """The chain of causes, possibly empty. Without code, it gets the line at `location`."""
+        why = Why()
+        if self.explanation and self.explanation.why:
+            why = self.explanation.why
+        location = self.location
+        if why.lines or location is None:
             return why
-        file, line = Path(current_course().folder, self.place.file), self.place.line
-        code = self.origin.version.line(file, line) if self.origin else ""
-        return replace(why, lines=(WhyLine(self.place.file, line, "", code),))
+        code = ""
+        if self.origin is not None:
+            path = Path(current_course().folder, location.file)
+            code = self.origin.version.line(path, location.line)
+        return replace(why, lines=(WhyLine(location.file, location.line, "", code),))
 
     @property
-    def step(self) -> int | None:
-        """The step that has made it so, if one is known."""
+    def decisive_step(self) -> int | None:
+        """The step of the run that caused the verdict, or None if it is unknown."""
         why = self.why
-        marked = (line.step for line in why.lines if line.is_marked and line.step)
-        return why.step if why.step is not None else next(marked, None)
+        if why.step is not None:
+            return why.step
+        for line in why.lines:
+            if line.is_marked and line.step:
+                return line.step
+        return None
+
+    @property
+    def has_recording(self) -> bool:
+        """Whether there is a recorded run that the user can open."""
+        return self.explanation is not None and bool(self.explanation.recording)
 
 
 class ResultCard(QWidget):
-    """Shows a finding. A card that `folds` is `pressed` by a click on its title, or by a key.
-
-    `run_asked` comes with the finding, and the step at which to open its run or None.
-    """
+    """Shows a `CardContent`. The owner of a foldable card folds or unfolds it when `pressed`."""
 
     pressed = signal()
-    run_asked = signal(object, object)
+    run_requested = signal(object, object)
+    """Emitted with the card's content, and the step at which to open its run or None."""
 
-    def __init__(self, theme: Theme, folds: bool = False) -> None:
+    def __init__(self, theme: Theme, is_foldable: bool = False) -> None:
         super().__init__()
-        self.finding, self.is_unfolded, self._theme = Finding(""), not folds, theme
-        self.title, self.aside = label(wraps=True), label("aside")
+        self.content = CardContent(title="")
+        self.is_unfolded = not is_foldable
+        self._theme = theme
+
+        self.title = create_label(wraps=True)
         self.title.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        self.aside = create_label("aside")
         self.body = TextView("What happened, and why")
         self.body.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
-        self.body.anchorClicked.connect(self._on_link)
-        tip = "Step through this run in a separate window"
-        self.open_button = button("", tip, lambda: self._ask(self.finding.step))
-        if folds:
+        self.body.anchorClicked.connect(self._on_link_clicked)
+        self.open_button = create_button(
+            "", "Step through this run in a separate window", self._on_open_clicked
+        )
+        if is_foldable:
             self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
             self.title.setCursor(Qt.CursorShape.PointingHandCursor)
-        self.top = QHBoxLayout()
-        self.top.addWidget(self.title, 1)
-        self.top.addWidget(self.aside)
-        self.top.addWidget(self.open_button)
-        self._column = QVBoxLayout(self)
-        self._column.addLayout(self.top)
-        self._column.addWidget(self.body)
+
+        self.title_row = QHBoxLayout()
+        self.title_row.addWidget(self.title, stretch=1)
+        self.title_row.addWidget(self.aside)
+        self.title_row.addWidget(self.open_button)
+        self._layout = QVBoxLayout(self)
+        self._layout.addLayout(self.title_row)
+        self._layout.addWidget(self.body)
 
     def add_footer(self, footer: QWidget) -> None:
         """Put a widget below the body."""
-        self._column.addWidget(footer)
+        self._layout.addWidget(footer)
 
-    def show_finding(self, finding: Finding, theme: Theme, is_unfolded: bool = True) -> None:
-        """Show a finding, or only its title."""
-        self.finding, self._theme, self.is_unfolded = finding, theme, is_unfolded
-        self.title.setText(f"{SIGNS[finding.tone]}  {finding.title}")
-        lines = (f"<nobr>{escape(line)}</nobr>" for line in finding.tooltip.splitlines())
-        self.title.setToolTip("<br>".join(lines))
-        look = f"color: {theme.of_tone(finding.tone)}; font-weight: {700 if is_unfolded else 400}"
-        if look != self.title.styleSheet():
-            self.title.setStyleSheet(look)
-        self.aside.setText(finding.aside)
-        self.setAccessibleName(f"{finding.title} {finding.aside}")
-        html = "".join(self._parts()) if is_unfolded else ""
-        self.body.show_html(html if self._has_run else _without_links(html), theme)
-        self.body.setVisible(bool(html))
-        self.open_button.setText("Open the run" + " at this step" * (finding.step is not None))
-        self.open_button.setAccessibleName(self.open_button.text())
-        self.open_button.setVisible(is_unfolded and self._has_run)
-        self._column.setContentsMargins(14, *((10, 14, 10) if is_unfolded else (4, 14, 4)))
+    def show_content(self, content: CardContent, theme: Theme, is_unfolded: bool = True) -> None:
+        """Show new content. A folded card shows only its title row."""
+        self.content = content
+        self.is_unfolded = is_unfolded
+        self._theme = theme
+        self._update_title()
+        self._update_body()
+        self._update_open_button()
+        self._layout.setContentsMargins(_UNFOLDED_MARGINS if is_unfolded else _FOLDED_MARGINS)
         self.update()
 
-    @property
-    def _has_run(self) -> bool:
-        return bool(self.finding.explanation and self.finding.explanation.recording)
+    def _update_title(self) -> None:
+        content = self.content
+        self.title.setText(f"{SIGNS[content.tone]}  {content.title}")
+        tooltip_lines = [f"<nobr>{escape(line)}</nobr>" for line in content.tooltip.splitlines()]
+        self.title.setToolTip("<br>".join(tooltip_lines))
+        font_weight = _BOLD_WEIGHT if self.is_unfolded else _NORMAL_WEIGHT
+        style = f"color: {self._theme.of_tone(content.tone)}; font-weight: {font_weight}"
+        if style != self.title.styleSheet():  # setting a style sheet is slow
+            self.title.setStyleSheet(style)
+        self.aside.setText(content.aside)
+        self.setAccessibleName(f"{content.title} {content.aside}")
 
-    def _parts(self) -> Iterator[str]:
-        finding, theme = self.finding, self._theme
-        if finding.happened:
-            yield f"<p style='font-size:large; margin-top:0'>{escape(finding.happened)}</p>"
-        for row in WhyHtml(theme, self.font(), self.width() - _MARGINS).format_rows(finding.why):
-            yield row.html
-        if finding.hint:
-            first, _, more = finding.hint.partition("\n")
-            yield f"<p><b>Hint:</b> {_with_code_spans(sentences(first))}</p>"
-            if more:
-                yield f"<pre>{escape(more)}</pre>"
-        if finding.remark:
-            yield format_paragraph(
-                escape(finding.remark), 0, 0, f"color:{theme.muted}; margin-top:6px"
-            )
+    def _update_body(self) -> None:
+        html = self._format_body() if self.is_unfolded else ""
+        if not self.content.has_recording:  # the links would lead to steps of the recording
+            html = _disable_links(html)
+        self.body.show_html(html, self._theme)
+        self.body.setVisible(bool(html))
 
-    def _on_link(self, target: QUrl) -> None:
-        self._ask(int(target.toString().partition("/")[2]))
+    def _update_open_button(self) -> None:
+        label = "Open the run"
+        if self.content.decisive_step is not None:
+            label += " at this step"
+        self.open_button.setText(label)
+        self.open_button.setAccessibleName(label)
+        self.open_button.setVisible(self.is_unfolded and self.content.has_recording)
 
-    def _ask(self, step: int | None) -> None:
-        if self._has_run:
-            self.run_asked.emit(self.finding, step)
+    def _format_body(self) -> str:
+        """Return the HTML of the body: description, chain of causes, hint and footnote."""
+        content = self.content
+        html = ""
+        if content.description:
+            html += f"<p style='font-size:large; margin-top:0'>{escape(content.description)}</p>"
+        why_formatter = WhyHtml(self._theme, self.font(), self.width() - 2 * _SIDE_MARGIN)
+        html += "".join(row.html for row in why_formatter.format_rows(content.why))
+        if content.hint:
+            html += _format_hint(content.hint)
+        if content.footnote:
+            style = f"color:{self._theme.muted}; margin-top:6px"
+            html += format_paragraph(escape(content.footnote), style=style)
+        return html
+
+    def _on_link_clicked(self, target: QUrl) -> None:
+        """Open the run at the step that a link names after its slash."""
+        _, _, step = target.toString().partition("/")
+        self._request_run(int(step))
+
+    def _on_open_clicked(self) -> None:
+        self._request_run(self.content.decisive_step)
+
+    def _request_run(self, step: int | None) -> None:
+        if self.content.has_recording:
+            self.run_requested.emit(self.content, step)
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Put the values beside their lines, or below them."""
+        """Format the body again, because the width decides whether values fit beside the code."""
         super().resizeEvent(event)
         if event is not None and event.size().width() != event.oldSize().width():
-            self.show_finding(self.finding, self._theme, self.is_unfolded)
+            self.show_content(self.content, self._theme, self.is_unfolded)
 
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Tell of a click on the title."""
-        if event is not None and event.position().y() <= self.top.geometry().bottom() + 4:
+        """Emit `pressed` for a click on the title row."""
+        title_bottom = self.title_row.geometry().bottom() + _TITLE_CLICK_TOLERANCE
+        if event is not None and event.position().y() <= title_bottom:
             self.pressed.emit()
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Tell of Space and Enter."""
-        if event is not None and event.key() in _PRESSING and self.hasFocus():
+        """Emit `pressed` for Space and Enter."""
+        if event is not None and event.key() in _ACTIVATION_KEYS and self.hasFocus():
             self.pressed.emit()
         else:
             super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the sheet of an unfolded card, and frame its title if it has the keyboard."""
-        theme, tone = self._theme, self.finding.tone
-        if self.is_unfolded or self.hasFocus():
-            edge, area = theme.of_tone(tone) if tone else theme.lane, QRectF(self.rect())
-            with QPainter(self) as painter:
-                painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-                painter.setPen(pen(QColor(edge), 1))
-                painter.setBrush(QColor(theme.surface))
-                painter.drawRoundedRect(area.adjusted(1.5, 1.5, -1.5, -1.5), 9, 9)
-                if self.hasFocus():
-                    title = QRectF(self.title.geometry()).adjusted(-6, -1, 0, 1)
-                    painter.setPen(pen(QColor(theme.inside), 2))
-                    painter.drawRoundedRect(title, 4, 4)
+        """Paint the background of an unfolded or focused card, and the focus ring."""
+        if not self.is_unfolded and not self.hasFocus():
+            return
+        with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            self._paint_background(painter)
+            if self.hasFocus():
+                self._paint_focus_ring(painter)
+
+    def _paint_background(self, painter: QPainter) -> None:
+        theme = self._theme
+        tone = self.content.tone
+        border_color = theme.lane if tone == NEUTRAL else theme.of_tone(tone)
+        painter.setPen(pen(QColor(border_color), width=1))
+        painter.setBrush(QColor(theme.surface))
+        inset = _BORDER_INSET
+        area = QRectF(self.rect()).adjusted(inset, inset, -inset, -inset)
+        painter.drawRoundedRect(area, _BORDER_RADIUS, _BORDER_RADIUS)
+
+    def _paint_focus_ring(self, painter: QPainter) -> None:
+        padded_title = QRectF(self.title.geometry()).adjusted(-6, -1, 0, 1)
+        painter.setPen(pen(QColor(self._theme.inside), width=2))
+        painter.drawRoundedRect(padded_title, _FOCUS_RING_RADIUS, _FOCUS_RING_RADIUS)
 
 
-def _with_code_spans(text: str) -> str:
-    """Return a text as HTML, with the names that it has in backticks set as code."""
-    return _CODE_SPAN.sub(r"<code>\1</code>", escape(text))
+def _format_hint(hint: str) -> str:
+    """Return a hint as HTML. Its first line is prose, and any further lines are preformatted."""
+    first_line, _, further_lines = hint.partition("\n")
+    prose = _CODE_SPAN.sub(r"<code>\1</code>", escape(sentences(first_line)))
+    html = f"<p><b>Hint:</b> {prose}</p>"
+    if further_lines:
+        html += f"<pre>{escape(further_lines)}</pre>"
+    return html
 
 
-def _without_links(html: str) -> str:
-    """Return the HTML of a chain with the same words and colors, but nothing to click."""
-    return _LINK.sub(lambda tag: "" if tag[1] is None else f"<{tag[1]}span", html)
+def _disable_links(html: str) -> str:
+    """Turn links into spans with the same text and color, and remove their underlines."""
+    html = _LINK_TAG.sub(r"<\1span", html)
+    return _UNDERLINE_TAG.sub("", html)

@@ -1,4 +1,4 @@
-"""Form with the options of a run: algorithm, network, devices, seed, and all others as typed."""
+"""The form with the options of a run: algorithm, network, devices, seed, and free-form options."""
 
 from __future__ import annotations
 
@@ -19,254 +19,314 @@ from emulators.course.roles import algorithms_and_parts, default_algorithm, role
 from emulators.runs.program import default_network_type
 from emulators.runs.run import RunConfig, validate_config
 from emulators.window.start.student_work import StudentWork
-from emulators.window.start.style import button, with_tip
+from emulators.window.start.style import create_button, set_name_and_tooltip
 from emulators.window.widgets.basic import signal
 
-TYPES = (
+NETWORK_TYPES = (
     ("sync", "Synchronous: in rounds"),
     ("async", "Asynchronous: in any order"),
     ("stepping", "Stepping: in a separate window"),
 )
-_AS_NEEDED = 1
-"""In place of a number of devices. Only the program can tell, and it never runs in the window."""
+_AS_MANY_AS_NEEDED = 1
+"""Stands for the default number of devices. The window never loads the program that defines it."""
+_MAX_DEVICES = 100_000
+_MIN_FIELD_WIDTH = 120
+_SEED_BITS = 32
+_NOT_FOUND = -1
+"""The index that Qt returns for an item that is not in a combo box."""
 
 
-class _DevicesBox(QSpinBox):
-    """Field for a number of devices, which is empty for as many as needed."""
+class _DeviceCountBox(QSpinBox):
+    """A field for the number of devices. It is empty for "as many as needed"."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.setRange(_AS_NEEDED, 100_000)
-        if (field := self.lineEdit()) is not None:
-            field.setPlaceholderText("as many as needed")
+        self.setRange(_AS_MANY_AS_NEEDED, _MAX_DEVICES)
+        line_edit = self.lineEdit()
+        if line_edit is not None:
+            line_edit.setPlaceholderText("as many as needed")
 
     def textFromValue(self, value: int) -> str:  # noqa: N802
-        """Return the text for a number."""
-        return "" if value == _AS_NEEDED else str(value)
+        """Show "as many as needed" as an empty field, so that the placeholder appears."""
+        return "" if value == _AS_MANY_AS_NEEDED else str(value)
 
     def valueFromText(self, text: str | None) -> int:  # noqa: N802
-        """Return the number in a text."""
-        return super().valueFromText(text) if text else _AS_NEEDED
+        """Read an empty field as "as many as needed"."""
+        return super().valueFromText(text) if text else _AS_MANY_AS_NEEDED
 
-    def validate(self, text: str | None, place: int) -> tuple[QValidator.State, str, int]:
-        """Accept a number, or no text."""
-        return super().validate(text, place) if text else (QValidator.State.Acceptable, "", place)
+    def validate(self, text: str | None, position: int) -> tuple[QValidator.State, str, int]:
+        """Accept an empty field as well as a number."""
+        if not text:
+            return QValidator.State.Acceptable, "", position
+        return super().validate(text, position)
 
 
 class RunForm(QWidget):
-    """The options for the runs of a work. They follow its task until the user chooses others."""
+    """The options for running a student's program.
+
+    The algorithm and the network type follow the current task until the user chooses them.
+    """
 
     changed = signal()
 
     def __init__(self) -> None:
         super().__init__()
         self._work: StudentWork | None = None
-        self._chosen_type = self._chosen_algorithm = self._usual_type = ""
-        self.algorithm, self.type, self.devices = QComboBox(), QComboBox(), _DevicesBox()
-        self.seed, self.options = QLineEdit(), QLineEdit()
-        for name, title in TYPES:
-            self.type.addItem(title, name)
-        self.seed.setPlaceholderText("a new one each time")
-        self.options.setPlaceholderText("--fifo   --latency 0:0.5   --max-rounds 50")
-        self.seed_button = button(
-            "Pick", "Pick a random seed and keep it for the following runs", self._draw
-        )
-        self.quiet = with_tip(
-            QCheckBox("Results only"), "Results only", "Do not print individual messages"
-        )
+        # What the user has chosen explicitly, or an empty string.
+        self._chosen_algorithm = ""
+        self._chosen_type = ""
+        self._default_type = ""
+        """The network type that a run of the selected algorithm has without `--type`."""
+        self.fields_by_shortcut: dict[str, QWidget] = {}
+
+        self._create_fields()
         self._lay_out()
-        self.algorithm.activated.connect(self._on_algorithm)
-        self.type.activated.connect(self._on_type)
-        self.type.currentIndexChanged.connect(self._on_type)
-        self.algorithm.currentIndexChanged.connect(self._fit_type)
-        for change in (self.devices.valueChanged, self.seed.textChanged, self.options.textChanged):
-            change.connect(self.changed)
+        self.algorithm.activated.connect(self._on_algorithm_chosen)
+        self.algorithm.currentIndexChanged.connect(self._update_network_type)
+        self.type.activated.connect(self._on_type_chosen)
+        self.type.currentIndexChanged.connect(self._on_type_chosen)
+        self.devices.valueChanged.connect(self.changed)
+        self.seed.textChanged.connect(self.changed)
+        self.options.textChanged.connect(self.changed)
+
+    def _create_fields(self) -> None:
+        self.algorithm = QComboBox()
+        self.type = QComboBox()
+        for name, title in NETWORK_TYPES:
+            self.type.addItem(title, name)
+        self.devices = _DeviceCountBox()
+        self.seed = QLineEdit()
+        self.seed.setPlaceholderText("a new one each time")
+        self.options = QLineEdit()
+        self.options.setPlaceholderText("--fifo   --latency 0:0.5   --max-rounds 50")
+        self.seed_button = create_button(
+            "Pick", "Pick a random seed and keep it for the following runs", self._pick_random_seed
+        )
+        self.quiet = QCheckBox("Results only")
+        set_name_and_tooltip(self.quiet, "Results only", "Do not print individual messages")
 
     def _lay_out(self) -> None:
+        """Arrange the fields in a grid whose columns are: label, field, label, field, button."""
         grid = QGridLayout(self)
         grid.setContentsMargins(0, 0, 0, 0)
-        self.fields: dict[str, QWidget] = {}
-        for title, field, tip, row, column, span in (
-            ("Algorithm", self.algorithm, "A class in the exercise file", 0, 0, 1),
-            ("Network", self.type, "How time passes", 0, 2, 2),
-            ("Devices", self.devices, "The number of devices", 1, 0, 1),
-            ("Seed", self.seed, "The same seed gives the same run", 1, 2, 1),
-            ("Options", self.options, "More options, as on the command line", 2, 0, 3),
-        ):
-            grid.addWidget(QLabel(f"<u>{title[0]}</u>{title[1:]}"), row, column)
-            grid.addWidget(
-                with_tip(field, title, f"{tip} (Alt+{title[0]})"), row, column + 1, 1, span
-            )
-            if field is self.seed:
-                grid.addWidget(self.seed_button, row, 4)
-            field.setMinimumWidth(120)
-            self.fields[f"Alt+{title[0]}"] = field
+
+        def add_field(
+            title: str, tip: str, field: QWidget, *, row: int, column: int, span: int = 1
+        ) -> None:
+            initial = title[0]
+            shortcut = f"Alt+{initial}"
+            self.fields_by_shortcut[shortcut] = field
+            set_name_and_tooltip(field, title, f"{tip} ({shortcut})")
+            field.setMinimumWidth(_MIN_FIELD_WIDTH)
+            grid.addWidget(QLabel(f"<u>{initial}</u>{title[1:]}"), row, column)
+            grid.addWidget(field, row, column + 1, 1, span)
+
+        add_field("Algorithm", "A class in the exercise file", self.algorithm, row=0, column=0)
+        add_field("Network", "How time passes", self.type, row=0, column=2, span=2)
+        add_field("Devices", "The number of devices", self.devices, row=1, column=0)
+        add_field("Seed", "The same seed gives the same run", self.seed, row=1, column=2)
+        grid.addWidget(self.seed_button, 1, 4)
+        options_tip = "More options, as on the command line"
+        add_field("Options", options_tip, self.options, row=2, column=0, span=3)
         grid.addWidget(self.quiet, 2, 4)
-        grid.setColumnStretch(1, 1)
-        grid.setColumnStretch(3, 1)
+        for field_column in (1, 3):
+            grid.setColumnStretch(field_column, 1)
 
     # -- defaults
 
-    def begin(self, work: StudentWork) -> None:
-        """Offer the algorithm of the current task of a work."""
+    def show_work(self, work: StudentWork) -> None:
+        """Select the algorithm of the current task. A new lecture also resets the device count."""
         if self._work is None or work.lecture.number != self._work.lecture.number:
-            self.devices.setValue(_AS_NEEDED)
-        self._work, self._chosen_algorithm = work, ""
+            self.devices.setValue(_AS_MANY_AS_NEEDED)
+        self._work = work
+        self._chosen_algorithm = ""
         self.algorithm.clear()
-        self.offer()
+        self.refresh_algorithms()
 
-    def offer(self) -> None:
-        """List the algorithms that the file has now; those of before, while it cannot be read."""
+    def refresh_algorithms(self) -> None:
+        """List the algorithms that the file has now. If it cannot be read, keep the old list."""
         work = self._work
         assert work is not None
         with contextlib.suppress(SyntaxError, OSError), QSignalBlocker(self.algorithm):
-            found = algorithms_and_parts(work.lecture, work.file)[0]
-            of_task = work.task.algorithm
-            whole = roles_in(work.lecture, work.file).get(of_task, "")
-            wanted = (
-                self._chosen_algorithm,
-                of_task,
-                whole,
-                default_algorithm(work.lecture, found),
-            )
+            algorithms, _ = algorithms_and_parts(work.lecture, work.file)
+            selection = self._choose_algorithm(work, algorithms)
             self.algorithm.clear()
-            self.algorithm.addItems(found)
-            self.algorithm.setCurrentText(next((name for name in wanted if name in found), ""))
-        self._fit_type()
+            self.algorithm.addItems(algorithms)
+            self.algorithm.setCurrentText(selection)
+        self._update_network_type()
 
-    def _fit_type(self) -> None:
-        work, kind, self._usual_type = self._work, "", "sync"
+    def _choose_algorithm(self, work: StudentWork, algorithms: list[str]) -> str:
+        """Return which of the file's algorithms to select, or an empty string if none fits."""
+        task_class = work.task.algorithm
+        # A task may be about one role, such as a server, which only runs as part of an algorithm.
+        algorithm_of_role = roles_in(work.lecture, work.file).get(task_class, "")
+        lecture_default = default_algorithm(work.lecture, algorithms)
+        for name in (self._chosen_algorithm, task_class, algorithm_of_role, lecture_default):
+            if name in algorithms:
+                return name
+        return ""
+
+    def _update_network_type(self) -> None:
+        """Select the network type: the user's choice, or else the task's, or else the default."""
+        work = self._work
+        task_type = ""
+        self._default_type = "sync"
         if work is not None:
-            kind = work.outline.timing(work.lecture.number, work.task, self.algorithm.currentText())
-            with contextlib.suppress(UsageError, SyntaxError, OSError):  # the run says so
-                config = self._config(work)
-                self._usual_type = default_network_type(config)
-                if config.declared_algorithm.in_rounds or config.declared_algorithm.needs_clocks:
-                    kind = ""
+            algorithm_name = self.algorithm.currentText()
+            task_type = work.outline.timing(work.lecture.number, work.task, algorithm_name)
+            with contextlib.suppress(UsageError, SyntaxError, OSError):  # a run will report it
+                config = self._build_basic_config(work)
+                self._default_type = default_network_type(config)
+                algorithm = config.declared_algorithm
+                if algorithm.in_rounds or algorithm.needs_clocks:
+                    task_type = ""  # such an algorithm needs its default type
+        network_type = self._chosen_type or task_type or self._default_type
         with QSignalBlocker(self.type):
-            kind = self._chosen_type or kind or self._usual_type
-            self.type.setCurrentIndex(self.type.findData(kind))
+            self.type.setCurrentIndex(self.type.findData(network_type))
         self.changed.emit()
 
-    def _on_algorithm(self) -> None:
+    def _on_algorithm_chosen(self) -> None:
         self._chosen_algorithm = self.algorithm.currentText()
 
-    def _on_type(self) -> None:
-        self._chosen_type = self.type.currentData()
+    def _on_type_chosen(self) -> None:
+        self._chosen_type = self.network_type
         self.changed.emit()
 
-    def _draw(self) -> None:
-        self.seed.setText(str(random.getrandbits(32)))
+    def _pick_random_seed(self) -> None:
+        self.seed.setText(str(random.getrandbits(_SEED_BITS)))
 
-    # -- what is chosen
+    # -- the selected options
+
+    @property
+    def network_type(self) -> str:
+        """The selected network type: "sync", "async" or "stepping"."""
+        network_type: str = self.type.currentData()
+        return network_type
 
     @property
     def summary(self) -> str:
-        """What is chosen, in a few words."""
-        seed = self.seed.text().strip()
-        parts = (
-            *(self.algorithm.currentText(), str(self.type.currentData())),
-            *(f"{self._devices} devices" * bool(self._devices), f"seed {seed}" * bool(seed)),
-            self.options.text().strip(),
-        )
-        return " · ".join(filter(None, parts))
+        """The selected options in a few words, such as ``Gossip · async · 5 devices``."""
+        parts = [self.algorithm.currentText(), str(self.network_type)]
+        if self._device_count is not None:
+            parts.append(f"{self._device_count} devices")
+        if seed := self.seed.text().strip():
+            parts.append(f"seed {seed}")
+        parts.append(self.options.text().strip())
+        return " · ".join(part for part in parts if part)
 
     @property
     def has_clients(self) -> bool:
-        """Whether the lecture declares requests that a person can make of the algorithm."""
-        with contextlib.suppress(UsageError, SyntaxError, OSError):
-            return (
-                self._work is not None
-                and self._config(self._work).declared_algorithm.workload is not None
-            )
-        return False
+        """Whether the selected algorithm has client requests that a user could make by hand."""
+        if self._work is None:
+            return False
+        try:
+            algorithm = self._build_basic_config(self._work).declared_algorithm
+        except (UsageError, SyntaxError, OSError):
+            return False
+        return algorithm.workload is not None
 
     @property
     def stepping_type(self) -> str:
-        """The type with which a run in steps has the timing that the form shows."""
-        kind = str(self.type.currentData())
-        return kind if self._chosen_type or kind != self._usual_type else "stepping"
+        """The value of `--type` for stepping through a run with the selected timing."""
+        if not self._chosen_type and self.network_type == self._default_type:
+            return "stepping"  # which uses the algorithm's default timing
+        return self.network_type
 
     @property
     def is_quiet(self) -> bool:
         """Whether a run prints only its results."""
-        return self.quiet.isChecked() and self.type.currentData() != "stepping"
+        return self.quiet.isChecked() and self.network_type != "stepping"
 
     @property
-    def _devices(self) -> int | None:
-        return None if self.devices.value() == _AS_NEEDED else self.devices.value()
+    def _device_count(self) -> int | None:
+        """The selected number of devices, or None for as many as needed."""
+        count = self.devices.value()
+        return None if count == _AS_MANY_AS_NEEDED else count
 
-    def _config(self, work: StudentWork) -> RunConfig:
+    def _build_basic_config(self, work: StudentWork) -> RunConfig:
+        """Return a configuration for the selected algorithm, with defaults for everything else."""
         return RunConfig(work.lecture.number, self.algorithm.currentText(), exercises=work.program)
 
-    def typed(self) -> list[str]:
-        """Return the words of the field for all other options. Raises `UsageError`."""
-        words = shlex.shlex(self.options.text(), posix=True)
-        words.whitespace_split, words.escape, words.commenters = True, "", ""  # paths of Windows
+    def parse_extra_options(self) -> list[str]:
+        """Split the field "Options" into arguments. Raises `UsageError` for an unclosed quote."""
+        lexer = shlex.shlex(self.options.text(), posix=True)
+        lexer.whitespace_split = True
+        lexer.escape = ""  # a backslash is part of a Windows path
+        lexer.commenters = ""
         try:
-            return [*words]
+            return list(lexer)
         except ValueError:
             raise UsageError("Options: a quotation mark is not closed") from None
 
-    def chosen(self, with_type: bool = True) -> dict[str, Any]:
-        """Return the options by their names. Raises `UsageError` for a mistake.
+    def collect_options(self, *, always_with_type: bool = True) -> dict[str, Any]:
+        """Return the options as keyword arguments for a request. Raises `UsageError` if invalid.
 
-        The network is left to the command unless it is wanted, or the user has chosen its timing.
+        Without `always_with_type`, the command chooses the network type itself, unless the user
+        has explicitly chosen a synchronous or an asynchronous one.
         """
-        work, seed, kind = self._work, self.seed.text().strip(), self.type.currentData()
+        work = self._work
         if work is None:
             raise UsageError("This course has no lectures")
+        seed = self.seed.text().strip()
         if seed and not seed.removeprefix("-").isdecimal():
             raise UsageError(f"{seed!r} is not a valid seed: enter a whole number")
-        validate_config(self._config(work))
+        validate_config(self._build_basic_config(work))
+        includes_type = always_with_type or self._chosen_type in ("sync", "async")
         return {
             "lecture": work.lecture.number,
             "algorithm": self.algorithm.currentText(),
-            "type": kind if with_type or self._chosen_type in ("sync", "async") else None,
-            "devices": self._devices,
+            "type": self.network_type if includes_type else None,
+            "devices": self._device_count,
             "seed": seed or None,
-            "exercises": other_program(work.program),
+            "exercises": omit_default_folder(work.program),
         }
 
-    def request(self) -> RunRequest:
-        """Return the request for a run. Raises `UsageError` for a mistake."""
-        return RunRequest(**self.chosen())
+    def build_request(self) -> RunRequest:
+        """Return the request for a run with these options. Raises `UsageError` if invalid."""
+        return RunRequest(**self.collect_options())
 
-    # -- what is remembered
+    # -- stored settings
 
-    def keep(self, kept: QSettings) -> None:
-        """Write what is chosen into the settings."""
-        kept.setValue("algorithm", self.algorithm.currentText())
-        kept.setValue("type", self.type.currentData())
-        kept.setValue("devices", self.devices.value())
-        kept.setValue("seed", self.seed.text())
-        kept.setValue("options", self.options.text())
-        kept.setValue("quiet", int(self.quiet.isChecked()))
+    def save_settings(self, settings: QSettings) -> None:
+        """Store the contents of the form for the next start."""
+        settings.setValue("algorithm", self.algorithm.currentText())
+        settings.setValue("type", self.network_type)
+        settings.setValue("devices", self.devices.value())
+        settings.setValue("seed", self.seed.text())
+        settings.setValue("options", self.options.text())
+        settings.setValue("quiet", int(self.quiet.isChecked()))
 
-    def remember(self, kept: QSettings) -> None:
-        """Take the choices of last time. What was a default is no choice."""
-        self.seed.setText(str(kept.value("seed", "")))
-        self.options.setText(str(kept.value("options", "")))
-        self.quiet.setChecked(bool(number_in(kept.value("quiet"), 0)))
-        place = self.algorithm.findText(str(kept.value("algorithm", "")))
-        if place not in (-1, self.algorithm.currentIndex()):
-            self.algorithm.setCurrentIndex(place)
-            self._on_algorithm()
-        index = self.type.findData(kept.value("type"))
-        if index > 0 or (index == 0 and place >= 0):
-            self.type.setCurrentIndex(index)
-        if place >= 0:
-            self.devices.setValue(min(number_in(kept.value("devices"), 0), self.devices.maximum()))
+    def restore_settings(self, settings: QSettings) -> None:
+        """Fill in the form as it was last time. A stored default does not count as a choice."""
+        self.seed.setText(str(settings.value("seed", "")))
+        self.options.setText(str(settings.value("options", "")))
+        self.quiet.setChecked(parse_int(settings.value("quiet"), default=0) != 0)
+
+        algorithm_index = self.algorithm.findText(str(settings.value("algorithm", "")))
+        has_algorithm = algorithm_index != _NOT_FOUND
+        if has_algorithm and algorithm_index != self.algorithm.currentIndex():
+            self.algorithm.setCurrentIndex(algorithm_index)
+            self._on_algorithm_chosen()
+
+        stored_type = settings.value("type")
+        type_index = self.type.findData(stored_type)
+        # "sync" may have been merely the default of an algorithm that is no longer listed.
+        if type_index != _NOT_FOUND and (has_algorithm or stored_type != "sync"):
+            self.type.setCurrentIndex(type_index)
+
+        if has_algorithm:
+            device_count = parse_int(settings.value("devices"), default=0)
+            self.devices.setValue(min(device_count, _MAX_DEVICES))
 
 
-def other_program(program: Path) -> Path | None:
-    """Return a folder or a file of exercises, unless commands use it anyway."""
+def omit_default_folder(program: Path) -> Path | None:
+    """Return the value of `--exercises` for a program: None if commands use it by default."""
     return None if program == current_course().exercises_folder else program
 
 
-def number_in(value: object, otherwise: int) -> int:
-    """Return the whole number that a value of the settings is."""
+def parse_int(value: object, default: int) -> int:
+    """Return a stored setting or an argument as an integer, or `default` if it is not one."""
     try:
         return int(str(value))
     except ValueError:
-        return otherwise
+        return default

@@ -1,4 +1,4 @@
-"""Tabs with the commands that were started, any number of them at the same time."""
+"""The tabs of the start window's commands. Any number of commands can run at the same time."""
 
 from __future__ import annotations
 
@@ -12,27 +12,27 @@ from PyQt6.QtWidgets import QTabWidget
 from emulators.base.outcomes import BAD, SIGNS
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RunRequest
-from emulators.window.start.result_card import Finding
-from emulators.window.start.run_form import other_program
+from emulators.window.start.job_process import EXIT_FAILURE
+from emulators.window.start.result_card import CardContent
+from emulators.window.start.run_form import omit_default_folder
 from emulators.window.start.run_view import RunView
-from emulators.window.start.student_work import Origin
+from emulators.window.start.student_work import ResultOrigin
 from emulators.window.widgets.basic import describe_widget, signal
 from emulators.window.widgets.theme import Theme, as_tooltip
 
-_MOST_ENDED = 2
-"""Tabs of commands that have ended, beside a new one; each keeps its output and its recording."""
-_IN_WINDOW = {"watch", "--gui", "--live", "stepping"}
+_MAX_FINISHED_TABS = 2
+"""Each tab holds on to its output and its recording, so older ones close when a command starts."""
+_ARGUMENTS_THAT_OPEN_A_WINDOW = {"watch", "--gui", "--live", "stepping"}
 
 
 class RunTabs(QTabWidget):
-    """A tab for each command. What the user should know at once is `said`, as bad news or not.
+    """Starts commands, and shows each in a tab of its own."""
 
-    It is `opening` a window for a command that has one.
-    """
-
-    said = signal(str, bool)
     changed = signal()
-    opening = signal()
+    error_occurred = signal(str)
+    """Emitted with an error that the user would miss, because no visible tab shows it."""
+    window_opening = signal()
+    """Emitted when a command starts that will open a separate window."""
 
     def __init__(self, theme: Theme) -> None:
         super().__init__()
@@ -45,91 +45,124 @@ class RunTabs(QTabWidget):
 
     @property
     def views(self) -> list[RunView]:
-        """The views of all tabs."""
-        return [view for view in map(self.widget, range(self.count())) if isinstance(view, RunView)]
+        """The views of all tabs, from left to right."""
+        widgets = [self.widget(index) for index in range(self.count())]
+        return [widget for widget in widgets if isinstance(widget, RunView)]
 
-    def do(
+    def start_request(
         self,
         title: str,
         request: ProgramRequest,
-        typed: Sequence[str] = (),
-        origin: Origin | None = None,
+        extra_arguments: Sequence[str] = (),
+        origin: ResultOrigin | None = None,
         step: int | None = None,
     ) -> RunView:
-        """Start a request, with further options as they were `typed`."""
-        shown = [*request.to_arguments(), *typed]
-        view = RunView([request.command, *typed], self._theme, self, request.to_json(), shown)
-        view.step = step
-        return self._start(view, title, origin)
+        """Start a request in a new tab, with additional command-line arguments.
 
-    def do_as_typed(self, title: str, words: list[str], origin: Origin | None = None) -> RunView:
-        """Start a command line."""
-        return self._start(RunView(words, self._theme, self), title, origin)
-
-    def open_run(self, finding: Finding, step: int | None) -> RunView | None:
-        """Open the run of a finding in a window, with the version of the program that made it."""
-        origin, explanation = finding.origin, finding.explanation
-        assert explanation is not None
-        program = origin.program if origin else None
-        if origin and origin.folder and origin.is_outdated():
-            version = origin.version
-            try:
-                copy = version.write(Path(origin.folder.path(), "earlier"))
-            except OSError as error:
-                self.said.emit(f"The run cannot be repeated: {error.strerror}", True)
-                return None
-            program = copy if program == version.file else copy.parent
-        request = RunRequest(
-            replay=explanation.recording,
-            exercises=program and other_program(program),
-            checks=explanation.checks,
+        `origin` is the version of the program that runs. A recording opens at `step`.
+        """
+        view = RunView(
+            [request.command, *extra_arguments],
+            self._theme,
+            self,
+            options=request.to_json(),
+            displayed_arguments=[*request.to_arguments(), *extra_arguments],
         )
-        return self.do("Step through", request, ["--gui"], origin, step)
+        view.initial_step = step
+        self._add_and_start(view, title, origin)
+        return view
 
-    def _start(self, view: RunView, title: str, origin: Origin | None) -> RunView:
-        view.origin, view.has_window = origin, not _IN_WINDOW.isdisjoint(view.arguments)
-        view.run_asked.connect(self.open_run)
+    def start_command_line(
+        self, title: str, arguments: list[str], origin: ResultOrigin | None = None
+    ) -> RunView:
+        """Start a command line in a new tab. `origin` is the version of the program that runs."""
+        view = RunView(arguments, self._theme, self)
+        self._add_and_start(view, title, origin)
+        return view
+
+    def open_run(self, content: CardContent, step: int | None) -> None:
+        """Step through the recording of a result card, with the program as it was back then."""
+        explanation = content.explanation
+        assert explanation is not None
+        exercises = None
+        if content.origin is not None:
+            try:
+                exercises = omit_default_folder(_restore_program(content.origin))
+            except OSError as error:
+                self.error_occurred.emit(f"The run cannot be repeated: {error.strerror}")
+                return
+        request = RunRequest(
+            replay=explanation.recording, exercises=exercises, checks=explanation.checks
+        )
+        self.start_request("Step through", request, ["--gui"], content.origin, step)
+
+    def _add_and_start(self, view: RunView, title: str, origin: ResultOrigin | None) -> None:
+        """Give a view a tab and start its command. Show the tab unless a window will open."""
+        view.origin = origin
+        view.opens_window = any(word in _ARGUMENTS_THAT_OPEN_A_WINDOW for word in view.arguments)
         view.title = f"{title} {time.strftime('%H:%M:%S')}"
+        view.run_requested.connect(self.open_run)
         view.ended.connect(lambda status: self._on_ended(view))
-        for old in [view for view in self.views if view.status is not None][:-_MOST_ENDED]:
-            self.close_tab(self.indexOf(old))
+
+        self._close_old_tabs()
         index = self.addTab(view, "")
-        self.look_again()
-        if view.has_window:
-            self.opening.emit()
+        self.update_titles()
+        if view.opens_window:
+            self.window_opening.emit()
         else:
             self.setCurrentIndex(index)
         view.start()
         self.changed.emit()
-        return view
 
-    def look_again(self) -> None:
-        """Name the tabs. The sign of a run from before an edit stands in parentheses."""
+    def _close_old_tabs(self) -> None:
+        """Close the tabs of finished commands, except for the most recent ones."""
+        finished_views = [view for view in self.views if view.status is not None]
+        for view in finished_views[:-_MAX_FINISHED_TABS]:
+            self.close_tab(self.indexOf(view))
+
+    def update_titles(self) -> None:
+        """Label each tab with the sign of its verdict, in parentheses if it is out of date."""
         for index, view in enumerate(self.views):
-            view.look_again()
+            view.update_outdated_notice()
             sign = "…" if view.status is None else SIGNS[view.tone]
             text = f"{view.title} ({sign})" if view.is_outdated else f"{view.title} {sign}"
-            self.setTabText(index, text.replace("&", "&&"))
+            self.setTabText(index, text.replace("&", "&&"))  # a single & would mark a mnemonic
             self.setTabToolTip(index, as_tooltip(text))
 
     def _on_ended(self, view: RunView) -> None:
-        self.look_again()
-        if view.has_window and view.tone == BAD and view.status != 1:
-            finding = view.card.finding
-            self.said.emit(": ".join(filter(None, (finding.title, finding.happened))), True)
+        """Update the tab of a finished command, and report it if its window did not work."""
+        self.update_titles()
+        # An ordinary failure of the run has been shown in the command's own window.
+        if view.opens_window and view.tone == BAD and view.status != EXIT_FAILURE:
+            content = view.card.content
+            parts = [text for text in (content.title, content.description) if text]
+            self.error_occurred.emit(": ".join(parts))
         self.changed.emit()
 
     def close_tab(self, index: int) -> None:
-        """Remove a tab, and end its command."""
+        """Remove a tab, and kill its command."""
         view = self.widget(index)
         if isinstance(view, RunView):
             self.removeTab(index)
-            view.end_now()
+            view.kill()
             view.deleteLater()
             self.changed.emit()
 
-    def dress(self, theme: Theme) -> None:
-        """Take the colors of a theme."""
+    def apply_theme(self, theme: Theme) -> None:
+        """Use the colors of a theme in all current and future tabs."""
         self._theme = theme
         for view in self.views:
-            view.dress(theme)
+            view.apply_theme(theme)
+
+
+def _restore_program(origin: ResultOrigin) -> Path:
+    """Return the file or folder that holds the version of the program which produced a result.
+
+    If the user has edited the program since, this writes the old version into the job's folder,
+    and may raise `OSError`.
+    """
+    if origin.folder is None or not origin.is_outdated():
+        return origin.program
+    restored_file = origin.version.write(Path(origin.folder.path(), "earlier"))
+    is_single_file = origin.program == origin.version.file
+    return restored_file if is_single_file else restored_file.parent

@@ -1,4 +1,4 @@
-"""Tab of the start window with the progress, the verdict and the output of one command."""
+"""A tab of the start window, with the progress, the verdict and the output of one command."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 from PyQt6.QtCore import QEvent, QObject, Qt
 from PyQt6.QtWidgets import QScrollArea, QVBoxLayout, QWidget
 
-from emulators.base.outcomes import BAD, FINISHED, OPEN
+from emulators.base.outcomes import BAD, FINISHED, NEUTRAL, OPEN
 from emulators.bootstrap.file_locations import (
     IS_INSTALLED,
     PROVIDED_COURSE_DIR,
@@ -18,32 +18,43 @@ from emulators.bootstrap.file_locations import (
 )
 from emulators.checklists.job import Concluded, Explanation, Finished, News
 from emulators.checklists.results import ProgressNews, Verdict
-from emulators.window.start.job_process import INTERRUPTED, WHAT_ENDS_PYTHON, JobProcess, sudden_end
+from emulators.window.start.job_process import (
+    EXIT_FAILURE,
+    EXIT_INTERRUPTED,
+    EXIT_NOT_STARTED,
+    EXIT_SUCCESS,
+    SUDDEN_EXIT_HINT,
+    JobProcess,
+    describe_sudden_exit,
+)
 from emulators.window.start.output_view import OutputView
-from emulators.window.start.result_card import Finding, ResultCard
-from emulators.window.start.student_work import Origin
-from emulators.window.start.style import ProgressBar, button, label
+from emulators.window.start.result_card import CardContent, ResultCard
+from emulators.window.start.student_work import ResultOrigin
+from emulators.window.start.style import ProgressBar, create_button, create_label
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme
 
-STATUS = {0: FINISHED, 1: "Failed", 2: "Not started", INTERRUPTED: "Interrupted"}
-_FOR_VERDICT = 0.75
-"""The largest share of the height for a verdict beside the output. A longer chain takes all."""
-_LONGEST_TITLE = 110
-_IN_WINDOW = "The run opens in a separate window."
-_OUTDATED = "This result is out of date: you have edited your program since."
+STATUS_TITLES = {
+    EXIT_SUCCESS: FINISHED,
+    EXIT_FAILURE: "Failed",
+    EXIT_NOT_STARTED: "Not started",
+    EXIT_INTERRUPTED: "Interrupted",
+}
+_MAX_CARD_FRACTION = 0.75
+"""The largest part of the height that the card may take while the output is shown below it."""
+_MAX_TITLE_LENGTH = 110
+_OUTDATED_NOTICE = "This result is out of date: you have edited your program since."
 
 
 class RunView(QWidget):
-    """Tab for one command, which works in a process of its own.
+    """Runs one command in a process of its own, and shows its verdict above its output.
 
-    It gets the `arguments` as they were typed, and `options` as values. `shown` is what the first
-    line says of both. The program is that of the `origin`. A command that `has_window` shows its
-    result there, and a recording opens at `step`. It `is_outdated` after an edit.
+    The command receives `arguments` on its command line, and `options` through its job folder.
+    `displayed_arguments` is the command line that a user would type for both together.
     """
 
     ended = signal(int)
-    run_asked = signal(object, object)
+    run_requested = signal(object, object)
 
     def __init__(
         self,
@@ -51,157 +62,217 @@ class RunView(QWidget):
         theme: Theme,
         parent: QWidget | None = None,
         options: dict[str, Any] | None = None,
-        shown: Sequence[str] = (),
+        displayed_arguments: Sequence[str] = (),
     ) -> None:
         super().__init__(parent)
-        self._typed, self._options, self.arguments = arguments, options, [*shown] or arguments
+        self.arguments = list(displayed_arguments or arguments)
         self.theme = theme
-        self.origin: Origin | None = None
-        self.has_window = self._is_folded = self.is_outdated = False
-        self.title, self._progress = "", ""
-        self.step: int | None = None
+        self._process_arguments = arguments
+        self._options = options or {}
+
+        # The owner sets these before it calls `start`.
+        self.title = ""
+        self.origin: ResultOrigin | None = None
+        self.opens_window = False
+        self.initial_step: int | None = None
+
         self.status: int | None = None
+        """The exit status, or None until the process has ended."""
         self.verdict: Verdict | None = None
-        self._details = ""
+        self.is_outdated = False
+        self._progress_text = ""
+        self._verdict_details = ""
         self._explanation: Explanation | None = None
-        self._has_returned = False
-        self.card, self.output, self._bar = (
-            ResultCard(theme, folds=True),
-            OutputView(),
-            ProgressBar(),
-        )
-        self.state = self.card.title
-        self.button = button("Stop", "Stop this run (Esc)", self.stop)
-        self.card.top.addWidget(self._bar)
-        self.card.top.addWidget(self.button)
-        self.card.run_asked.connect(self.run_asked)
-        self.card.pressed.connect(self._fold)
+        self._has_finished_normally = False
+        self._is_folded = False
+
+        self._create_widgets()
         self._lay_out()
         self.process = JobProcess(self)
-        self.process.told.connect(self._on_news)
-        self.process.printed.connect(lambda text, bad: self.output.add(text, self.theme.bad * bad))
+        self.process.news_received.connect(self._on_news)
+        self.process.output_received.connect(self._on_output)
         self.process.ended.connect(self._on_ended)
 
+    def _create_widgets(self) -> None:
+        self.outdated_notice = create_label("heading", wraps=True)
+        self.outdated_notice.setText(_OUTDATED_NOTICE)
+        self.outdated_notice.hide()
+        self.card = ResultCard(self.theme, is_foldable=True)
+        self.card.run_requested.connect(self.run_requested)
+        self.card.pressed.connect(self._toggle_folding)
+        self.output = OutputView()
+        self._progress_bar = ProgressBar()
+        self.stop_button = create_button("Stop", "Stop this run (Esc)", self.stop)
+        self.card.title_row.addWidget(self._progress_bar)
+        self.card.title_row.addWidget(self.stop_button)
+
     def _lay_out(self) -> None:
-        self._top = QScrollArea()
-        self._top.setObjectName("page")
-        self._top.setWidget(self.card)
-        self._top.setWidgetResizable(True)
-        self._top.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
-        self._top.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self._card_area = QScrollArea()
+        self._card_area.setObjectName("page")
+        self._card_area.setWidget(self.card)
+        self._card_area.setWidgetResizable(True)
+        self._card_area.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
+        self._card_area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+
         layout = QVBoxLayout(self)
         layout.setContentsMargins(0, 6, 0, 0)
-        self.outdated = label("heading", wraps=True)
-        self.outdated.setText(_OUTDATED)
-        self.outdated.hide()
-        layout.addWidget(self.outdated)
-        layout.addWidget(self._top)
-        layout.addWidget(self.output, 1)
+        layout.addWidget(self.outdated_notice)
+        layout.addWidget(self._card_area)
+        layout.addWidget(self.output, stretch=1)
         layout.addStretch()
-        for watched in (self, self.card):
-            watched.installEventFilter(self)
+        self.installEventFilter(self)
+        self.card.installEventFilter(self)
 
     def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
-        """Give the verdict the height that it needs, as far as there is room."""
+        """Divide the height again whenever this view or its card changes in size."""
         if event is not None and event.type() in (QEvent.Type.LayoutRequest, QEvent.Type.Resize):
-            needed = max(0, self.card.heightForWidth(self.card.width()))
-            room = self.height() - self._top.y()
-            share = round(_FOR_VERDICT * room)
-            takes_all = needed > share and not self._is_folded and bool(self.card.finding.why.lines)
-            self.output.setHidden(takes_all)
-            self._top.setFixedHeight(max(0, min(needed, room if takes_all else share)))
+            self._divide_height()
         return False
 
-    def look_again(self) -> None:
-        """Say so if the program has been edited since."""
+    def _divide_height(self) -> None:
+        """Give the card the height that it needs, up to a limit.
+
+        A card that explains a failure may exceed the limit, and then hides the output.
+        """
+        needed_height = max(0, self.card.heightForWidth(self.card.width()))
+        available_height = self.height() - self._card_area.y()
+        limit = round(_MAX_CARD_FRACTION * available_height)
+        hides_output = needed_height > limit and not self._is_folded and self._has_code_lines
+        if hides_output:
+            limit = available_height
+        self.output.setHidden(hides_output)
+        self._card_area.setFixedHeight(max(0, min(needed_height, limit)))
+
+    @property
+    def _has_code_lines(self) -> bool:
+        """Whether the card has lines of the program to explain its verdict."""
+        return bool(self.card.content.why.lines)
+
+    def update_outdated_notice(self) -> None:
+        """Show a notice if the program has been edited since the command started."""
         self.is_outdated = self.origin is not None and self.origin.is_outdated()
-        self.outdated.setVisible(self.is_outdated)
+        self.outdated_notice.setVisible(self.is_outdated)
 
     def start(self) -> None:
         """Start the process of the command."""
         self.output.add(f"{command(*self.arguments)}\n", self.theme.muted)
-        program = (
-            ["-m", "emulators"] if IS_INSTALLED else [str(Path(PROVIDED_COURSE_DIR, RUNNER_SCRIPT))]
-        )
-        self.dress(self.theme)
-        self.process.job.ask(self._options or {}, self.step, self.is_outdated)
-        self.process.start([*program, *self._typed])
-        self.process.listen()
+        self._update_card()
+        if IS_INSTALLED:
+            runner_arguments = ["-m", "emulators"]
+        else:
+            runner_arguments = [str(Path(PROVIDED_COURSE_DIR, RUNNER_SCRIPT))]
+        self.process.job.ask(self._options, self.initial_step, self.is_outdated)
+        self.process.start(runner_arguments + self._process_arguments)
+        self.process.start_reading_news()
 
     @property
     def is_running(self) -> bool:
-        """Return whether the process is running."""
+        """Whether the process is running."""
         return self.process.is_running
 
     @property
     def tone(self) -> str:
-        """The tone of the verdict, or an empty text."""
-        return self.card.finding.tone
+        """The tone of the verdict, such as `GOOD` or `BAD`. It is `NEUTRAL` until there is one."""
+        return self.card.content.tone
 
     def stop(self) -> None:
-        """End the command; a search says how far it has come."""
+        """Ask the command to end. A search then reports how far it got."""
         self.process.stop()
-        self.dress(self.theme)
+        self._update_card()
 
-    def end_now(self) -> None:
-        """Kill the processes before the window is destroyed."""
-        self.process.end_now()
+    def kill(self) -> None:
+        """Kill the command's processes. Call this before the view is destroyed."""
+        self.process.kill()
 
-    def dress(self, theme: Theme) -> None:
-        """Show how the command stands, in a theme."""
-        self.theme, is_over = theme, self.status is not None
-        self._bar.setVisible(not (is_over or self.has_window))
-        self.button.setVisible(not is_over)
-        origin = self.origin._replace(folder=self.process.folder) if self.origin else None
-        finding = self._finding()._replace(origin=origin)
-        if self._is_folded or finding.why.lines:
-            finding = finding._replace(aside="▸ show why" if self._is_folded else "▾ show output")
-        self.card.show_finding(finding, theme, not self._is_folded)
+    def apply_theme(self, theme: Theme) -> None:
+        """Use the colors of a theme."""
+        self.theme = theme
+        self._update_card()
 
-    def _fold(self) -> None:
-        """Leave the room of the chain to the output, or take it back."""
-        self._is_folded = not self._is_folded and bool(self.card.finding.why.lines)
-        self.dress(self.theme)
+    def _update_card(self) -> None:
+        """Show the current state of the command on the card."""
+        has_ended = self.status is not None
+        self._progress_bar.setVisible(not has_ended and not self.opens_window)
+        self.stop_button.setVisible(not has_ended)
 
-    def _finding(self) -> Finding:
-        status, verdict = self.status, self.verdict
-        if status is None and self.process.is_stopped:
-            return Finding("Stopping …")
-        if status == INTERRUPTED:
-            return Finding(STATUS[status], OPEN, "", verdict.text if verdict else self._progress)
-        if verdict is not None:
-            is_long = len(verdict.text) > _LONGEST_TITLE
-            title, happened = verdict.text.partition(": ")[::2] if is_long else (verdict.text, "")
-            return Finding(
-                title,
-                verdict.tone,
-                happened=happened,
-                hint=verdict.hint,
-                remark="Finding out why …" if status is None else "",
-                place=verdict.place,
-                explanation=self._explanation,
-                tooltip=self._details,
-            )
+        content = self._build_card_content()
+        if self.origin is not None:
+            content = content._replace(origin=self.origin._replace(folder=self.process.folder))
+        if self._is_folded:
+            content = content._replace(aside="▸ show why")
+        elif content.why.lines:
+            content = content._replace(aside="▾ show output")
+        self.card.show_content(content, self.theme, is_unfolded=not self._is_folded)
+
+    def _toggle_folding(self) -> None:
+        """Fold the explanation to leave more space for the output, or unfold it again."""
+        if self._is_folded:
+            self._is_folded = False
+        elif self._has_code_lines:
+            self._is_folded = True
+        self._update_card()
+
+    def _build_card_content(self) -> CardContent:
+        """Describe the command's progress, its verdict, or how it ended without a verdict."""
+        status = self.status
+        if status is None and self.process.is_stop_requested:
+            return CardContent("Stopping …")
+        if status == EXIT_INTERRUPTED:
+            last_report = self.verdict.text if self.verdict else self._progress_text
+            return CardContent(STATUS_TITLES[status], OPEN, description=last_report)
+        if self.verdict is not None:
+            return self._describe_verdict(self.verdict)
         if status is None:
-            return Finding(_IN_WINDOW if self.has_window else self._progress or "Starting …")
-        if status in (0, 1) and (self.has_window or self._has_returned):
-            return Finding(STATUS[status], BAD * status)
-        return Finding(sudden_end(status), BAD, hint=WHAT_ENDS_PYTHON)
+            if self.opens_window:
+                return CardContent("The run opens in a separate window.")
+            return CardContent(self._progress_text or "Starting …")
+
+        # The exit status alone proves nothing, since the student's program can call `os._exit`.
+        is_status_reliable = self.opens_window or self._has_finished_normally
+        if is_status_reliable and status in (EXIT_SUCCESS, EXIT_FAILURE):
+            tone = BAD if status == EXIT_FAILURE else NEUTRAL
+            return CardContent(STATUS_TITLES[status], tone)
+        return CardContent(describe_sudden_exit(status), BAD, hint=SUDDEN_EXIT_HINT)
+
+    def _describe_verdict(self, verdict: Verdict) -> CardContent:
+        """Return the card for a verdict. A long text is split into title and body at its colon."""
+        title = verdict.text
+        description = ""
+        if len(title) > _MAX_TITLE_LENGTH:
+            title, _, description = verdict.text.partition(": ")
+        is_still_explaining = self.status is None
+        return CardContent(
+            title,
+            verdict.tone,
+            description=description,
+            hint=verdict.hint,
+            footnote="Finding out why …" if is_still_explaining else "",
+            location=verdict.place,
+            explanation=self._explanation,
+            tooltip=self._verdict_details,
+        )
 
     def _on_news(self, news: News) -> None:
         if isinstance(news, ProgressNews):
-            self._progress = news.text
-            self._bar.show_share(news.share)
+            self._progress_text = news.text
+            self._progress_bar.show_fraction(news.share)
         elif isinstance(news, Concluded):
             self.verdict = news.verdict
-            self._details = news.details
+            self._verdict_details = news.details
         elif isinstance(news, Explanation):
             self._explanation = news
-        self._has_returned |= isinstance(news, Finished)
-        self.dress(self.theme)
+        elif isinstance(news, Finished):
+            self._has_finished_normally = True
+        self._update_card()
+
+    def _on_output(self, text: str, is_stderr: bool) -> None:
+        if is_stderr:
+            self.output.add(text, color=self.theme.bad)
+        else:
+            self.output.add(text)
 
     def _on_ended(self, status: int) -> None:
         self.status = status
-        self.output.catch_up()
-        self.dress(self.theme)
+        self.output.flush()
+        self._update_card()
         self.ended.emit(status)

@@ -1,4 +1,7 @@
-"""Start window: a student's tasks, checks and runs, for use beside an editor."""
+"""The start window, which a student keeps beside the editor to read tasks, grade and run.
+
+`WindowLayout` creates and fills the widgets. This module handles what the user does with them.
+"""
 
 from __future__ import annotations
 
@@ -20,458 +23,537 @@ from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.runs.config import RunConfig, exercise_arguments
 from emulators.runs.recording_reader import locate_recorded_program
 from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.window.start import editor
+from emulators.window.start.editor import EditorLauncher, set_preferred_editor
 from emulators.window.start.file_watcher import FileWatcher
-from emulators.window.start.run_form import number_in, other_program
+from emulators.window.start.run_form import omit_default_folder, parse_int
 from emulators.window.start.run_view import RunView
-from emulators.window.start.student_work import Origin, StudentWork, names_of
+from emulators.window.start.student_work import ResultOrigin, StudentWork, list_case_names
+from emulators.window.start.style import connect_click
 from emulators.window.start.window_layout import WindowLayout
+from emulators.window.start.workspace import Workspace
 from emulators.window.widgets import theme as themes
 from emulators.window.widgets.basic import fit_to_screen
 from emulators.window.widgets.theme import settings
 
-_RUNS = "Runs (*.jsonl);;All files (*)"
-_LECTURE_POLL = 1_000
-"""Milliseconds between two checks of whether the files of the chosen lecture have changed."""
+_DEFAULT_WIDTH = 1180
+_DEFAULT_HEIGHT = 760
+_RECORDING_FILTERS = "Runs (*.jsonl);;All files (*)"
+_LECTURE_POLL_MS = 1_000
+"""How often to check whether the files of the selected lecture have changed."""
 
 
 class StartWindow(WindowLayout):
-    """Does what the user asks for. `work` is that on the chosen lecture, if there is one.
-
-    The exercise files are those of a `folder`, but for lectures for which one file was opened.
-    """
+    """Handles the user's actions. `work` is the work on the selected lecture, if there is one."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.folder = self.course.exercises_folder
         self.work: StudentWork | None = None
-        self._files: dict[int, Path] = {}
-        self._works: dict[tuple[int, Path], StudentWork] = {}
+        self._workspace = Workspace(self.course.exercises_folder)
         self._watcher = FileWatcher(self)
         self._lecture_timer = QTimer(self)
-        self._lecture_timer.start(_LECTURE_POLL)
-        self._editor = editor.Editor(self)
-        self._connect()
-        self._add_keys()
-        self._fill_menu()
-        self.dress(self.theme)
-        fit_to_screen(self, 1180, 760)
-        self._remember()
+        self._lecture_timer.start(_LECTURE_POLL_MS)
+        self._editor = EditorLauncher(self)
 
-    def _connect(self) -> None:
-        for button, act in (
-            (self.check_button, self.check),
-            (self.check_all_button, self.check_all),
-            (self.stop_button, self.checker.stop),
-            (self.start_button, self.start),
-            (self.step_button, self.step),
-            (self.live_button, partial(self.step, is_live=True)),
-            (self.stress_button, self.stress),
-            (self.explore_button, self.explore),
-            (self.watch_button, self.watch),
-            (self.edit_button, self.edit),
-            (self.recording_button, self._ask_recording),
-            (self.text_button, self._toggle_text),
-        ):
-            button.clicked.connect(lambda is_checked, act=act: act())
-        self.lectures.currentRowChanged.connect(self._on_lecture)
+        self._connect_buttons()
+        self._connect_signals()
+        self._add_shortcuts()
+        self.menu_button.setMenu(self._create_menu())
+        self.apply_theme(self.theme)
+        fit_to_screen(self, _DEFAULT_WIDTH, _DEFAULT_HEIGHT)
+        self._restore_settings()
+        self._report_broken_lectures()
+
+    def _connect_buttons(self) -> None:
+        connect_click(self.check_button, self.check)
+        connect_click(self.check_all_button, self.check_all)
+        connect_click(self.stop_button, self.checker.stop)
+        connect_click(self.start_button, self.start)
+        connect_click(self.step_button, self.step)
+        connect_click(self.live_button, partial(self.step, is_live=True))
+        connect_click(self.stress_button, self.stress)
+        connect_click(self.explore_button, self.explore)
+        connect_click(self.watch_button, self.watch)
+        connect_click(self.edit_button, self.edit)
+        connect_click(self.recording_button, self._ask_for_recording)
+        connect_click(self.text_button, self._toggle_lecture_text)
+
+    def _connect_signals(self) -> None:
+        self.lectures.currentRowChanged.connect(self._load_selected_lecture)
         self.tasks.currentChanged.connect(self.choose_task)
         self.tasks.tabBarClicked.connect(lambda: self.show_page(self.page))
-        self.page.next_asked.connect(partial(self._move_task, 1))
-        self.page.lecture_asked.connect(self._next_lecture)
-        self._editor.failed.connect(self._say_no_editor)
-        self.page.run_asked.connect(self.tabs.open_run)
-        self.checker.changed.connect(self._refresh)
-        self.page.locator.changed.connect(self._refresh)
+        self.page.next_task_requested.connect(self._choose_next_task)
+        self.page.next_lecture_requested.connect(self._choose_next_lecture)
+        self.page.run_requested.connect(self.tabs.open_run)
+        self.page.locator.changed.connect(self._update_display)
+        self.checker.changed.connect(self._update_display)
+        self._editor.failed.connect(self._on_editor_failed)
         self._watcher.saved.connect(self._on_saved)
         self._lecture_timer.timeout.connect(self._poll_lecture)
-        for text in (self.page.text, self.text):
-            text.followed.connect(self._follow)
-            text.command.connect(self._do_as_typed)
+        for text_view in (self.page.text, self.text):
+            text_view.link_clicked.connect(self._open_link)
+            text_view.command_clicked.connect(self._run_linked_command)
 
-    def _add_keys(self) -> None:
-        keys: dict[str, Callable[[], object]] = {
+    def _add_shortcuts(self) -> None:
+        handlers: dict[str, Callable[[], object]] = {
             "Ctrl+Return": self.check,
             "Ctrl+Shift+Return": self.check_all,
-            "Ctrl+PgDown": partial(self._move_task, 1),
-            "Ctrl+PgUp": partial(self._move_task, -1),
+            "Ctrl+PgDown": self._choose_next_task,
+            "Ctrl+PgUp": self._choose_previous_task,
             "Ctrl+Q": self.close,
-            "Ctrl+W": self._close_tab,
+            "Ctrl+W": self._close_current_tab,
             "Alt+L": self.focus_lectures,
-            "Esc": self._escape,
-            **{key: partial(self.focus_field, field) for key, field in self.form.fields.items()},
+            "Esc": self._on_escape,
         }
-        for key, act in keys.items():
-            QShortcut(QKeySequence(key), self).activated.connect(act)
+        for key, field in self.form.fields_by_shortcut.items():
+            handlers[key] = partial(self.focus_field, field)
+        for key, handler in handlers.items():
+            QShortcut(QKeySequence(key), self).activated.connect(handler)
 
-    def _fill_menu(self) -> None:
-        menu, ask = QMenu(self), self._ask
-        menu.addAction("Open a &recording…", QKeySequence("Ctrl+O"), self._ask_recording)
-        menu.addAction("&Watch a saved run…", partial(ask, "Watch a run", _RUNS, self.watch_file))
+    def _create_menu(self) -> QMenu:
+        """Create the menu of the button "More"."""
+        menu = QMenu(self)
+        menu.addAction("Open a &recording…", QKeySequence("Ctrl+O"), self._ask_for_recording)
+        menu.addAction(
+            "&Watch a saved run…",
+            lambda: self._ask_for_path("Watch a run", self.watch_file, _RECORDING_FILTERS),
+        )
         menu.addSeparator()
-        menu.addAction("Work in another &file…", partial(ask, "Work in", "*.py", self.set_file))
-        menu.addAction("Work in another fol&der…", partial(ask, "Work in", "", self.set_folder))
+        self._add_workspace_actions(menu)
+        menu.addSeparator()
+        menu.addAction(
+            "&Choose your editor…",
+            lambda: self._ask_for_path("Your editor", set_preferred_editor, "*"),
+        )
+        menu.addAction("Use the &system's editor", lambda: set_preferred_editor(""))
+        theme_menu = QMenu("Co&lors", menu)
+        for name in themes.NAMES:
+            theme_menu.addAction(themes.theme(name).title, partial(self.set_theme, name))
+        menu.addMenu(theme_menu)
+        return menu
+
+    def _add_workspace_actions(self, menu: QMenu) -> None:
+        """Add the menu items that choose which folder or file to work in."""
+        menu.addAction(
+            "Work in another &file…", lambda: self._ask_for_path("Work in", self.set_file, "*.py")
+        )
+        menu.addAction(
+            "Work in another fol&der…", lambda: self._ask_for_path("Work in", self.set_folder)
+        )
         menu.addAction(
             "Work in the &exercises", partial(self.set_folder, self.course.exercises_folder)
         )
-        files = (self.course.solution_path(lecture.number) for lecture in self.lectures.lectures)
-        for folder in [file.parent for file in files if file.is_file()][-1:]:  # not in a handout
-            menu.addAction("Work in the s&olutions", partial(self.set_folder, folder))
-        menu.addSeparator()
-        menu.addAction("&Choose your editor…", partial(ask, "Your editor", "*", editor.choose))
-        menu.addAction("Use the &system's editor", partial(editor.choose, ""))
-        menu.addMenu(colors := QMenu("Co&lors", menu))
-        for theme in map(themes.theme, themes.NAMES):
-            colors.addAction(theme.title, partial(self.set_theme, theme.name))
-        self.menu_button.setMenu(menu)
+        solutions_folder = self._find_solutions_folder()
+        if solutions_folder is not None:
+            menu.addAction("Work in the s&olutions", partial(self.set_folder, solutions_folder))
 
-    # -- what is chosen
+    def _find_solutions_folder(self) -> Path | None:
+        """Return the folder of the reference solutions, or None in a student's handout."""
+        for lecture in reversed(self.lectures.lectures):
+            solution = self.course.solution_path(lecture.number)
+            if solution.is_file():
+                return solution.parent
+        return None
+
+    # -- the selected lecture, task and program
 
     @property
     def lecture(self) -> Lecture:
-        """The chosen lecture."""
+        """The selected lecture, or a placeholder if the course has none."""
         return self.work.lecture if self.work else Lecture("no lecture", file="")
 
-    def config(self) -> RunConfig:
-        """Return the configuration that the user chose. Raises `UsageError` for a mistake.
+    def build_config(self) -> RunConfig:
+        """Return the configuration of the selected run. Raises `UsageError` if it is invalid.
 
-        This may load the program, so the window itself does not call it.
+        This may load the student's program, so the window itself never calls it.
         """
-        return build_run_config(self.form.request())
+        return build_run_config(self.form.build_request())
 
-    def arguments(self) -> list[str]:
-        """Return what somebody would type for the chosen run."""
-        return [
-            *self.form.request().to_arguments(),
-            *["--quiet"] * self.form.is_quiet,
-            *self.form.typed(),
-        ]
+    def build_arguments(self) -> list[str]:
+        """Return the command-line arguments that would start the selected run."""
+        arguments = list(self.form.build_request().to_arguments())
+        if self.form.is_quiet:
+            arguments.append("--quiet")
+        return arguments + self.form.parse_extra_options()
 
     def set_folder(self, folder: str | Path) -> None:
-        """Choose the folder with the exercise files."""
-        self.folder, self._files = Path(folder).resolve(), {}
-        self._on_program()
+        """Work on the exercise files in a folder."""
+        self._workspace.use_folder(Path(folder).resolve())
+        self._on_workspace_changed()
 
     def set_file(self, file: str | Path) -> None:
-        """Choose one file for the lecture whose file has this name, or else for the present one."""
-        path, lectures = Path(file).resolve(), self.lectures.lectures
-        rows = (row for row, lecture in enumerate(lectures) if lecture.file == path.stem)
-        self.lectures.setCurrentRow(next(rows, self.lectures.currentRow()))
-        self._files[self.lecture.number] = path
-        self._on_program()
+        """Work on a single file, for the lecture that its name belongs to or the selected one."""
+        path = Path(file).resolve()
+        for row, lecture in enumerate(self.lectures.lectures):
+            if lecture.file == path.stem:
+                self.lectures.setCurrentRow(row)
+                break
+        self._workspace.use_file(self.lecture.number, path)
+        self._on_workspace_changed()
 
     def set_theme(self, name: str) -> None:
-        """Choose the colors of all windows."""
+        """Choose the color theme of this window and of those that it opens."""
         settings().setValue("theme", name)
+        theme = themes.theme(name)
         application = QApplication.instance()
         if isinstance(application, QApplication):
-            themes.apply_theme(application, themes.theme(name))
-        self.dress(themes.theme(name))
-        self._refresh()
+            themes.apply_theme(application, theme)
+        self.apply_theme(theme)
+        self._update_display()
 
     def choose_task(self, index: int) -> None:
-        """Make a task of the lecture the current one."""
-        if self.work is not None and 0 <= index < len(tasks := self.work.outline.tasks):
-            self.work.choose(tasks[index])
-            self.form.begin(self.work)
-            self.show_page(self.page)
-            self._refresh()
+        """Make a task of the lecture the current one. An index out of range is ignored."""
+        work = self.work
+        if work is None or not 0 <= index < len(work.outline.tasks):
+            return
+        work.choose_task(work.outline.tasks[index])
+        self.form.show_work(work)
+        self.show_page(self.page)
+        self._update_display()
 
-    def _move_task(self, steps: int) -> None:
-        self.choose_task(self.tasks.currentIndex() + steps)
+    def _choose_next_task(self) -> None:
+        self.choose_task(self.tasks.currentIndex() + 1)
 
-    def _next_lecture(self) -> None:
+    def _choose_previous_task(self) -> None:
+        self.choose_task(self.tasks.currentIndex() - 1)
+
+    def _choose_next_lecture(self) -> None:
         self.lectures.setCurrentRow(self.lectures.currentRow() + 1)
 
-    def _work_on(self, lecture: Lecture) -> StudentWork:
-        key = lecture.number, self._files.get(lecture.number, self.folder)
-        if key not in self._works:
-            self._works[key] = StudentWork(lecture, key[1])
-        return self._works[key]
+    def _on_workspace_changed(self) -> None:
+        self._load_selected_lecture()
+        self._refresh_scores()
 
-    def _on_program(self) -> None:
-        self._on_lecture()
-        self._show_scores()
-
-    def _on_lecture(self) -> None:
-        if (row := self.lectures.currentRow()) < 0:
+    def _load_selected_lecture(self) -> None:
+        """Show the lecture that is selected in the list, and start watching its program."""
+        row = self.lectures.currentRow()
+        if row < 0:  # nothing is selected
             return
-        self.work = work = self._work_on(self.lectures.lectures[row])
-        work.look_again()
+        work = self._workspace.get_work(self.lectures.lectures[row])
+        self.work = work
+        work.refresh()
+        has_exercise = bool(work.lecture.file)
         self.banner.hide()
-        self.form.begin(work)
-        self._watcher.watch(work.version if work.lecture.file else None)
+        self.form.show_work(work)
+        self._watcher.watch(work.version if has_exercise else None)
         if work.outline.cases:
             self.checker.prepare(work)
-        if self.pages.currentWidget() is self.text:
-            self._show_text()
+
+        if self.is_showing(self.text):
+            self._show_lecture_text()
         else:
             self.show_page(self.page)
-        if not work.lecture.file:
-            self.say(f"Lecture {work.lecture.number} has no exercise here: see its text", bad=False)
-        self._refresh()
+        if not has_exercise:
+            self.show_note(f"Lecture {work.lecture.number} has no exercise here: see its text")
+        self._update_display()
 
-    def _refresh(self) -> None:
+    def _update_display(self) -> None:
+        """Show the current task and the scores of all lectures, as they were last read."""
         if self.work is not None:
             self.show_work(self.work)
-        for row, work in enumerate(map(self._work_on, self.lectures.lectures)):
-            self.show_score(row, work)
+        for row, lecture in enumerate(self.lectures.lectures):
+            self.show_score(row, self._workspace.get_work(lecture))
 
     def _poll_lecture(self) -> None:
+        """Reload the selected lecture if its files have changed."""
         if self.work is not None and self.work.refresh_lecture():
             self.checker.prepare(self.work)
-            self._show_scores()  # other lectures may use the same file
+            self._refresh_scores()  # other lectures may use the same file
 
-    def _show_scores(self) -> None:
-        """Show the points of all lectures, whose files may have been edited meanwhile."""
-        for work in map(self._work_on, self.lectures.lectures):
+    def _refresh_scores(self) -> None:
+        """Read the files of the other graded lectures again, and mark what is out of date."""
+        for lecture in self.lectures.lectures:
+            work = self._workspace.get_work(lecture)
             if work is not self.work and work.score is not None:
-                work.look_again()
-        self.tabs.look_again()
-        self._refresh()
+                work.refresh()
+        self.tabs.update_titles()
+        self._update_display()
 
     # -- checks
 
     def check(self) -> None:
-        """Check the current task, the last failure first; if it passes, all other tasks."""
+        """Check the current task, the latest failure first. If it passes, check the others."""
         if self.work is not None:
-            self._check(names_of(self.work.task))
+            self._start_check(self.work)
             self.show_page(self.page)
 
     def check_all(self) -> None:
         """Check all tasks of the lecture, beginning with the current one."""
         if self.work is not None:
-            self._check(names_of(self.work.task), is_all=True)
+            self._start_check(self.work, checks_all_tasks=True)
             self.show_page(self.page)
 
-    def _check(self, names: Sequence[str], is_all: bool = False) -> None:
-        work = self.work
-        assert work is not None
-        work.look_again()
-        first, others = (
-            work.in_order(names),
-            [case for case in work.outline.cases if case not in names],
-        )
+    def _start_check(self, work: StudentWork, *, checks_all_tasks: bool = False) -> None:
+        """Check the current task. The others follow if it passes, or with `checks_all_tasks`."""
+        task_cases = list_case_names(work.task)
+        work.refresh()
+        first_cases = work.sort_failures_first(task_cases)
+        other_cases = [name for name in work.outline.cases if name not in task_cases]
         self.page.locator.close()
-        self.page.follow()
-        if is_all and (first or others):
-            self.checker.check(work, [*first, *others])
-        elif first:
-            self.checker.check(work, first, others)
+        self.page.follow_verdict()
+        if checks_all_tasks and (first_cases or other_cases):
+            self.checker.check(work, first_cases + other_cases)
+        elif first_cases:
+            self.checker.check(work, first_cases, follow_up_cases=other_cases)
+
         self._watcher.watch(work.version)
-        self.form.offer()
-        self.tabs.look_again()
-        self._refresh()
+        self.form.refresh_algorithms()
+        self.tabs.update_titles()
+        self._update_display()
 
     def _on_saved(self) -> None:
+        """Check the saved program. If a finished run is in view, show the task in its place."""
         assert self.work is not None
-        names, view = names_of(self.work.task), self.tabs.currentWidget()
-        self._check(names)
+        has_cases = bool(self.work.task.cases)
+        self._start_check(self.work)
         self.banner.hide()
-        is_over = isinstance(view, RunView) and not view.is_running
-        if names and is_over and self.pages.currentWidget() is self.tabs:
+        view = self._get_visible_run()
+        if has_cases and view is not None and not view.is_running:
             self.show_page(self.page)
 
     # -- commands
 
     def start(self) -> RunView | None:
-        """Start the chosen run in a new tab; return its view, or None for an error."""
-        typed = ["--quiet"] * self.form.is_quiet
-        return self._do(str(self.form.type.currentData()), self.form.request, typed)
+        """Start the selected run in a new tab. Return its view, or None if the form is invalid."""
+        arguments = ["--quiet"] if self.form.is_quiet else []
+        return self._start_from_form(self.form.network_type, self.form.build_request, arguments)
 
     def step(self, is_live: bool = False) -> RunView | None:
-        """Open the chosen run in steps. In a live one, the user makes the requests."""
+        """Step through the selected run in a window. In a live run, the user makes the requests."""
 
-        def request() -> RunRequest:
-            kind = "stepping" if is_live else self.form.stepping_type
-            return RunRequest(**self.form.chosen() | {"type": kind})
+        def build_request() -> RunRequest:
+            options = self.form.collect_options()
+            options["type"] = "stepping" if is_live else self.form.stepping_type
+            return RunRequest(**options)
 
-        return self._do(
-            "live" if is_live else "in steps", request, ["--gui", *["--live"] * is_live]
-        )
+        if is_live:
+            return self._start_from_form("live", build_request, ["--gui", "--live"])
+        return self._start_from_form("in steps", build_request, ["--gui"])
 
     def stress(self) -> RunView | None:
-        """Let an adversary try to break the chosen algorithm."""
+        """Let an adversary try to break the selected algorithm."""
         from emulators.commands.stress_request import StressRequest
 
-        return self._do("stress", lambda: StressRequest(**self.form.chosen(with_type=False)))
+        return self._start_from_form(
+            "stress", lambda: StressRequest(**self.form.collect_options(always_with_type=False))
+        )
 
     def explore(self) -> RunView | None:
-        """Try all orders of the messages of the chosen algorithm."""
+        """Try all orders of the messages of the selected algorithm."""
         from emulators.commands.explore import ExploreRequest
 
-        return self._do("explore", lambda: ExploreRequest(**self.form.chosen(with_type=False)))
+        return self._start_from_form(
+            "explore", lambda: ExploreRequest(**self.form.collect_options(always_with_type=False))
+        )
 
     def watch(self) -> RunView:
-        """Play the captioned run of the chosen lecture, in a window of its own."""
+        """Play the captioned run of the selected lecture, in a window of its own."""
         number = str(self.lecture.number)
-        return self.tabs.do_as_typed(f"Watch lecture {number}", ["watch", "--lecture", number])
+        arguments = ["watch", "--lecture", number]
+        return self.tabs.start_command_line(f"Watch lecture {number}", arguments)
 
     def watch_file(self, file: str) -> RunView:
         """Play a saved run from bookmark to bookmark."""
-        return self.tabs.do_as_typed(Path(file).name, ["watch", str(Path(file).absolute())])
+        path = Path(file)
+        return self.tabs.start_command_line(path.name, ["watch", str(path.absolute())])
 
     def replay(self, file: str) -> RunView:
-        """Open a recording in steps. Its program is the chosen one, or one of the course."""
+        """Step through a recording, with the selected program or another one from the course."""
         path = Path(file).absolute()
-        program = locate_recorded_program(path, self.work.program if self.work else self.folder)
-        request = RunRequest(replay=path, exercises=other_program(program))
-        return self.tabs.do(path.name, request, ["--gui"])
+        selected_program = self.work.program if self.work else self._workspace.folder
+        program = locate_recorded_program(path, selected_program)
+        request = RunRequest(replay=path, exercises=omit_default_folder(program))
+        return self.tabs.start_request(path.name, request, ["--gui"])
 
-    def _do(
-        self, what: str, request: Callable[[], ProgramRequest], typed: Sequence[str] = ()
+    def _start_from_form(
+        self, label: str, build_request: Callable[[], ProgramRequest], arguments: Sequence[str] = ()
     ) -> RunView | None:
-        try:
-            asked, typed = request(), [*typed, *self.form.typed()]
-        except UsageError as error:
-            self.say(str(error))
-            return None
-        return self._shown(self.tabs.do(f"{asked.algorithm} {what}", asked, typed, self._origin()))
+        """Start a command with the form's options, in a tab named after the algorithm and `label`.
 
-    def _do_as_typed(self, words: list[str]) -> None:
-        """Do a command of a text, with the files in which the user works."""
+        If the form is invalid, show the error and return None.
+        """
+        try:
+            request = build_request()
+            extra_options = self.form.parse_extra_options()
+        except UsageError as error:
+            self.show_error(str(error))
+            return None
+        title = f"{request.algorithm} {label}"
+        origin = self._capture_origin(self.lecture.number)
+        view = self.tabs.start_request(title, request, [*arguments, *extra_options], origin)
+        self._on_command_started(view)
+        return view
+
+    def _run_linked_command(self, words: list[str]) -> None:
+        """Run a command from a text. Unless it names a program, it uses the student's own."""
         name, *options = words
         if name == "grade" and options == ["--lecture", str(self.lecture.number)]:
             self.check_all()
             return
         origin = None
-        if (
-            name != "watch"
-            and "--lecture" in options
-            and {"--exercises", "--file"}.isdisjoint(options)
-        ):
-            number = number_in([*options, ""][options.index("--lecture") + 1], NO_LECTURE)
-            origin = self._origin(number)
-            words = [*words, *exercise_arguments(origin.program if origin else self.folder)]
-        self._shown(self.tabs.do_as_typed(name.capitalize(), words, origin))
+        names_program = "--exercises" in options or "--file" in options
+        if name != "watch" and "--lecture" in options and not names_program:
+            origin = self._capture_origin(_parse_lecture_option(options))
+            program = origin.program if origin else self._workspace.folder
+            words = [*words, *exercise_arguments(program)]
+        view = self.tabs.start_command_line(name.capitalize(), words, origin)
+        self._on_command_started(view)
 
-    def _origin(self, number: int | None = None) -> Origin | None:
-        wanted = self.lecture.number if number is None else number
-        for work in (
-            self._work_on(lecture) for lecture in self.lectures.lectures if lecture.number == wanted
-        ):
-            return Origin(work.program, ProgramVersion.of(work.file))
+    def _capture_origin(self, lecture_number: int) -> ResultOrigin | None:
+        """Return a lecture's program as it is on the disk now, or None for an unknown lecture."""
+        for lecture in self.lectures.lectures:
+            if lecture.number == lecture_number:
+                work = self._workspace.get_work(lecture)
+                return ResultOrigin(work.program, ProgramVersion.of(work.file))
         return None
 
-    def _shown(self, view: RunView) -> RunView:
+    def _on_command_started(self, view: RunView) -> None:
         self.banner.hide()
-        self._keep()
-        if not view.has_window:
+        self._save_settings()
+        if not view.opens_window:
             self.show_page(self.tabs)
-        return view
 
-    def _escape(self) -> None:
-        """Put the message away, or stop what is shown, or return to the task."""
-        view = self.tabs.currentWidget() if self.pages.currentWidget() is self.tabs else None
+    def _get_visible_run(self) -> RunView | None:
+        """Return the run that the user is looking at, or None if another page is shown."""
+        view = self.tabs.currentWidget()
+        if self.is_showing(self.tabs) and isinstance(view, RunView):
+            return view
+        return None
+
+    def _on_escape(self) -> None:
+        """Close the banner, stop the visible run, return to the task, or stop a search or check."""
+        view = self._get_visible_run()
         if self.banner.text:
             self.banner.hide()
-        elif isinstance(view, RunView) and view.is_running and not view.has_window:
+        elif view is not None and view.is_running and not view.opens_window:
             view.stop()
-        elif self.pages.currentWidget() is not self.page:
+        elif not self.is_showing(self.page):
             self.show_page(self.page)
         elif self.page.locator.is_running:
             self.page.locator.stop()
         else:
             self.checker.stop()
 
-    def _close_tab(self) -> None:
-        if self.pages.currentWidget() is self.tabs:
+    def _close_current_tab(self) -> None:
+        if self.is_showing(self.tabs):
             self.tabs.close_tab(self.tabs.currentIndex())
 
     # -- files and texts
 
     def edit(self, file: Path | None = None) -> None:
-        """Open a file in the user's editor; by default that of the lecture."""
-        path = file or (self.work.file if self.work else Path())
-        if not path.is_file():
-            self.say(f"There is no file {path}")
+        """Open a file in the user's editor. The default is the program of the selected lecture."""
+        if file is None:
+            file = self.work.file if self.work else Path()
+        if not file.is_file():
+            self.show_error(f"There is no file {file}")
+            return
+        self.show_note(f"Opening {file.absolute()}")
+        self._editor.open(file.absolute())
+
+    def _on_editor_failed(self, file: Path) -> None:
+        self.show_error(
+            f"No editor could be started.\nOpen {file} yourself, or choose one under More."
+        )
+
+    def _ask_for_path(
+        self, title: str, on_chosen: Callable[[str], object], name_filters: str = ""
+    ) -> None:
+        """Ask for a file that matches `name_filters`, or for a folder if there are no filters."""
+        dialog = QFileDialog(self, title, str(self.course.folder), name_filters)
+        if name_filters:
+            dialog.setFileMode(QFileDialog.FileMode.ExistingFile)
         else:
-            self.say(f"Opening {path.absolute()}", bad=False)
-            self._editor.open(path.absolute())
-
-    def _say_no_editor(self, file: Path) -> None:
-        self.say(f"No editor could be started.\nOpen {file} yourself, or choose one under More.")
-
-    def _ask(self, title: str, kinds: str, act: Callable[[str], object]) -> None:
-        """Ask for a file of some kinds, or without any for a folder."""
-        dialog = QFileDialog(self, title, str(self.course.folder), kinds)
-        modes = QFileDialog.FileMode
-        dialog.setFileMode(modes.ExistingFile if kinds else modes.Directory)
-        dialog.fileSelected.connect(act)
+            dialog.setFileMode(QFileDialog.FileMode.Directory)
+        dialog.fileSelected.connect(on_chosen)
         dialog.finished.connect(dialog.deleteLater)
         dialog.open()
 
-    def _ask_recording(self) -> None:
-        self._ask("Open a recording", _RUNS, self.replay)
+    def _ask_for_recording(self) -> None:
+        self._ask_for_path("Open a recording", self.replay, _RECORDING_FILTERS)
 
-    def _toggle_text(self) -> None:
-        is_own = self.work is not None and self.text.file == self.course.text_path(
-            self.lecture.number
-        )
-        if self.pages.currentWidget() is self.text and is_own:
+    def _toggle_lecture_text(self) -> None:
+        """Show the lecture's text, or return to the task if that text is shown already."""
+        has_lecture_text = self.work is not None and self.text.file == self._lecture_text_file
+        if self.is_showing(self.text) and has_lecture_text:
             self.show_page(self.page)
         else:
-            self._show_text()
+            self._show_lecture_text()
             self.text.setFocus()
 
-    def _show_text(self) -> None:
+    @property
+    def _lecture_text_file(self) -> Path:
+        return self.course.text_path(self.lecture.number)
+
+    def _show_lecture_text(self) -> None:
         if self.work is not None:
-            self.text.show_text(self.work.outline.text, self.course.text_path(self.lecture.number))
+            self.text.show_text(self.work.outline.text, self._lecture_text_file)
             self.show_page(self.text)
 
-    def _follow(self, address: QUrl) -> None:
-        """Show a page of the manual here, another file in the editor, and the web in a browser."""
-        path = Path(address.toLocalFile())
+    def _open_link(self, address: QUrl) -> None:
+        """Open a web page in the browser, a Markdown file here, and other files in the editor."""
         if not address.isLocalFile():
             if address.scheme() in ("http", "https", "mailto"):
                 QDesktopServices.openUrl(address)
-        elif path.suffix != ".md":
-            is_own = self.work is not None and path.name == f"{self.lecture.file}.py"
-            self.edit(None if is_own else path)
+            return
+        path = Path(address.toLocalFile())
+        if path.suffix == ".md":
+            self._show_markdown_file(path, anchor=address.fragment())
+        elif self.work is not None and path.name == f"{self.lecture.file}.py":
+            self.edit()  # the text links to the template, but the student may work on a copy
         else:
-            try:
-                self.text.show_text(path.read_text("utf-8-sig", "replace"), path)
-            except OSError as error:
-                self.say(f"{display_path(str(path))} cannot be read: {error.strerror}")
-                return
-            self.show_page(self.text)
-            self.text.scrollToAnchor(address.fragment())
+            self.edit(path)
 
-    # -- what is remembered
-
-    def _keep(self) -> None:
-        kept = settings()
-        self.form.keep(kept)
-        kept.setValue("lecture", self.lecture.number)
-        kept.setValue("folder", str(self.folder))
-        kept.setValue("file", str(self._files.get(self.lecture.number, "")))
-        kept.setValue("course", self.course.folder)
-        kept.setValue("start_geometry", self.saveGeometry())
-        kept.sync()
-
-    def _remember(self) -> None:
-        kept = settings()
-        number = number_in(kept.value("lecture"), NO_LECTURE)
-        if kept.value("course", PROJECT_ROOT) == self.course.folder:  # else they are of another one
-            folder, file = (Path(str(kept.value(key) or self.folder)) for key in ("folder", "file"))
-            self.folder = folder if folder.is_dir() else self.folder
-            self._files = {number: file} if file.is_file() else {}
-        rows = (row for row, one in enumerate(self.lectures.lectures) if one.number == number)
-        self.lectures.setCurrentRow(next(rows, 0))
-        self.form.remember(kept)
-        self._show_scores()
-        if isinstance(geometry := kept.value("start_geometry"), QByteArray):
-            self.restoreGeometry(geometry)
+    def _show_markdown_file(self, path: Path, anchor: str) -> None:
         try:
-            dict(self.course)
-        except UsageError as error:  # that lecture is not in the list
-            self.say(str(error))
+            markdown = path.read_text(encoding="utf-8-sig", errors="replace")
+        except OSError as error:
+            self.show_error(f"{display_path(str(path))} cannot be read: {error.strerror}")
+            return
+        self.text.show_text(markdown, path)
+        self.show_page(self.text)
+        self.text.scrollToAnchor(anchor)
+
+    # -- stored settings
+
+    def _save_settings(self) -> None:
+        stored = settings()
+        self.form.save_settings(stored)
+        stored.setValue("lecture", self.lecture.number)
+        self._workspace.save_settings(stored, self.lecture.number)
+        stored.setValue("course", self.course.folder)
+        stored.setValue("start_geometry", self.saveGeometry())
+        stored.sync()
+
+    def _restore_settings(self) -> None:
+        """Bring back the lecture, the program, the options and the geometry of the last start."""
+        stored = settings()
+        lecture_number = parse_int(stored.value("lecture"), default=NO_LECTURE)
+        is_same_course = stored.value("course", PROJECT_ROOT) == self.course.folder
+        if is_same_course:
+            self._workspace.restore_settings(stored, lecture_number)
+
+        numbers = [lecture.number for lecture in self.lectures.lectures]
+        row = numbers.index(lecture_number) if lecture_number in numbers else 0
+        self.lectures.setCurrentRow(row)
+        self.form.restore_settings(stored)
+        self._refresh_scores()
+        geometry = stored.value("start_geometry")
+        if isinstance(geometry, QByteArray):
+            self.restoreGeometry(geometry)
+
+    def _report_broken_lectures(self) -> None:
+        """Show the error of the first lecture that cannot be loaded, and so is not in the list."""
+        try:
+            dict(self.course)  # this loads every lecture
+        except UsageError as error:
+            self.show_error(str(error))
+
+    # -- Qt's events
 
     def changeEvent(self, event: QEvent | None) -> None:  # noqa: N802
-        """Look at the files of all lectures when the user comes back from the editor."""
+        """Refresh the scores when the user comes back from the editor."""
         super().changeEvent(event)
         if event and event.type() == QEvent.Type.ActivationChange and self.isActiveWindow():
-            self._show_scores()
+            self._refresh_scores()
 
     def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
         """Start a run when Enter is pressed anywhere but in the tab of a run."""
@@ -481,12 +563,20 @@ class StartWindow(WindowLayout):
             self.start_button.click()
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802
-        """End all processes when the window is closed."""
-        self._keep()
+        """Save the settings and end all processes."""
+        self._save_settings()
         self._watcher.watch(None)
         self._lecture_timer.stop()
         self.checker.close()
         self.page.locator.close()
         for view in self.tabs.views:
-            view.end_now()
+            view.kill()
         super().closeEvent(event)
+
+
+def _parse_lecture_option(options: list[str]) -> int:
+    """Return the number after ``--lecture``, or `NO_LECTURE` if it is missing or no number."""
+    value_index = options.index("--lecture") + 1
+    if value_index == len(options):
+        return NO_LECTURE
+    return parse_int(options[value_index], default=NO_LECTURE)

@@ -1,4 +1,8 @@
-"""A student's work on one lecture: its tasks, and what the checks have said of the program."""
+"""A student's work on one lecture: the tasks, and the latest result of each test case.
+
+Results are stored in the settings with a digest of the program and the lecture. So they survive a
+restart, and they count as stale exactly while either differs from what was checked.
+"""
 
 from __future__ import annotations
 
@@ -25,130 +29,147 @@ from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.job_process import JobFolder
 from emulators.window.widgets.theme import settings
 
+_KEY_HASH_LENGTH = 16
 
-class Origin(NamedTuple):
-    """Where a result comes from: a `version` of a `program`, and the `folder` of its job.
 
-    `digest` is that of the work when a check began, since the lecture may change while it runs.
-    """
+class ResultOrigin(NamedTuple):
+    """The version of a program that produced a result."""
 
     program: Path
     version: ProgramVersion
     folder: JobFolder | None = None
+    """The folder with the recordings. This reference keeps it from being deleted."""
     digest: str = ""
+    """`StudentWork.digest` at the start of the check, since the lecture may change meanwhile."""
 
     def is_outdated(self) -> bool:
-        """Return whether the program has been edited since."""
+        """Return whether the program has been edited since it produced the result."""
         return ProgramVersion.of(self.version.file) != self.version
 
 
-class Checked(msgspec.Struct):
-    """The result of a case for the program with a `digest`."""
+class _StoredResult(msgspec.Struct):
+    """The result of a case, with the `StudentWork.digest` that it is valid for."""
 
     result: CaseResult
     digest: str
     is_bonus: bool = False
 
 
-class _Kept(msgspec.Struct):
-    """What the settings keep of a work. `failure` names the case that has failed last."""
+class _StoredWork(msgspec.Struct):
+    """The part of a `StudentWork` that is stored in the settings, as JSON."""
 
-    task: str = ""
-    most: float = 0
-    failure: str = ""
-    cases: dict[str, Checked] = {}
+    task_label: str = msgspec.field(default="", name="task")
+    max_points: float = msgspec.field(default=0, name="most")
+    last_failed_case: str = msgspec.field(default="", name="failure")
+    cases: dict[str, _StoredResult] = {}
 
 
 @dataclass(frozen=True)
-class Score:
-    """The `points` of the `most`, and the `bonus`. Those from before an edit are stale."""
+class LectureScore:
+    """The points for a lecture. They are stale if they were earned before the latest edit."""
 
     points: float
-    most: float
+    max_points: float
     bonus: float
     is_stale: bool
 
     @property
     def is_full(self) -> bool:
-        """Whether the program is known to have all points."""
-        return not self.is_stale and 0 < self.most <= self.points
+        """Whether the current program is known to earn all points."""
+        return not self.is_stale and 0 < self.max_points <= self.points
+
+    def describe(self) -> str:
+        """Return the score as a phrase, such as ``3 of 4 points + 1 bonus``."""
+        text = f"{self.points:g} of {self.max_points:g} points"
+        if self.bonus:
+            text += f" + {self.bonus:g} bonus"
+        if self.is_stale:
+            text += " before your edit"
+        return text
 
     def __str__(self) -> str:
-        figures = f"{self.points:g}/{self.most:g}" + f" +{self.bonus:g}" * bool(self.bonus)
-        return f"was {figures}" if self.is_stale else f"✓ {figures}" if self.is_full else figures
+        figures = f"{self.points:g}/{self.max_points:g}"
+        if self.bonus:
+            figures += f" +{self.bonus:g}"
+        if self.is_stale:
+            return f"was {figures}"
+        if self.is_full:
+            return f"✓ {figures}"
+        return figures
 
 
 class StudentWork:
-    """The work on a lecture in a `program`, which is a folder of exercise files or one file.
+    """The work on a lecture in `program`, which is a folder of exercise files or a single file.
 
-    Results are kept between starts; `explanations` and `origins` of failures are not. A `problem`
-    is about the whole program, as that it does not load.
+    The files are read on first use, and then only when `refresh` or `refresh_lecture` is called.
     """
 
     def __init__(self, lecture: Lecture, program: Path) -> None:
-        self.lecture, self.program = lecture, program
+        self.lecture = lecture
+        self.program = program
         is_file = program.suffix == ".py" and not program.is_dir()
         self.file = program if is_file else current_course().exercise_file(lecture, program)
+        # Unlike the results, these three are lost when the window closes.
         self.explanations: dict[str, Explanation] = {}
-        self.origins: dict[str, Origin] = {}
+        self.origins: dict[str, ResultOrigin] = {}
         self.problem: Verdict | None = None
-        self._lecture_digest = ""
-        place = ascii((current_course().folder, str(program))).encode()
-        self._key = f"work/{hashlib.sha256(place).hexdigest()[:16]}-{lecture.number}"
-        try:
-            self._kept = msgspec.json.decode(str(settings().value(self._key, "{}")), type=_Kept)
-        except msgspec.MsgspecError:
-            self._kept = _Kept()
+        """What keeps the whole program from being graded, such as a syntax error."""
+        self._settings_key = _build_settings_key(lecture, program)
+        self._stored = _load_stored_work(self._settings_key)
 
     # -- the program
 
     @cached_property
     def version(self) -> ProgramVersion:
-        """The program as it was last seen."""
+        """The program as it was last read."""
         return ProgramVersion.of(self.file)
 
-    @property
-    def lecture_digest(self) -> str:
-        """A hash of the lecture's files as they were last seen."""
-        if not self._lecture_digest:
-            self._lecture_digest = lecture_digest(self.lecture, self.file)
-        return self._lecture_digest
+    @cached_property
+    def _lecture_digest(self) -> str:
+        """A hash of the lecture's files as they were last read."""
+        return lecture_digest(self.lecture, self.file)
 
     @cached_property
     def digest(self) -> str:
-        """A hash of all that results rest on: the program and the lecture."""
-        return f"{self.version.digest}-{self.lecture_digest}"
+        """A hash of everything that results depend on: the program and the lecture."""
+        return f"{self.version.digest}-{self._lecture_digest}"
+
+    def _invalidate_digest(self) -> None:
+        with suppress(AttributeError):  # it has not been computed yet
+            del self.digest
 
     def refresh_lecture(self) -> bool:
-        """Read the lecture again if one of its files has changed; return whether one has."""
-        latest = lecture_digest(self.lecture, self.file)
-        if latest == self.lecture_digest:
+        """Reload the lecture if any of its files has changed, and return whether one has."""
+        latest_digest = lecture_digest(self.lecture, self.file)
+        if latest_digest == self._lecture_digest:
             return False
-        self._lecture_digest = latest
+        self._lecture_digest = latest_digest
+        self._invalidate_digest()
         self.problem = None
-        vars(self).pop("digest", None)
-        self.outline = self._adopt(self._reload_outline())
+        self.outline = self._reload_outline()
+        self._sync_stored_results(self.outline)
         return True
 
-    def look_again(self) -> bool:
-        """Read the program and the lecture anew; return whether the program has changed."""
-        before = self.version
-        del self.version
-        vars(self).pop("digest", None)
+    def refresh(self) -> None:
+        """Read the program and the lecture from the disk again."""
+        previous_version = self.version
+        self.version = ProgramVersion.of(self.file)
+        self._invalidate_digest()
         self.refresh_lecture()
-        if self.version != before:
+        if self.version != previous_version:
             self.problem = None
-        return self.version != before
 
     # -- the tasks
 
     @cached_property
     def outline(self) -> Outline:
-        """The text and the tasks."""
+        """The lecture's text, tasks and test cases."""
         outline = outline_of(self.lecture, self.version)
-        if outline.remark and not outline.cases:  # it may need a newer declaration than we imported
+        if outline.remark and not outline.cases:
+            # The cases could not be loaded. They may need a newer lecture than the imported one.
             outline = self._reload_outline()
-        return self._adopt(outline)
+        self._sync_stored_results(outline)
+        return outline
 
     def _reload_outline(self) -> Outline:
         """Return the outline after importing the lecture's code afresh.
@@ -158,88 +179,119 @@ class StudentWork:
         folder = current_course().folder
         forget_modules_in(folder)
         with using_course(folder, may_be_new=True) as course:
-            with suppress(UsageError):  # the outline has a remark about it
+            with suppress(UsageError):  # the outline will report the error
                 self.lecture = course.lecture(self.lecture.number)
             return outline_of(self.lecture, self.version)
 
-    def _adopt(self, outline: Outline) -> Outline:
-        """Take over the points of an outline, and forget the results of cases that it has lost."""
-        if cases := outline.cases:
-            self._kept.most = sum(case.points for case in cases.values() if not case.bonus)
-            self._kept.cases = {
-                name: one for name, one in self._kept.cases.items() if name in cases
-            }
-        return outline
+    def _sync_stored_results(self, outline: Outline) -> None:
+        """Update the maximum points from an outline, and drop the results of removed cases."""
+        cases = outline.cases
+        if not cases:  # they may only have failed to load, so keep the results
+            return
+        stored = self._stored
+        stored.max_points = sum(case.points for case in cases.values() if not case.bonus)
+        stored.cases = {name: result for name, result in stored.cases.items() if name in cases}
 
     @property
     def task(self) -> SiteTask:
-        """The current task."""
-        tasks = self.outline.tasks
-        return next((task for task in tasks if task.label == self._kept.task), tasks[0])
+        """The current task: the one chosen last, or else the first."""
+        for task in self.outline.tasks:
+            if task.label == self._stored.task_label:
+                return task
+        return self.outline.tasks[0]
 
-    def choose(self, task: SiteTask) -> None:
+    def choose_task(self, task: SiteTask) -> None:
         """Make a task the current one."""
-        self._kept.task = task.label
-        self._keep()
+        self._stored.task_label = task.label
+        self._save()
 
-    def in_order(self, names: Iterable[str]) -> list[str]:
-        """Return some cases with the last failure first, and then the others that have failed."""
+    def sort_failures_first(self, case_names: Iterable[str]) -> list[str]:
+        """Return the cases in this order: the latest failure, other failures, and the rest."""
 
-        def rank(name: str) -> tuple[bool, bool]:
-            has_failed = (result := self.result(name)) is not None and result.state == "failed"
-            return name != self._kept.failure, not has_failed
+        def sort_key(name: str) -> tuple[bool, bool]:
+            is_latest_failure = name == self._stored.last_failed_case
+            return not is_latest_failure, not self.has_failed(name)
 
-        return sorted(names, key=rank)
+        return sorted(case_names, key=sort_key)
 
     # -- the results
 
-    def result(self, name: str) -> CaseResult | None:
-        """Return the last result of a case, if there is one."""
-        return self._kept.cases[name].result if name in self._kept.cases else None
+    def get_result(self, case_name: str) -> CaseResult | None:
+        """Return the latest result of a case, or None if it has never been checked."""
+        stored_result = self._stored.cases.get(case_name)
+        return None if stored_result is None else stored_result.result
 
-    def is_stale(self, name: str) -> bool:
-        """Return whether a case was last checked before an edit."""
-        return name in self._kept.cases and self._kept.cases[name].digest != self.digest
+    def has_failed(self, case_name: str) -> bool:
+        """Return whether a case failed when it was last checked."""
+        result = self.get_result(case_name)
+        return result is not None and result.state == "failed"
 
-    def state(self, task: SiteTask) -> str:
-        """Return ``passed`` or ``failed`` for a task, or an empty text for what is neither."""
-        states = {result and result.state for result in map(self.result, names_of(task))}
-        if states & {"failed", "could not run"}:
+    def is_stale(self, case_name: str) -> bool:
+        """Return whether the program or the lecture has changed since a case was checked."""
+        stored_result = self._stored.cases.get(case_name)
+        return stored_result is not None and stored_result.digest != self.digest
+
+    def get_task_state(self, task: SiteTask) -> str:
+        """Return "failed" if any case of a task failed, "passed" if all passed, or else ""."""
+        results = [self.get_result(name) for name in list_case_names(task)]
+        states = {result.state if result else None for result in results}
+        if "failed" in states or "could not run" in states:
             return "failed"
         return "passed" if states == {"passed"} else ""
 
     @property
-    def score(self) -> Score | None:
+    def score(self) -> LectureScore | None:
         """The points so far, or None if nothing has been checked."""
-        cases = self._kept.cases
+        cases = self._stored.cases
         if not cases:
             return None
-        points, bonus = (
-            round(
-                sum(case.result.points for case in cases.values() if case.is_bonus == is_bonus), 2
-            )
-            for is_bonus in (False, True)
+        points = sum(case.result.points for case in cases.values() if not case.is_bonus)
+        bonus = sum(case.result.points for case in cases.values() if case.is_bonus)
+        stale_cases = [case for name, case in cases.items() if self.is_stale(name)]
+        # Beside current results, stale ones matter only if they contribute points.
+        is_stale = len(stale_cases) == len(cases) or any(case.result.points for case in stale_cases)
+        return LectureScore(
+            round(points, 2), round(self._stored.max_points, 2), round(bonus, 2), is_stale
         )
-        stale = [case for name, case in cases.items() if self.is_stale(name)]
-        is_stale = len(stale) == len(cases) or any(case.result.points for case in stale)
-        return Score(points, round(self._kept.most, 2), bonus, is_stale)
 
-    def enter(self, name: str, result: CaseResult, origin: Origin, is_first_failure: bool) -> None:
-        """Keep the result of a case for the version that was checked."""
-        if name not in self.outline.cases:
+    def record_result(
+        self, case_name: str, result: CaseResult, origin: ResultOrigin, is_first_failure: bool
+    ) -> None:
+        """Store the result of a case for the version of the program in `origin`.
+
+        The first failure of a check is remembered, so that the next check can begin with it.
+        """
+        case = self.outline.cases.get(case_name)
+        if case is None:  # it has been removed from the lecture during the check
             return
-        if self.origins.get(name) is not origin:
-            self.explanations.pop(name, None)
-        self.origins[name] = origin
+        if self.origins.get(case_name) is not origin:  # any explanation is from an earlier check
+            self.explanations.pop(case_name, None)
+        self.origins[case_name] = origin
         digest = origin.digest or self.digest
-        self._kept.cases[name] = Checked(result, digest, self.outline.cases[name].bonus)
-        self._kept.failure = name if is_first_failure else self._kept.failure
-        self._keep()
+        self._stored.cases[case_name] = _StoredResult(result, digest, case.bonus)
+        if is_first_failure:
+            self._stored.last_failed_case = case_name
+        self._save()
 
-    def _keep(self) -> None:
-        settings().setValue(self._key, msgspec.json.encode(self._kept).decode())
+    def _save(self) -> None:
+        settings().setValue(self._settings_key, msgspec.json.encode(self._stored).decode())
 
 
-def names_of(task: SiteTask) -> list[str]:
-    """Return the names of the cases of a task."""
+def _build_settings_key(lecture: Lecture, program: Path) -> str:
+    """Return a settings key that is specific to the course, the program and the lecture."""
+    paths = ascii((current_course().folder, str(program)))
+    paths_hash = hashlib.sha256(paths.encode()).hexdigest()[:_KEY_HASH_LENGTH]
+    return f"work/{paths_hash}-{lecture.number}"
+
+
+def _load_stored_work(key: str) -> _StoredWork:
+    """Read stored results from the settings. Start afresh if they are missing or damaged."""
+    try:
+        return msgspec.json.decode(str(settings().value(key, "{}")), type=_StoredWork)
+    except msgspec.MsgspecError:
+        return _StoredWork()
+
+
+def list_case_names(task: SiteTask) -> list[str]:
+    """Return the names of the test cases of a task."""
     return [case.name for case in task.cases]

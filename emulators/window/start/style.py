@@ -1,9 +1,8 @@
-"""The look of the start window, and the small widgets that it rests on."""
+"""The style sheet of the start window, and the small widgets that its parts share."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 from PyQt6.QtCore import Qt
 from PyQt6.QtGui import QPainter, QPaintEvent
@@ -12,26 +11,29 @@ from PyQt6.QtWidgets import QApplication, QLabel, QProgressBar, QSizePolicy, QWi
 from emulators.window.widgets.basic import Button, describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, blend
 
-_LEAST_POINTS = 10.5
-_STEPS = 1_000
+_MIN_FONT_POINTS = 10.5
+_PROGRESS_STEPS = 1_000
+_PROGRESS_BAR_WIDTH = 90
 
 
-def style_sheet(theme: Theme) -> str:
-    """Return the style of the window. A widget's object name says which part it plays."""
-    size = max(QApplication.font().pointSizeF(), _LEAST_POINTS)
-    edge, side = blend(theme.surface, theme.text, 0.35), blend(theme.window, theme.text, 0.05)
-    hover, faint = blend(theme.surface, theme.text, 0.08), blend(theme.muted, theme.window, 0.35)
+def build_style_sheet(theme: Theme) -> str:
+    """Return the window's style sheet. A widget's object name, such as "title", is its role."""
+    size = max(QApplication.font().pointSizeF(), _MIN_FONT_POINTS)
+    border_color = blend(theme.surface, theme.text, 0.35)
+    sidebar_color = blend(theme.window, theme.text, 0.05)
+    hover_color = blend(theme.surface, theme.text, 0.08)
+    disabled_color = blend(theme.muted, theme.window, 0.35)
     return f"""
     QWidget {{ font-size: {size}pt }}
     #title {{ font-size: {1.6 * size}pt; font-weight: bold }}
     #heading {{ font-size: {1.15 * size}pt; font-weight: bold }}
     #aside {{ color: {theme.muted} }}
-    #side {{ background: {side} }}
+    #side {{ background: {sidebar_color} }}
     #side QListWidget {{ background: transparent; border: none }}
     #page {{ background: {theme.window}; border: none }}
     QScrollBar:vertical {{ background: transparent; width: 12px }}
     QScrollBar::handle:vertical {{
-        background: {edge}; border-radius: 4px; min-height: 28px; margin: 0 0 0 4px
+        background: {border_color}; border-radius: 4px; min-height: 28px; margin: 0 0 0 4px
     }}
     QScrollBar::add-line, QScrollBar::sub-line {{ height: 0; width: 0 }}
     QScrollBar::add-page, QScrollBar::sub-page {{ background: transparent }}
@@ -39,49 +41,53 @@ def style_sheet(theme: Theme) -> str:
     TextView {{ background: transparent; border: none }}
     Button {{
         background: {theme.surface}; color: {theme.text}; padding: 6px 12px; outline: none;
-        border: 1px solid {edge}; border-radius: 6px
+        border: 1px solid {border_color}; border-radius: 6px
     }}
-    Button:hover, Button:checked {{ background: {hover} }}
+    Button:hover, Button:checked {{ background: {hover_color} }}
     Button:checked {{ border-color: {theme.text} }}
     Button#main:enabled {{ background: {theme.text}; color: {theme.surface}; font-weight: bold }}
     Button:focus {{ border: 3px solid {theme.inside}; padding: 4px 10px }}
-    Button:disabled {{ color: {faint}; border-color: {theme.line}; background: transparent }}
+    Button:disabled {{
+        color: {disabled_color}; border-color: {theme.line}; background: transparent
+    }}
     Button::menu-indicator {{ width: 0; image: none }}
     QProgressBar {{ background: {theme.line}; border: none; max-height: 6px }}
     QProgressBar::chunk {{ background: {theme.inside} }}
     """
 
 
-def button(text: str, tip: str, act: Callable[[], object] | None = None) -> Button:
-    """Return a button. A click leaves the keyboard where it is, so that Enter keeps its meaning."""
-    made = with_tip(Button(text), text.replace("&", ""), tip)
-    made.setFocusPolicy(Qt.FocusPolicy.TabFocus)
-    if act is not None:
-        made.clicked.connect(lambda: act())  # noqa: PLW0108  (the signal has an argument)
-    return made
+def create_button(text: str, tooltip: str, on_click: Callable[[], object] | None = None) -> Button:
+    """Create a button. A click does not give it the focus, so that Enter still starts a run."""
+    button = Button(text)
+    set_name_and_tooltip(button, text.replace("&", ""), tooltip)
+    button.setFocusPolicy(Qt.FocusPolicy.TabFocus)
+    if on_click is not None:
+        connect_click(button, on_click)
+    return button
 
 
-Widget = TypeVar("Widget", bound=QWidget)
+def connect_click(button: Button, on_click: Callable[[], object]) -> None:
+    """Call a function when a button is clicked, without the signal's argument `checked`."""
+    button.clicked.connect(lambda checked: on_click())
 
 
-def with_tip(widget: Widget, name: str, tip: str) -> Widget:
-    """Return a widget that says what it is, to the mouse and to screen readers."""
-    describe_widget(widget, name, tip)
-    widget.setToolTip(tip)
-    return widget
+def set_name_and_tooltip(widget: QWidget, name: str, tooltip: str) -> None:
+    """Give a widget a tooltip, and a name and a description for screen readers."""
+    describe_widget(widget, name, tooltip)
+    widget.setToolTip(tooltip)
 
 
-def label(role: str = "", wraps: bool = False) -> QLabel:
-    """Return a label for plain text."""
-    made = QLabel()
-    made.setObjectName(role)
-    made.setTextFormat(Qt.TextFormat.PlainText)
-    made.setWordWrap(wraps)
-    return made
+def create_label(role: str = "", wraps: bool = False) -> QLabel:
+    """Create a label for plain text. `role` selects its rule in the style sheet."""
+    label = QLabel()
+    label.setObjectName(role)
+    label.setTextFormat(Qt.TextFormat.PlainText)
+    label.setWordWrap(wraps)
+    return label
 
 
-class ShortLabel(QLabel):
-    """One line of text whose end is left out where there is no room; the tooltip has it all."""
+class ElidedLabel(QLabel):
+    """One line of text that ends in "…" if it does not fit. `role` selects its style."""
 
     def __init__(self, role: str) -> None:
         super().__init__()
@@ -89,8 +95,8 @@ class ShortLabel(QLabel):
         self.setTextFormat(Qt.TextFormat.PlainText)
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
 
-    def say(self, text: str) -> None:
-        """Show a text."""
+    def show_text(self, text: str) -> None:
+        """Show a text, and make all of it available as the tooltip."""
         self.setText(text)
         self.setToolTip(as_tooltip(text))
 
@@ -102,16 +108,20 @@ class ShortLabel(QLabel):
 
 
 class ProgressBar(QProgressBar):
-    """Thin bar that shows how far a job is, or only that it goes on."""
+    """A thin bar that shows how far a job has got, or only that it is running."""
 
     def __init__(self) -> None:
         super().__init__()
         self.setTextVisible(False)
         self.setAccessibleName("Progress")
-        self.setFixedWidth(90)
-        self.show_share(None)
+        self.setFixedWidth(_PROGRESS_BAR_WIDTH)
+        self.show_fraction(None)
 
-    def show_share(self, share: float | None) -> None:
-        """Show a share from 0 to 1, or that none is known."""
-        self.setRange(0, 0 if share is None else _STEPS)
-        self.setValue(round(_STEPS * (share or 0)))
+    def show_fraction(self, fraction: float | None) -> None:
+        """Show the progress as a fraction from 0 to 1, or None if it is unknown."""
+        if fraction is None:
+            self.setRange(0, 0)  # an empty range makes Qt show a busy indicator
+            self.setValue(0)
+        else:
+            self.setRange(0, _PROGRESS_STEPS)
+            self.setValue(round(fraction * _PROGRESS_STEPS))

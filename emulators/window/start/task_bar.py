@@ -1,4 +1,4 @@
-"""Bar with the tasks of a lecture, each with a sign for its state."""
+"""The tab bar with the tasks of a lecture, each with a sign for its state."""
 
 from __future__ import annotations
 
@@ -9,25 +9,32 @@ from PyQt6.QtCore import QSignalBlocker, QSize, Qt
 from PyQt6.QtGui import QColor, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QSizePolicy, QTabBar
 
-from emulators.base.outcomes import BAD, GOOD, SIGNS
+from emulators.base.outcomes import BAD, GOOD, NEUTRAL, SIGNS
 from emulators.handout.site_tasks import SiteTask
-from emulators.window.start.markdown_html import plain
-from emulators.window.start.student_work import StudentWork, names_of
+from emulators.window.start.markdown_html import strip_markdown
+from emulators.window.start.student_work import StudentWork, list_case_names
 from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, pen
 
-_GAP = 18
-_PADDING = 7
+_TAB_GAP = 18
+_VERTICAL_PADDING = 7
+_TEXT_INDENT = 3
+_TEXT_TOP = 5
+_THICK_UNDERLINE = 3
+_THIN_UNDERLINE = 1
+_FOCUS_RING_OVERHANG = 8
+_FOCUS_RING_RADIUS = 4
 _MAX_LINES = 4
-_SEVERITIES = {"passed": GOOD, "failed": BAD, "": ""}
+_TONES_BY_STATE = {"passed": GOOD, "failed": BAD, "": NEUTRAL}
 
 
 @dataclass(frozen=True)
-class _Tab:
-    sign: str
-    number: str
+class _TaskTab:
+    """What the tab of a task shows. `prefix` is its sign and number, which stay on one line."""
+
+    prefix: str
     title: str
-    severity: str
+    tone: str
     description: str
 
 
@@ -40,7 +47,7 @@ class TaskBar(QTabBar):
     def __init__(self, theme: Theme) -> None:
         super().__init__()
         self._theme = theme
-        self._tabs: list[_Tab] = []
+        self._tabs: list[_TaskTab] = []
         describe_widget(self, "Tasks", "The tasks of this lecture")
         self.setExpanding(False)
         self.setDrawBase(False)
@@ -50,8 +57,8 @@ class TaskBar(QTabBar):
         """Show the tasks of a lecture with their states."""
         tasks = work.outline.tasks
         self._theme = theme
-        self._tabs = [_tab_for(task, work) for task in tasks]
-        with QSignalBlocker(self):
+        self._tabs = [_describe_tab(task, work) for task in tasks]
+        with QSignalBlocker(self):  # these changes must not look like a choice by the user
             while self.count() > len(tasks):
                 self.removeTab(0)
             while self.count() < len(tasks):
@@ -60,55 +67,64 @@ class TaskBar(QTabBar):
                 self.setTabToolTip(index, as_tooltip(tab.description))
                 self.setAccessibleTabName(index, tab.description)
             self.setCurrentIndex(tasks.index(work.task))
-        self._fit()
+        self._fit_texts()
 
-    def _fit(self) -> None:
-        for index, text in enumerate(self._fitting_texts()):
+    def _fit_texts(self) -> None:
+        """Give the tabs texts that fit the current width."""
+        for index, text in enumerate(self._compute_fitting_texts()):
             if text != self.tabText(index):
                 self.setTabText(index, text)
         self.update()
 
-    def _fitting_texts(self) -> list[str]:
-        """Wrap one title after another, the widest first, until all tabs fit."""
-        texts = [self._narrowest_text(tab, 1) for tab in self._tabs]
-        widest_first = sorted(range(len(texts)), key=lambda index: -self._width(texts[index]))
+    def _compute_fitting_texts(self) -> list[str]:
+        """Wrap one title after another, the widest first, until all tabs fit.
+
+        If they never do, return only the signs and numbers.
+        """
+        texts = [self._wrap_narrowly(tab, max_lines=1) for tab in self._tabs]
+        widths = [self._measure_tab_width(text) for text in texts]
+        widest_first = sorted(range(len(texts)), key=lambda index: widths[index], reverse=True)
         for max_lines in range(1, _MAX_LINES + 1):
             for index in widest_first:
-                texts[index] = self._narrowest_text(self._tabs[index], max_lines)
-                if sum(self._width(text) for text in texts) <= self.width():
+                texts[index] = self._wrap_narrowly(self._tabs[index], max_lines)
+                widths[index] = self._measure_tab_width(texts[index])
+                if sum(widths) <= self.width():
                     return texts
-        return [f"{tab.sign} {tab.number}" for tab in self._tabs]
+        return [tab.prefix for tab in self._tabs]
 
-    def _narrowest_text(self, tab: _Tab, max_lines: int) -> str:
+    def _wrap_narrowly(self, tab: _TaskTab, max_lines: int) -> str:
         """Return the text of a tab, broken between words so that it is as narrow as possible."""
-        words = [f"{tab.sign} {tab.number}", *tab.title.split()]
-        best = [" ".join(words)]
+        words = [tab.prefix, *tab.title.split()]
+        narrowest_text = " ".join(words)
         while True:
-            limit = max(self._width(line) for line in best) - 1
-            lines = self._wrap(words, limit)
-            if len(lines) > max_lines or any(self._width(line) > limit for line in lines):
-                return "\n".join(best)
-            best = lines
+            max_width = self._measure_tab_width(narrowest_text) - 1
+            lines = self._wrap(words, max_width)
+            text = "\n".join(lines)
+            if len(lines) > max_lines or self._measure_tab_width(text) > max_width:
+                return narrowest_text
+            narrowest_text = text
 
-    def _wrap(self, words: Sequence[str], limit: int) -> list[str]:
+    def _wrap(self, words: Sequence[str], max_width: int) -> list[str]:
+        """Fill lines with words up to a width. A word that is too wide gets a line of its own."""
         lines = [words[0]]
         for word in words[1:]:
-            longer = f"{lines[-1]} {word}"
-            if self._width(longer) <= limit:
-                lines[-1] = longer
+            extended_line = f"{lines[-1]} {word}"
+            if self._measure_tab_width(extended_line) <= max_width:
+                lines[-1] = extended_line
             else:
                 lines.append(word)
         return lines
 
-    def _width(self, text: str) -> int:
+    def _measure_tab_width(self, text: str) -> int:
+        """Return the width of a tab with this text, including the gap to the next tab."""
         metrics = self.fontMetrics()
-        return max(metrics.horizontalAdvance(line) for line in text.split("\n")) + _GAP
+        return max(metrics.horizontalAdvance(line) for line in text.split("\n")) + _TAB_GAP
 
     def tabSizeHint(self, index: int) -> QSize:  # noqa: N802
         """Return the size of a tab. All tabs are as high as the one with the most lines."""
         line_count = 1 + max(self.tabText(other).count("\n") for other in range(self.count()))
-        height = line_count * self.fontMetrics().lineSpacing() + 2 * _PADDING
-        return QSize(self._width(self.tabText(index)), height)
+        height = line_count * self.fontMetrics().lineSpacing() + 2 * _VERTICAL_PADDING
+        return QSize(self._measure_tab_width(self.tabText(index)), height)
 
     def minimumTabSizeHint(self, index: int) -> QSize:  # noqa: N802
         """Return the usual size, so that no text is cut."""
@@ -116,41 +132,51 @@ class TaskBar(QTabBar):
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
         """Wrap the titles for the new width."""
-        self._fit()
+        self._fit_texts()
         super().resizeEvent(event)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint each tab as its text above a line, which is thick for the current one."""
-        theme = self._theme
+        """Paint the tabs, and a focus ring around the current one if the bar has the focus."""
         with QPainter(self) as painter:
-            for index, tab in enumerate(self._tabs):
-                area = self.tabRect(index)
-                is_current = index == self.currentIndex()
-                color = theme.of_tone(tab.severity) if tab.severity or is_current else theme.muted
-                painter.setPen(QColor(color))
-                text_area = area.adjusted(3, _PADDING - 2, 0, 0)
-                painter.drawText(text_area, Qt.AlignmentFlag.AlignTop, self.tabText(index))
-                underline = area.adjusted(3, area.height() - 3, 3 - _GAP, 0)
-                if is_current:
-                    painter.fillRect(underline, QColor(color))
-                else:
-                    painter.fillRect(underline.adjusted(0, 2, 0, 0), QColor(theme.lane))
-                if is_current and self.hasFocus():
-                    painter.setPen(pen(QColor(theme.inside), 2))
-                    painter.drawRoundedRect(area.adjusted(1, 1, 8 - _GAP, -1), 4, 4)
+            for index in range(len(self._tabs)):
+                self._paint_tab(painter, index)
+                if index == self.currentIndex() and self.hasFocus():
+                    self._paint_focus_ring(painter, index)
+
+    def _paint_tab(self, painter: QPainter, index: int) -> None:
+        """Paint the text of a tab above a line, which is thick and colored for the current one."""
+        theme = self._theme
+        tone = self._tabs[index].tone
+        area = self.tabRect(index)
+        is_current = index == self.currentIndex()
+        text_color = theme.of_tone(tone) if is_current or tone != NEUTRAL else theme.muted
+        painter.setPen(QColor(text_color))
+        text_area = area.adjusted(_TEXT_INDENT, _TEXT_TOP, 0, 0)
+        painter.drawText(text_area, Qt.AlignmentFlag.AlignTop, self.tabText(index))
+
+        thickness = _THICK_UNDERLINE if is_current else _THIN_UNDERLINE
+        line_color = text_color if is_current else theme.lane
+        line = area.adjusted(_TEXT_INDENT, area.height() - thickness, _TEXT_INDENT - _TAB_GAP, 0)
+        painter.fillRect(line, QColor(line_color))
+
+    def _paint_focus_ring(self, painter: QPainter, index: int) -> None:
+        ring = self.tabRect(index).adjusted(1, 1, _FOCUS_RING_OVERHANG - _TAB_GAP, -1)
+        painter.setPen(pen(QColor(self._theme.inside), width=2))
+        painter.drawRoundedRect(ring, _FOCUS_RING_RADIUS, _FOCUS_RING_RADIUS)
 
 
-def _tab_for(task: SiteTask, work: StudentWork) -> _Tab:
-    """Describe the tab of a task. A state from before an edit stands in parentheses."""
-    state = work.state(task)
-    title = plain(task.title)
-    severity = _SEVERITIES[state]
-    sign = SIGNS[severity]
+def _describe_tab(task: SiteTask, work: StudentWork) -> _TaskTab:
+    """Describe the tab of a task. A sign from before an edit is put in parentheses."""
+    state = work.get_task_state(task)
+    title = strip_markdown(task.title)
+    tone = _TONES_BY_STATE[state]
+    sign = SIGNS[tone]
     description = f"Task {task.label}: {title}"
-    if state and any(work.is_stale(name) for name in names_of(task)):
+    if state and any(work.is_stale(name) for name in list_case_names(task)):
         sign = f"({sign})"
-        severity = ""
+        tone = NEUTRAL
         description += f" ({state} before your edit)"
     elif state:
         description += f" ({state})"
-    return _Tab(sign, task.label, title.partition(":")[0], severity, description)
+    short_title, _, _ = title.partition(":")
+    return _TaskTab(f"{sign} {task.label}", short_title, tone, description)

@@ -1,294 +1,348 @@
-"""Page of a task: its text, and its checks as they come in."""
+"""The page of one task: its text, and a card for each of its test cases."""
 
 from __future__ import annotations
 
-from msgspec import structs
+from itertools import pairwise
+
 from PyQt6.QtCore import QPoint, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QBoxLayout, QScrollArea, QVBoxLayout, QWidget
 
-from emulators.base.device_names import with_names
-from emulators.base.outcomes import BAD, GOOD, NOT_IMPLEMENTED, OPEN
-from emulators.checklists.job import Explanation
-from emulators.checklists.results import CaseResult
+from emulators.base.outcomes import GOOD
+from emulators.checklists.results import Verdict
 from emulators.course.catalog import current_course
-from emulators.explanation.reporting import get_device_names
-from emulators.grading.locating.findings import mark_line
 from emulators.handout.site_tasks import SiteTask
+from emulators.window.start.case_summary import CaseSummary
 from emulators.window.start.checker import Checker
 from emulators.window.start.locate_row import LocateRow
 from emulators.window.start.locator import Locator
-from emulators.window.start.markdown_html import details, plain
-from emulators.window.start.result_card import Finding, ResultCard
-from emulators.window.start.student_work import Origin, StudentWork, names_of
-from emulators.window.start.style import button, label
+from emulators.window.start.markdown_html import wrap_in_details
+from emulators.window.start.result_card import CardContent, ResultCard
+from emulators.window.start.student_work import ResultOrigin, StudentWork, list_case_names
+from emulators.window.start.style import create_button, create_label
 from emulators.window.start.text_view import CourseText
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme
 
-_WIDE = 1250
-"""Pixels from which on the checks stand beside the text."""
-_BELOW = 32
-"""Pixels below the last check, so that the page can scroll on to a whole line."""
-_TONES = {"passed": GOOD, "failed": BAD, "could not run": BAD, "to do": OPEN}
-_URGENT = ("failed", "could not run", "to do")
-_ASIDES = {"to do": NOT_IMPLEMENTED, "blocked": "an earlier check has to pass first"}
-_UNKNOWN, _HOW = "not graded yet", "Save your file, or press Grade."
-_UNCHECKED = "This task has no checks. Run your program and judge the result yourself."
+_MIN_TWO_COLUMN_WIDTH = 1250
+_COLUMN_SPACING = 28
+_ROW_SPACING = 8
+_TEXT_COLUMN = 0
+_TEXT_STRETCH = 2
+_CARDS_STRETCH = 3
+_BOTTOM_MARGIN = 32
+"""Extra space below the last card, so that the page can scroll on to the start of a line."""
+_STATES_BY_URGENCY = ("failed", "could not run", "to do")
+_NO_CHECKS_NOTE = "This task has no checks. Run your program and judge the result yourself."
 
 
 class TaskPage(QScrollArea):
-    """Shows the current task of a work. One check is unfolded: the chosen or the most urgent.
+    """Shows the current task. At most one card is unfolded: the chosen or the most urgent one."""
 
-    Unless its lecture `is_last`, one that is complete offers the next.
-    """
-
-    run_asked = signal(object, object)
-    next_asked = signal()
-    lecture_asked = signal()
+    run_requested = signal(object, object)
+    next_task_requested = signal()
+    next_lecture_requested = signal()
 
     def __init__(self, checker: Checker, theme: Theme) -> None:
         super().__init__()
-        self._checker, self._theme = checker, theme
+        self.is_last_lecture = False
+        self.locator = Locator(self)
+        self.cards: dict[str, ResultCard] = {}
+        self.locate_rows: dict[str, LocateRow] = {}
+        self._checker = checker
+        self._theme = theme
         self._work: StudentWork | None = None
         self._task: SiteTask | None = None
-        self._chosen: str | None = None
-        self._follows = self.is_last = False
-        self.cards: dict[str, ResultCard] = {}
-        self.locator = Locator(self)
-        self.locate_rows: dict[str, LocateRow] = {}
-        self.text = CourseText("The task", theme, is_task=True)
-        self.summary = ResultCard(theme)
-        self.next_button = button("&Go to the next task", "Ctrl+Page Down", self.next_asked.emit)
-        self.summary.top.addWidget(self.next_button)
-        self.lecture_button = button(
+        self._chosen_case: str | None = None
+        """The case that the user unfolded. "" means that all are folded, and None no choice."""
+        self._follows_verdict = False
+
+        self._create_widgets()
+        self._lay_out()
+        # Scrolling goes through a timer, because it has to wait until the cards are laid out.
+        self._scroll_timer = QTimer(self)
+        self._scroll_timer.setSingleShot(True)
+        self._scroll_timer.timeout.connect(self._scroll_to_verdict)
+        scroll_bar = self.verticalScrollBar()
+        if scroll_bar is not None:
+            scroll_bar.actionTriggered.connect(self._stop_following)
+            scroll_bar.rangeChanged.connect(lambda minimum, maximum: self._scroll_timer.start())
+        self.text.anchorClicked.connect(self._stop_following)
+
+    def _create_widgets(self) -> None:
+        self.text = CourseText("The task", self._theme, is_task=True)
+        self.summary = ResultCard(self._theme)
+        self.next_button = create_button(
+            "&Go to the next task", "Ctrl+Page Down", self.next_task_requested.emit
+        )
+        self.lecture_button = create_button(
             "Go to the next lecture",
             "You have earned all points for this lecture",
-            self.lecture_asked.emit,
+            self.next_lecture_requested.emit,
         )
-        self.summary.top.addWidget(self.lecture_button)
-        self.remark = label("aside", wraps=True)
-        self._lay_out()
-        self._scrolling = QTimer(self)
-        self._scrolling.setSingleShot(True)
-        self._scrolling.timeout.connect(self._scroll)
-        if (bar := self.verticalScrollBar()) is not None:
-            bar.actionTriggered.connect(self._stay)
-            bar.rangeChanged.connect(lambda low, high: self._scrolling.start())
-        self.text.anchorClicked.connect(self._stay)
+        self.summary.title_row.addWidget(self.next_button)
+        self.summary.title_row.addWidget(self.lecture_button)
+        self.note = create_label("aside", wraps=True)
 
     def _lay_out(self) -> None:
-        self._checks = QVBoxLayout()
-        self._checks.setSpacing(2)
-        right = QVBoxLayout()
-        right.addWidget(self.summary)
-        right.addLayout(self._checks)
-        right.addWidget(self.remark)
-        right.addStretch()
-        left = QVBoxLayout()
-        left.addWidget(self.text)
-        left.addStretch()
-        self._columns = QBoxLayout(QBoxLayout.Direction.TopToBottom, inside := QWidget())
-        self._columns.setContentsMargins(0, 0, 6, _BELOW)
-        self._columns.addLayout(left)
-        self._columns.addLayout(right, 3)
+        self._cards_layout = QVBoxLayout()
+        self._cards_layout.setSpacing(2)
+        results_column = QVBoxLayout()
+        results_column.addWidget(self.summary)
+        results_column.addLayout(self._cards_layout)
+        results_column.addWidget(self.note)
+        results_column.addStretch()
+
+        text_column = QVBoxLayout()
+        text_column.addWidget(self.text)
+        text_column.addStretch()
+
+        contents = QWidget()
+        self._columns = QBoxLayout(QBoxLayout.Direction.TopToBottom, contents)
+        self._columns.setContentsMargins(0, 0, 6, _BOTTOM_MARGIN)
+        self._columns.addLayout(text_column)
+        self._columns.addLayout(results_column, _CARDS_STRETCH)
+
         self.setObjectName("page")
-        self.setWidget(inside)
+        self.setWidget(contents)
         self.setWidgetResizable(True)
         self.setAccessibleName("The task and its checks")
         self.setFocusPolicy(Qt.FocusPolicy.ClickFocus)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Put the checks beside the text, or below it."""
-        is_wide, direction = self.width() >= _WIDE, QBoxLayout.Direction
-        self._columns.setDirection(direction.LeftToRight if is_wide else direction.TopToBottom)
-        self._columns.setStretch(0, 2 * is_wide)
-        self._columns.setSpacing(28 if is_wide else 8)
+        """Put the cards beside the text if the page is wide enough, and otherwise below it."""
+        if self.width() >= _MIN_TWO_COLUMN_WIDTH:
+            self._columns.setDirection(QBoxLayout.Direction.LeftToRight)
+            self._columns.setStretch(_TEXT_COLUMN, _TEXT_STRETCH)
+            self._columns.setSpacing(_COLUMN_SPACING)
+        else:
+            self._columns.setDirection(QBoxLayout.Direction.TopToBottom)
+            self._columns.setStretch(_TEXT_COLUMN, 0)
+            self._columns.setSpacing(_ROW_SPACING)
         super().resizeEvent(event)
 
     def show_work(self, work: StudentWork, theme: Theme) -> None:
-        """Show the current task of a work, with what is known of its checks."""
+        """Show the current task of a student's work, with the latest state of its cases."""
         task = work.task
         if theme != self._theme:
-            self.text.dress(theme)
+            self.text.apply_theme(theme)
         if work is not self._work or task is not self._task:
-            self._chosen, self._follows = None, False
-            self._clear()
-            self.text.show_text(_markdown(task), current_course().text_path(work.lecture.number))
-            self.ensureVisible(0, 0)
-        self._work, self._task, self._theme = work, task, theme
-        names = [*dict.fromkeys([*_blockers(work), *names_of(task)])]
-        if names != [*self.cards]:
-            self._clear()
-            self.cards = {name: self._new_card(name) for name in names}
-            self._order_keys()
-        unfolded = self._urgent(work) if self._chosen is None else self._chosen
-        for name, card in self.cards.items():
-            card.show_finding(self._finding(work, name), theme, name == unfolded)
-            self.locate_rows[name].setVisible(name == unfolded and self._can_locate(work, name))
-            self.locate_rows[name].show_work(work)
-        self._summarize(work)
-        self.remark.setText(work.outline.remark or ("" if names else _UNCHECKED))
-        self._scrolling.start()
+            self._begin_task(work)
+        self._work = work
+        self._task = task
+        self._theme = theme
 
-    def follow(self) -> None:
-        """Keep the verdict of a new check in view, until the user scrolls."""
-        self._chosen, self._follows = None, True
+        case_names = _list_relevant_cases(work)
+        if case_names != list(self.cards):
+            self._replace_cards(case_names)
+        self._update_cards(work)
+        self._update_summary(work)
+        if work.outline.remark or case_names:
+            self.note.setText(work.outline.remark)
+        else:
+            self.note.setText(_NO_CHECKS_NOTE)
+        self._scroll_timer.start()
 
-    def _stay(self) -> None:
-        self._follows = False
+    def _begin_task(self, work: StudentWork) -> None:
+        """Show the text of another task from its top, and forget the cards of the previous one."""
+        self._chosen_case = None
+        self._follows_verdict = False
+        self._remove_cards()
+        text_file = current_course().text_path(work.lecture.number)
+        self.text.show_text(_format_task(work.task), text_file)
+        self.ensureVisible(0, 0)
 
-    def _clear(self) -> None:
+    # -- the cards
+
+    def _remove_cards(self) -> None:
         for card in self.cards.values():
-            self._checks.removeWidget(card)
+            self._cards_layout.removeWidget(card)
             card.hide()
             card.deleteLater()
         self.cards = {}
         self.locate_rows = {}
 
-    def _new_card(self, name: str) -> ResultCard:
-        card = ResultCard(self._theme, folds=True)
-        card.pressed.connect(lambda: self._toggle(name))
-        card.run_asked.connect(self.run_asked)
-        self.locate_rows[name] = row = LocateRow(self.locator, name)
-        row.asked.connect(lambda: self._locate(name))
-        card.add_footer(row)
-        self._checks.addWidget(card)
-        return card
+    def _replace_cards(self, case_names: list[str]) -> None:
+        self._remove_cards()
+        for name in case_names:
+            self._add_card(name)
+        self._set_tab_order()
 
-    def _can_locate(self, work: StudentWork, name: str) -> bool:
-        """Return whether a case fails with the program as it is now, and a search is allowed."""
-        result = work.result(name)
-        is_current = not work.is_stale(name) and not self._doing(work, name)
-        has_failed = result is not None and result.state == "failed"
-        return has_failed and is_current and current_course().allows_locate
+    def _add_card(self, case_name: str) -> None:
+        card = ResultCard(self._theme, is_foldable=True)
+        card.pressed.connect(lambda: self._toggle_card(case_name))
+        card.run_requested.connect(self.run_requested)
+        locate_row = LocateRow(self.locator, case_name)
+        locate_row.search_requested.connect(lambda: self._start_search(case_name))
+        card.add_footer(locate_row)
+        self._cards_layout.addWidget(card)
+        self.cards[case_name] = card
+        self.locate_rows[case_name] = locate_row
 
-    def _locate(self, name: str) -> None:
-        assert self._work is not None
-        self._chosen = name
-        self._follows = True
-        self.locator.start(self._work, name)
-
-    def _explanation(self, work: StudentWork, name: str) -> Explanation | None:
-        """Return why a case fails, with a mark on the line that a search has found."""
-        explanation = work.explanations.get(name)
-        located = self.locator.result(work, name)
-        if not (explanation and explanation.why and located and located.place):
-            return explanation
-        why = mark_line(explanation.why, located.place.file, located.place.line)
-        return structs.replace(explanation, why=why)
-
-    def _order_keys(self) -> None:
-        before: QWidget = self.lecture_button
+    def _set_tab_order(self) -> None:
+        """Let the Tab key go from the summary through the cards and their buttons."""
+        widgets: list[QWidget] = [self.lecture_button]
         for name, card in self.cards.items():
-            row = self.locate_rows[name]
-            for widget in (card, card.open_button, row.find_button, row.stop_button):
-                self.setTabOrder(before, widget)
-                before = widget
+            locate_row = self.locate_rows[name]
+            widgets += [card, card.open_button, locate_row.find_button, locate_row.stop_button]
+        for widget, next_widget in pairwise(widgets):
+            self.setTabOrder(widget, next_widget)
 
-    def _toggle(self, name: str) -> None:
+    def _update_cards(self, work: StudentWork) -> None:
+        """Fill in the cards. An unfolded, current failure offers to search for the faulty line."""
+        unfolded_case = self._chosen_case
+        if unfolded_case is None:
+            unfolded_case = self._find_most_urgent_case(work)
+        for name, card in self.cards.items():
+            case = self._summarize_case(work, name)
+            is_unfolded = name == unfolded_case
+            card.show_content(case.build_card_content(), self._theme, is_unfolded)
+            can_search = (
+                work.has_failed(name) and case.is_settled and current_course().allows_locate
+            )
+            self.locate_rows[name].setVisible(is_unfolded and can_search)
+            self.locate_rows[name].show_work(work)
+
+    def _summarize_case(self, work: StudentWork, case_name: str) -> CaseSummary:
+        return CaseSummary(work, case_name, self._checker, self.locator)
+
+    def _find_most_urgent_case(self, work: StudentWork) -> str:
+        """Return the case that the student should look at first, or "" if none needs attention.
+
+        Current results come before stale ones, and failures before what is still to do.
+        """
+        if work.problem:  # the summary shows it, and it matters more than any case
+            return ""
+        priorities = {}
+        for name in work.sort_failures_first(self.cards):
+            result = work.get_result(name)
+            if result is None or name in self._checker.provisional_passes:
+                continue
+            if result.state in _STATES_BY_URGENCY:
+                priorities[name] = (work.is_stale(name), _STATES_BY_URGENCY.index(result.state))
+        return min(priorities, key=lambda name: priorities[name], default="")
+
+    def _toggle_card(self, case_name: str) -> None:
+        """Fold the card of a case, or unfold it and fold the others."""
         assert self._work is not None
-        self._chosen, self._follows = "" if self.cards[name].is_unfolded else name, True
+        self._chosen_case = "" if self.cards[case_name].is_unfolded else case_name
+        self._follows_verdict = True
         self.show_work(self._work, self._theme)
 
-    def _urgent(self, work: StudentWork) -> str:
-        """Return the case to look at first: the last failure, or else what is still to do."""
-        names = (name for name in work.in_order(self.cards) if name not in self._checker.ahead)
-        states = {name: result.state for name in names if (result := work.result(name))}
-        urgent = [name for name in states if states[name] in _URGENT and not work.problem]
-        urgent.sort(key=lambda name: (work.is_stale(name), _URGENT.index(states[name])))
-        return next(iter(urgent), "")
+    def _start_search(self, case_name: str) -> None:
+        """Search for the line that makes a case fail, and keep its card unfolded and in view."""
+        assert self._work is not None
+        self._chosen_case = case_name
+        self._follows_verdict = True
+        self.locator.start(self._work, case_name)
 
-    def _finding(self, work: StudentWork, name: str) -> Finding:
-        """Return what a case shows. A failure stays to be read until its new result has come."""
-        case, task, result = work.outline.cases[name], work.outline.task_of(name), work.result(name)
-        of_task = f"Task {task.label}: " if task and task is not work.task else ""
-        title, doing = of_task + plain(case.sentence), self._doing(work, name)
-        if result is None:
-            return Finding(title, "", doing or _UNKNOWN, remark=_HOW * (not doing))
-        tone, aside = _TONES.get(result.state, ""), _ASIDES.get(result.state, result.state)
-        if doing or work.is_stale(name):
-            was_tested = result.state in ("passed", "failed")
-            tone, aside = "", doing or (f"{aside} before your edit" if was_tested else _UNKNOWN)
-        elif case.points and result.state in ("passed", "failed"):
-            aside = f"{result.points:g}/{case.points:g}{' bonus' * case.bonus}"
-        explanation = self._explanation(work, name)
-        names = get_device_names(explanation.why if explanation else None)
-        happened = with_names(result.happened, names)
-        hint = with_names(result.hint, names)
-        return Finding(
-            *(title, tone, aside, happened, hint, self._remark(work, name, result)),
-            *(result.place, explanation, work.origins.get(name)),
-        )
+    def _update_summary(self, work: StudentWork) -> None:
+        """Show a card above the cases if grading is impossible, or the task or lecture is done."""
+        cases = [self._summarize_case(work, name) for name in list_case_names(work.task)]
+        is_settled = all(case.is_settled for case in cases)
+        has_problem = work.problem is not None
+        has_full_score = work.score is not None and work.score.is_full
+        is_task_solved = is_settled and work.get_task_state(work.task) == "passed"
+        is_lecture_complete = is_settled and has_full_score and not has_problem
 
-    def _doing(self, work: StudentWork, name: str) -> str:
-        """Return what the present check does with a case, or an empty text."""
-        checker = self._checker
-        if checker.work is not work or name not in (checker.testing, *checker.waiting):
-            return ""
-        if name in checker.ahead:
-            return "passes so far"
-        return "grading …" if name == checker.testing else "waiting"
-
-    def _remark(self, work: StudentWork, name: str, result: CaseResult) -> str:
-        tried = f"Checked: {result.looked_at}. " * bool(result.looked_at)
-        if result.state != "failed":
-            return tried
-        if name not in work.origins:
-            return f"{tried}Press Grade to see why."
-        if (explanation := work.explanations.get(name)) is None:
-            return tried + "Finding out why …" * (self._checker.tracing == name)
-        return tried + "This run cannot be repeated in a window." * (not explanation.recording)
-
-    def _summarize(self, work: StudentWork) -> None:
-        names, problem = names_of(work.task), work.problem
-        is_known = not any(self._doing(work, name) or work.is_stale(name) for name in names)
-        has_passed = is_known and work.state(work.task) == "passed"
-        is_complete = is_known and not problem and work.score is not None and work.score.is_full
-        self.summary.setVisible(bool(problem or has_passed or is_complete))
-        self.lecture_button.setVisible(is_complete and not self.is_last)
-        self.next_button.setVisible(has_passed and work.task is not work.outline.tasks[-1])
-        if problem:
-            origin = Origin(work.program, work.version)
-            finding = Finding("The program cannot be graded", problem.tone, "", problem.text)
-            finding = finding._replace(hint=problem.hint, place=problem.place, origin=origin)
+        self.summary.setVisible(has_problem or is_task_solved or is_lecture_complete)
+        self.lecture_button.setVisible(is_lecture_complete and not self.is_last_lecture)
+        self.next_button.setVisible(is_task_solved and work.task is not work.outline.tasks[-1])
+        if work.problem is not None:
+            content = _describe_problem(work, work.problem)
         else:
-            solved = f"Task {work.task.label} is solved. " * has_passed
-            complete = f"Lecture {work.lecture.number} is complete." * is_complete
-            finding = Finding(f"{solved}{complete}".strip(), GOOD)
-        self.summary.show_finding(finding, self._theme)
+            sentences = []
+            if is_task_solved:
+                sentences.append(f"Task {work.task.label} is solved.")
+            if is_lecture_complete:
+                sentences.append(f"Lecture {work.lecture.number} is complete.")
+            content = CardContent(" ".join(sentences), GOOD)
+        self.summary.show_content(content, self._theme)
 
-    def _scroll(self) -> None:
-        """Show as much of the verdict as fits, with its beginning."""
-        chosen = [card for card in self.cards.values() if card.is_unfolded]
-        cards = chosen or [card for card in (self.summary,) if not card.isHidden()]
-        bar, port, inside = self.verticalScrollBar(), self.viewport(), self.widget()
-        if self._follows and cards and bar and port and inside:
-            top = cards[0].mapTo(inside, QPoint()).y()
-            least = top + cards[0].height() - port.height()
-            bar.setValue(min(top, self._uncut(least) if least > bar.value() else bar.value()))
+    # -- scrolling
 
-    def _uncut(self, height: int) -> int:
-        """Return the first height from a given one on at which the page cuts no line in half."""
-        for part in (self.summary, *self.cards.values()):
-            if not part.isHidden() and part.y() < height <= part.geometry().bottom():
-                return part.geometry().bottom() + 1
-        inside = height - self.text.y()
-        line = self.text.cursorRect(self.text.cursorForPosition(QPoint(0, inside)))
-        return self.text.y() + line.bottom() + 1 if line.top() < inside <= line.bottom() else height
+    def follow_verdict(self) -> None:
+        """Keep the verdict of a new check in view, until the user scrolls."""
+        self._chosen_case = None
+        self._follows_verdict = True
+
+    def _stop_following(self) -> None:
+        self._follows_verdict = False
+
+    def _scroll_to_verdict(self) -> None:
+        """Scroll as little as possible to show the verdict. If it is too tall, show its top."""
+        card = self._find_verdict_card()
+        if card is None or not self._follows_verdict:
+            return
+        scroll_bar = self.verticalScrollBar()
+        viewport = self.viewport()
+        assert scroll_bar is not None
+        assert viewport is not None
+        card_top = card.mapTo(self.widget(), QPoint()).y()
+        offset_showing_bottom = card_top + card.height() - viewport.height()
+        offset = scroll_bar.value()
+        if offset < offset_showing_bottom:
+            offset = self._snap_to_line_start(offset_showing_bottom)
+        scroll_bar.setValue(min(offset, card_top))
+
+    def _find_verdict_card(self) -> ResultCard | None:
+        """Return the unfolded card of a case, or else the summary if it is shown."""
+        for card in self.cards.values():
+            if card.is_unfolded:
+                return card
+        return None if self.summary.isHidden() else self.summary
+
+    def _snap_to_line_start(self, offset: int) -> int:
+        """Increase a scroll offset so that the top edge cuts through no card or line of text."""
+        for card in (self.summary, *self.cards.values()):
+            if not card.isHidden() and card.y() < offset <= card.geometry().bottom():
+                return card.geometry().bottom() + 1
+        offset_in_text = offset - self.text.y()
+        cursor = self.text.cursorForPosition(QPoint(0, offset_in_text))
+        line = self.text.cursorRect(cursor)
+        if line.top() < offset_in_text <= line.bottom():
+            return self.text.y() + line.bottom() + 1
+        return offset
 
 
-def _blockers(work: StudentWork) -> list[str]:
-    """Return the cases of other tasks that keep those of the current one from being tested."""
-    results = map(work.result, names_of(work.task))
-    blockers = (result.blocker for result in results if result and result.blocker)
-    return [name for name in blockers if work.outline.task_of(name) not in (None, work.task)]
+def _list_relevant_cases(work: StudentWork) -> list[str]:
+    """Return the cases of the current task, preceded by those of other tasks that block them."""
+    task_cases = list_case_names(work.task)
+    blocking_cases = []
+    for name in task_cases:
+        result = work.get_result(name)
+        if result is None or not result.blocker:
+            continue
+        blocking_task = work.outline.task_of(result.blocker)
+        if blocking_task is not None and blocking_task != work.task:
+            blocking_cases.append(result.blocker)
+    return list(dict.fromkeys(blocking_cases + task_cases))
 
 
-def _markdown(task: SiteTask) -> str:
-    is_unsaid = task.bonus and "bonus" not in task.title.lower()
-    level = ", ".join(filter(None, ("bonus" * is_unsaid, task.level)))
-    hints = (details(f"Hint {number}", hint) for number, hint in enumerate(task.hints, start=1))
-    heading = f"### {task.label}. {task.title}" + f" ({level})" * bool(level)
-    return f"{heading}\n\n{task.text}{''.join(hints)}"
+def _describe_problem(work: StudentWork, problem: Verdict) -> CardContent:
+    """Return the card for a problem that keeps the whole program from being graded."""
+    return CardContent(
+        "The program cannot be graded",
+        problem.tone,
+        description=problem.text,
+        hint=problem.hint,
+        location=problem.place,
+        origin=ResultOrigin(work.program, work.version),
+    )
+
+
+def _format_task(task: SiteTask) -> str:
+    """Return a task as Markdown: its heading, its text, and its hints, which are folded."""
+    qualifiers = []
+    if task.bonus and "bonus" not in task.title.lower():
+        qualifiers.append("bonus")
+    if task.level:
+        qualifiers.append(task.level)
+    heading = f"### {task.label}. {task.title}"
+    if qualifiers:
+        heading += f" ({', '.join(qualifiers)})"
+    hints = "".join(
+        wrap_in_details(f"Hint {number}", hint) for number, hint in enumerate(task.hints, start=1)
+    )
+    return f"{heading}\n\n{task.text}{hints}"

@@ -1,4 +1,4 @@
-"""Views of text: any HTML in the height that it needs, and a text of the course."""
+"""Views for rich text: one for any HTML, and one for the Markdown of a course."""
 
 from __future__ import annotations
 
@@ -9,133 +9,198 @@ from pathlib import Path
 from typing import Any
 
 from PyQt6.QtCore import QSizeF, Qt, QUrl
-from PyQt6.QtGui import QFontDatabase, QImageReader, QResizeEvent, QTextDocument, QTextOption
-from PyQt6.QtWidgets import QSizePolicy, QTextBrowser
+from PyQt6.QtGui import (
+    QFontDatabase,
+    QImageReader,
+    QResizeEvent,
+    QTextBlock,
+    QTextDocument,
+    QTextOption,
+)
+from PyQt6.QtWidgets import QScrollBar, QSizePolicy, QTextBrowser
 
-from emulators.window.start.markdown_html import COMMAND, FOLD, html_of, words_of
+from emulators.window.start.markdown_html import (
+    COMMAND_SCHEME,
+    FOLD_SCHEME,
+    parse_command,
+    render_markdown,
+)
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme, blend
 
-_PICTURE = re.compile(r"""<img [^>]*?src=["']([^"']*)["'][^>]*>""")
-_SHARPNESS = 2
-"""Pixels of a drawing for each of the screen."""
+_IMAGE_TAG = re.compile(r"""<img [^>]*?src=["'](?P<source>[^"']*)["'][^>]*>""")
+_IMAGE_MARGIN = 48
+_SVG_PIXEL_RATIO = 2
+_LIST_INDENT = 24
+_HEIGHT_PADDING = 2
 
 
 class TextView(QTextBrowser):
-    """HTML that wraps. Unless it `scrolls`, the view is as high as the text."""
+    """Shows HTML with word wrap. Unless it `scrolls`, the view is as tall as its text."""
 
-    def __init__(self, name: str, scrolls: bool = False) -> None:
+    def __init__(self, accessible_name: str, scrolls: bool = False) -> None:
         super().__init__()
         self._html = ""
-        self.setAccessibleName(name)
+        self._text_style = ""
+        self.setAccessibleName(accessible_name)
         self.setOpenLinks(False)
         self.setWordWrapMode(QTextOption.WrapMode.WrapAtWordBoundaryOrAnywhere)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+
         document = self.document()
         assert document is not None
         self._document = document
         document.setDocumentMargin(0)
-        document.setIndentWidth(24)
-        if not scrolls and (layout := document.documentLayout()):
+        document.setIndentWidth(_LIST_INDENT)
+        if not scrolls:
+            document_layout = document.documentLayout()
+            assert document_layout is not None
             self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
             self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
-            layout.documentSizeChanged.connect(self._fit)
+            document_layout.documentSizeChanged.connect(self._fit_height)
+
+    @property
+    def _scroll_bar(self) -> QScrollBar:
+        scroll_bar = self.verticalScrollBar()
+        assert scroll_bar is not None
+        return scroll_bar
 
     def show_html(self, html: str, theme: Theme) -> None:
-        """Show a text, and stay where the view was scrolled to."""
-        fixed = QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont).family()
-        style = f"""
-        a {{ color: {theme.devices[0]} }}
-        code, pre {{ font-family: '{fixed}', monospace }}
+        """Replace the text, and keep the scroll position."""
+        text_style = _build_text_style(theme)
+        if html == self._html and text_style == self._text_style:
+            return
+        self._html = html
+        self._text_style = text_style
+        scroll_position = self._scroll_bar.value()
+        self._document.setDefaultStyleSheet(text_style)
+        self.setHtml(html)
+        self._document.size()  # forces the layout, which gives the scroll bar its new range
+        self._scroll_bar.setValue(scroll_position)
+
+    def _fit_height(self, document_size: QSizeF) -> None:
+        self.setFixedHeight(ceil(document_size.height()) + _HEIGHT_PADDING)
+
+
+def _build_text_style(theme: Theme) -> str:
+    """Return the CSS for a text in the colors of a theme."""
+    monospace_family = QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont).family()
+    link_color = theme.devices[0]
+    code_background = blend(theme.surface, theme.text, 0.05)
+    return f"""
+        a {{ color: {link_color} }}
+        code, pre {{ font-family: '{monospace_family}', monospace }}
         pre {{ white-space: pre-wrap; margin: 0 }}
         p, ul, ol, .block {{ margin-top: 6px; margin-bottom: 6px }}
         blockquote {{ margin: 0 0 0 18px }}
-        .code {{ background: {blend(theme.surface, theme.text, 0.05)} }}
+        .code {{ background: {code_background} }}
         .data {{ border-collapse: collapse }}
         .data td, .data th {{ border: 1px solid {theme.lane} }}
         """
-        bar = self.verticalScrollBar()
-        if style + html != self._html and bar is not None:
-            before, self._html = bar.value(), style + html
-            self._document.setDefaultStyleSheet(style)
-            self.setHtml(html)
-            self._document.size()  # lays it out, so that the bar has its range
-            bar.setValue(before)
-
-    def _fit(self, size: QSizeF) -> None:
-        self.setFixedHeight(ceil(size.height()) + 2)
 
 
 class CourseText(TextView):
-    """Markdown of the course. A link in it is `followed`, or has the words of a `command`."""
+    """Shows the Markdown of a lecture, a task or a page of the manual."""
 
-    followed = signal(QUrl)
-    command = signal(list)
+    link_clicked = signal(QUrl)
+    """Emitted with the absolute address of an ordinary link."""
+    command_clicked = signal(list)
+    """Emitted with the words of a command, beginning with its name."""
 
-    def __init__(self, name: str, theme: Theme, is_task: bool = False) -> None:
-        super().__init__(name, scrolls=not is_task)
-        self.file, self._markdown = Path(), ""
-        self._theme, self._is_task = theme, is_task
-        self._unfolded: set[int] = set()
-        self.anchorClicked.connect(self._on_link)
+    def __init__(self, accessible_name: str, theme: Theme, is_task: bool = False) -> None:
+        super().__init__(accessible_name, scrolls=not is_task)
+        self.file = Path()
+        self._markdown = ""
+        self._theme = theme
+        self._is_task = is_task
+        self._unfolded_details: set[int] = set()
+        self.anchorClicked.connect(self._on_anchor_clicked)
 
     def show_text(self, markdown: str, file: Path) -> None:
-        """Show a text whose links begin at a file."""
-        if (markdown, file) != (self._markdown, self.file):
-            self._markdown, self.file, self._unfolded = markdown, file, set()
-            if (bar := self.verticalScrollBar()) is not None:
-                bar.setValue(0)
-            self.dress(self._theme)
+        """Show a text from its top, unless it is shown already. Links are relative to `file`."""
+        if markdown == self._markdown and file == self.file:
+            return
+        self._markdown = markdown
+        self.file = file
+        self._unfolded_details = set()
+        self._scroll_bar.setValue(0)
+        self._render()
 
-    def dress(self, theme: Theme) -> None:
-        """Show the text in a theme."""
+    def apply_theme(self, theme: Theme) -> None:
+        """Use the colors of a theme."""
         self._theme = theme
-        html = html_of(self._markdown, self._unfolded, self._is_task)
-        self.show_html(_PICTURE.sub(self._fitted, html), theme)
+        self._render()
 
-    def _resolved(self, address: QUrl) -> QUrl:
+    def _render(self) -> None:
+        html = render_markdown(self._markdown, self._unfolded_details, self._is_task)
+        self.show_html(_IMAGE_TAG.sub(self._rewrite_image_tag, html), self._theme)
+
+    def _resolve(self, address: QUrl) -> QUrl:
+        """Return the absolute form of an address that may be relative to the text's file."""
         return QUrl.fromLocalFile(str(self.file)).resolved(address)
 
-    def _fitted(self, picture: re.Match[str]) -> str:
-        """Return a picture no wider than the view, or nothing if it is not on this computer."""
-        address = self._resolved(QUrl(unescape(picture[1])))
-        width = QImageReader(address.toLocalFile()).size().width() if address.isLocalFile() else 0
+    def _rewrite_image_tag(self, tag: re.Match[str]) -> str:
+        """Return an image tag that fits the view, or "" unless the image is a local file."""
+        address = self._resolve(QUrl(unescape(tag["source"])))
+        if not address.isLocalFile():
+            return ""
+        natural_width = QImageReader(address.toLocalFile()).size().width()
+        if natural_width <= 0:
+            return ""
         source = address.toString(QUrl.ComponentFormattingOption.FullyEncoded)
-        return f'<img src="{source}" width="{min(width, self.width() - 48)}">' * (width > 0)
+        width = min(natural_width, self.width() - _IMAGE_MARGIN)
+        return f'<img src="{source}" width="{width}">'
 
     def loadResource(self, kind: int, address: QUrl) -> Any:  # noqa: N802
-        """Return a picture; a drawing is painted finely enough for any screen."""
+        """Load an image. An SVG is rendered large enough to stay sharp on a dense screen."""
         if kind != QTextDocument.ResourceType.ImageResource.value:
             return None
         reader = QImageReader(address.toLocalFile())
         if reader.format().data() == b"svg":
-            reader.setScaledSize(reader.size() * _SHARPNESS)
+            reader.setScaledSize(reader.size() * _SVG_PIXEL_RATIO)
         return reader.read()
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Adapt the pictures to another width."""
+        """Fit the images to the new width."""
         super().resizeEvent(event)
-        if event and event.size().width() != event.oldSize().width() and "<img" in self._html:
-            self.dress(self._theme)
+        has_width_changed = event is not None and event.size().width() != event.oldSize().width()
+        if has_width_changed and "<img" in self._html:
+            self._render()
 
-    def _on_link(self, address: QUrl) -> None:
-        if address.scheme() == FOLD and address.path().isdecimal():
-            self._unfolded ^= {int(address.path())}
-            self.dress(self._theme)
-            self._select_link(address.toString())
-        elif address.scheme() != COMMAND:
-            self.followed.emit(self._resolved(address))
-        elif words := words_of(address.path()):
-            self.command.emit(words)
+    def _on_anchor_clicked(self, address: QUrl) -> None:
+        """Fold or unfold details here, and emit a signal for a command or any other link."""
+        if address.scheme() == FOLD_SCHEME and address.path().isdecimal():
+            self._toggle_details(int(address.path()))
+            self._move_cursor_past_link(address.toString())
+        elif address.scheme() == COMMAND_SCHEME:
+            if words := parse_command(address.path()):
+                self.command_clicked.emit(words)
+        else:
+            self.link_clicked.emit(self._resolve(address))
 
-    def _select_link(self, address: str) -> None:
-        """Put the cursor behind a link, so that Tab goes on from there."""
-        block, bar = self._document.begin(), self.verticalScrollBar()
-        while block.isValid() and bar is not None:
-            if any(part.format.anchorHref() == address for part in block.textFormats()):
-                cursor, before = self.textCursor(), bar.value()
-                cursor.setPosition(block.position() + block.length() - 1)
-                self.setTextCursor(cursor)
-                bar.setValue(before)
-                return
+    def _toggle_details(self, number: int) -> None:
+        if number in self._unfolded_details:
+            self._unfolded_details.remove(number)
+        else:
+            self._unfolded_details.add(number)
+        self._render()
+
+    def _move_cursor_past_link(self, address: str) -> None:
+        """Put the cursor after a link without scrolling, so that Tab continues from there."""
+        block = self._find_block_with_link(address)
+        if block is None:
+            return
+        scroll_position = self._scroll_bar.value()
+        cursor = self.textCursor()
+        cursor.setPosition(block.position() + block.length() - 1)
+        self.setTextCursor(cursor)
+        self._scroll_bar.setValue(scroll_position)
+
+    def _find_block_with_link(self, address: str) -> QTextBlock | None:
+        """Return the first paragraph that has a link to this address, if any."""
+        block = self._document.begin()
+        while block.isValid():
+            if any(span.format.anchorHref() == address for span in block.textFormats()):
+                return block
             block = block.next()
+        return None

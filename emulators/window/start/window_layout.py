@@ -1,10 +1,13 @@
-"""Layout of the start window: its parts in their places, for any width from half a screen."""
+"""Creates and arranges the widgets of the start window, for any width from half a screen up.
+
+This base class displays a student's work. Its subclass `StartWindow` handles the user's actions.
+"""
 
 from __future__ import annotations
 
 from pathlib import Path
 
-from PyQt6.QtCore import QEvent, QObject, QSignalBlocker, Qt, QTimer
+from PyQt6.QtCore import QEvent, QObject, QSignalBlocker, QSize, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import (
     QComboBox,
@@ -17,11 +20,17 @@ from PyQt6.QtWidgets import (
 
 from emulators.course.catalog import current_course
 from emulators.window.start.checker import Checker
-from emulators.window.start.lecture_list import LectureList, in_words
+from emulators.window.start.lecture_list import LectureList
 from emulators.window.start.run_form import RunForm
 from emulators.window.start.run_tabs import RunTabs
-from emulators.window.start.student_work import Score, StudentWork, names_of
-from emulators.window.start.style import ProgressBar, ShortLabel, button, label, style_sheet
+from emulators.window.start.student_work import LectureScore, StudentWork, list_case_names
+from emulators.window.start.style import (
+    ElidedLabel,
+    ProgressBar,
+    build_style_sheet,
+    create_button,
+    create_label,
+)
 from emulators.window.start.task_bar import TaskBar
 from emulators.window.start.task_page import TaskPage
 from emulators.window.start.text_view import CourseText
@@ -29,12 +38,16 @@ from emulators.window.widgets import theme as themes
 from emulators.window.widgets.basic import Banner
 from emulators.window.widgets.theme import Theme, as_tooltip, settings
 
-_SIDE, _NARROW = 270, 1000
-"""Pixels of the list of lectures, and of a window in which a drop-down list takes its place."""
-_OPTIONS = 440
-"""Pixels of the button for the options, at most."""
-_OPENING = 2_000
-"""Milliseconds."""
+_MIN_WINDOW_SIZE = QSize(600, 440)
+_SIDEBAR_WIDTH = 270
+_MIN_WIDTH_FOR_SIDEBAR = 1000
+"""In a narrower window, a drop-down list replaces the sidebar with the lectures."""
+_MAX_VISIBLE_LECTURES = 25
+_ROW_SPACING = 6
+_MAX_OPTIONS_BUTTON_WIDTH = 440
+_OPTIONS_BUTTON_STRETCH = 100
+"""The button takes nearly all the free space of its row, until it reaches its maximum width."""
+_BUSY_CURSOR_MS = 2_000
 
 
 class WindowLayout(QWidget):
@@ -42,136 +55,199 @@ class WindowLayout(QWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        self.theme = theme = themes.theme(str(settings().value("theme", themes.NAMES[0])))
+        self.theme = themes.theme(str(settings().value("theme", themes.NAMES[0])))
         self.course = current_course()
-        self.setWindowTitle(themes.PRODUCT)
-        self._score: Score | None = None
         self.checker = Checker(self)
-        self.banner = Banner(self)
-        self.lectures = LectureList(self.course.valid_lectures(), theme)
-        self.tasks, self.form = TaskBar(theme), RunForm()
-        self.page, self.tabs = TaskPage(self.checker, theme), RunTabs(theme)
-        self.text = CourseText("The text", theme)
-        self.pages = QStackedWidget()
-        for page in (self.page, self.text, self.tabs):
-            self.pages.addWidget(page)
-        form = self.form
-        self.algorithm, self.type, self.devices = form.algorithm, form.type, form.devices
-        self.seed, self.options, self.quiet = form.seed, form.options, form.quiet
+        self._score: LectureScore | None = None
+        self._busy_cursor_timer = QTimer(self)
+        self._busy_cursor_timer.setSingleShot(True)
+        self.setWindowTitle(themes.PRODUCT)
+
+        self._create_views()
         self._lay_out()
-        form.hide()
-        self.options_button.installEventFilter(self)
-        form.changed.connect(self._summarize_options)
-        form.changed.connect(lambda: self.live_button.setVisible(form.has_clients))
-        self.options_button.toggled.connect(form.setVisible)
-        self.options_button.toggled.connect(self._summarize_options)
-        self.output_button.clicked.connect(
-            lambda on: self.show_page(self.tabs if on else self.page)
-        )
-        self.tabs.changed.connect(self._count_runs)
-        self.tabs.said.connect(self.say)
-        self._opening = QTimer(self)
-        self._opening.setSingleShot(True)
-        self._opening.timeout.connect(self._end_opening)
-        self.tabs.opening.connect(self._show_opening)
-        self._count_runs()
+        self.form.hide()
+        self._connect_views()
+        self._update_output_button()
         self.lectures.setFocus()
 
     # -- building
 
-    def _lay_out(self) -> None:
-        self._side = QWidget()
-        self._side.setObjectName("side")
-        self._side.setFixedWidth(_SIDE)
-        heading = label("heading")
-        heading.setText(" Lectures")
-        column = QVBoxLayout(self._side)
-        column.setContentsMargins(8, 18, 8, 12)
-        column.addWidget(heading)
-        column.addWidget(self.lectures, 1)
-        self.recording_button = button("Open a recording…", "Step through a saved run (Ctrl+O)")
-        column.addWidget(self.recording_button)
-        column = QVBoxLayout()
-        column.setContentsMargins(18, 12, 14, 12)
-        column.setSpacing(8)
-        column.addLayout(self._heading())
-        column.addWidget(self.tasks)
-        column.addLayout(self._file_row())
-        column.addWidget(self.banner)
-        column.addWidget(self.pages, 1)
-        column.addWidget(self.form)
-        column.addLayout(self._commands())
+    def _create_views(self) -> None:
+        self.banner = Banner(self)
+        self.lectures = LectureList(self.course.valid_lectures(), self.theme)
+        self.tasks = TaskBar(self.theme)
+        self.form = RunForm()
+        self.page = TaskPage(self.checker, self.theme)
+        self.tabs = RunTabs(self.theme)
+        self.text = CourseText("The text", self.theme)
+        self.pages = QStackedWidget()
+        for page in (self.page, self.text, self.tabs):
+            self.pages.addWidget(page)
         self.pages.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
+
+        # Shortcuts to the fields of the form, for scripts that drive the window.
+        self.algorithm = self.form.algorithm
+        self.type = self.form.type
+        self.devices = self.form.devices
+        self.seed = self.form.seed
+        self.options = self.form.options
+        self.quiet = self.form.quiet
+
+    def _lay_out(self) -> None:
+        self._sidebar = self._create_sidebar()
+        main_column = QVBoxLayout()
+        main_column.setContentsMargins(18, 12, 14, 12)
+        main_column.setSpacing(8)
+        main_column.addLayout(self._create_title_row())
+        main_column.addWidget(self.tasks)
+        main_column.addLayout(self._create_status_row())
+        main_column.addWidget(self.banner)
+        main_column.addWidget(self.pages, stretch=1)
+        main_column.addWidget(self.form)
+        main_column.addLayout(self._create_command_row())
+
         layout = QHBoxLayout(self)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.setSpacing(0)
-        layout.addWidget(self._side)
-        layout.addLayout(column, 1)
-        self.setMinimumSize(600, 440)
+        layout.addWidget(self._sidebar)
+        layout.addLayout(main_column, stretch=1)
+        self.setMinimumSize(_MIN_WINDOW_SIZE)
 
-    def _heading(self) -> QHBoxLayout:
-        self.title, self.lecture_box = ShortLabel("title"), QComboBox()
-        self.lecture_box.setAccessibleName("Lectures")
-        self.lecture_box.setObjectName("heading")
-        self.lecture_box.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        self.lecture_box.addItems([""] * self.lectures.count())
-        self.lecture_box.setMaxVisibleItems(25)
-        self.lecture_box.currentIndexChanged.connect(self.lectures.setCurrentRow)
-        self.text_button = button("Lect&ure text", "Read the full lecture text")
+    def _create_sidebar(self) -> QWidget:
+        sidebar = QWidget()
+        sidebar.setObjectName("side")
+        sidebar.setFixedWidth(_SIDEBAR_WIDTH)
+        heading = create_label("heading")
+        heading.setText(" Lectures")
+        self.recording_button = create_button(
+            "Open a recording…", "Step through a saved run (Ctrl+O)"
+        )
+
+        column = QVBoxLayout(sidebar)
+        column.setContentsMargins(8, 18, 8, 12)
+        column.addWidget(heading)
+        column.addWidget(self.lectures, stretch=1)
+        column.addWidget(self.recording_button)
+        return sidebar
+
+    def _create_title_row(self) -> QHBoxLayout:
+        """Create the top row. It shows either the lecture's title or the drop-down list."""
+        self.title = ElidedLabel("title")
+        self.lecture_box = self._create_lecture_box()
+        self.points = create_label("aside")
+        self.text_button = create_button("Lect&ure text", "Read the full lecture text")
         self.text_button.setCheckable(True)
-        self.watch_button = button("▶ &Watch", "Watch a correct run, with captions")
-        self.menu_button = button("&More ▾", "Open a recording or other files; editor and colors")
-        self.points = label("aside")
-        buttons = self.text_button, self.watch_button, self.menu_button
-        return _row(self.title, self.lecture_box, self.points, *buttons, stretching=2)
+        self.watch_button = create_button("▶ &Watch", "Watch a correct run, with captions")
+        self.menu_button = create_button(
+            "&More ▾", "Open a recording or other files; editor and colors"
+        )
+        row = _create_row(
+            self.title,
+            self.lecture_box,
+            self.points,
+            self.text_button,
+            self.watch_button,
+            self.menu_button,
+        )
+        row.setStretchFactor(self.title, 1)
+        row.setStretchFactor(self.lecture_box, 1)
+        return row
 
-    def _file_row(self) -> QHBoxLayout:
-        self.status, self._bar = ShortLabel("aside"), ProgressBar()
-        self.stop_button = button("Stop", "Stop grading (Esc)")
-        self.edit_button = button(
+    def _create_lecture_box(self) -> QComboBox:
+        """Create the drop-down list of lectures. `show_score` fills in the texts of its items."""
+        box = QComboBox()
+        box.setAccessibleName("Lectures")
+        box.setObjectName("heading")
+        box.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        box.addItems([""] * self.lectures.count())
+        box.setMaxVisibleItems(_MAX_VISIBLE_LECTURES)
+        box.currentIndexChanged.connect(self.lectures.setCurrentRow)
+        return box
+
+    def _create_status_row(self) -> QHBoxLayout:
+        """Create the row that shows the program's file or the progress of a check."""
+        self.status = ElidedLabel("aside")
+        self._progress_bar = ProgressBar()
+        self.stop_button = create_button("Stop", "Stop grading (Esc)")
+        self.check_all_button = create_button("Grade &all", "Grade all tasks (Ctrl+Shift+Enter)")
+        self.edit_button = create_button(
             "Open in &editor", "Write your program; saving it grades the task"
         )
-        self.check_all_button = button("Grade &all", "Grade all tasks (Ctrl+Shift+Enter)")
-        buttons = self.stop_button, self.check_all_button, self.edit_button
-        return _row(self.status, self._bar, *buttons)
-
-    def _commands(self) -> QHBoxLayout:
-        self.check_button = button("&Grade", "Grade this task, as saving does (Ctrl+Enter)")
-        self.check_button.setObjectName("main")
-        self.start_button = button("&Run", "Run your program once and see what it prints (Enter)")
-        self.step_button = button("Ste&p", "Step through a run in a separate window")
-        self.live_button = button("Li&ve", "Step through a run in which you make the requests")
-        self.stress_button = button("S&tress", "Let an adversary look for a run that goes wrong")
-        self.explore_button = button("E&xplore", "Try every order of the messages")
-        self.options_button = button("Run options", "")
-        self.options_button.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
-        self.options_button.setMaximumWidth(_OPTIONS)
-        self.output_button = button("Output", "The verdict and the output of each run")
-        self._runners = (
-            *(self.start_button, self.step_button, self.live_button),
-            *(self.stress_button, self.explore_button),
+        row = _create_row(
+            self.status,
+            self._progress_bar,
+            self.stop_button,
+            self.check_all_button,
+            self.edit_button,
         )
-        for toggle in (self.options_button, self.output_button):
-            toggle.setCheckable(True)
-        row = _row(
-            self.check_button, *self._runners, self.options_button, self.output_button, stretching=0
-        )
-        row.setStretchFactor(self.options_button, 100)
-        row.insertStretch(row.indexOf(self.options_button), 1)
+        row.setStretchFactor(self.status, 1)
         return row
+
+    def _create_command_row(self) -> QHBoxLayout:
+        """Create the bottom row: the commands on the left, options and output on the right."""
+        self.check_button = create_button("&Grade", "Grade this task, as saving does (Ctrl+Enter)")
+        self.check_button.setObjectName("main")
+        self.start_button = create_button(
+            "&Run", "Run your program once and see what it prints (Enter)"
+        )
+        self.step_button = create_button("Ste&p", "Step through a run in a separate window")
+        self.live_button = create_button(
+            "Li&ve", "Step through a run in which you make the requests"
+        )
+        self.stress_button = create_button(
+            "S&tress", "Let an adversary look for a run that goes wrong"
+        )
+        self.explore_button = create_button("E&xplore", "Try every order of the messages")
+        self._run_buttons = (
+            self.start_button,
+            self.step_button,
+            self.live_button,
+            self.stress_button,
+            self.explore_button,
+        )
+        self.options_button = create_button("Run options", tooltip="")
+        self.options_button.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
+        self.options_button.setMaximumWidth(_MAX_OPTIONS_BUTTON_WIDTH)
+        self.options_button.setCheckable(True)
+        self.output_button = create_button("Output", "The verdict and the output of each run")
+        self.output_button.setCheckable(True)
+
+        row = _create_row(self.check_button, *self._run_buttons)
+        row.addStretch(1)
+        row.addWidget(self.options_button, _OPTIONS_BUTTON_STRETCH)
+        row.addWidget(self.output_button)
+        return row
+
+    def _connect_views(self) -> None:
+        self.options_button.installEventFilter(self)
+        self.form.changed.connect(self._update_options_button)
+        self.form.changed.connect(self._update_live_button)
+        self.options_button.toggled.connect(self.form.setVisible)
+        self.options_button.toggled.connect(self._update_options_button)
+        self.output_button.clicked.connect(self._on_output_clicked)
+        self.tabs.changed.connect(self._update_output_button)
+        self.tabs.error_occurred.connect(self.show_error)
+        self.tabs.window_opening.connect(self._show_busy_cursor)
+        self._busy_cursor_timer.timeout.connect(self._hide_busy_cursor)
 
     # -- showing
 
-    def say(self, text: str, bad: bool = True) -> None:
-        """Show an error, or a remark."""
-        self.banner.say(text, self.theme, bad)
+    def show_error(self, text: str) -> None:
+        """Show an error in the banner."""
+        self.banner.say(text, self.theme)
 
-    def dress(self, theme: Theme) -> None:
-        """Take the colors of a theme."""
-        self.theme = self.lectures.theme = theme
-        self.setStyleSheet(style_sheet(theme))
-        for part in (self.banner, self.tabs, self.text):
-            part.dress(theme)
+    def show_note(self, text: str) -> None:
+        """Show a note in the banner, which disappears after a while."""
+        self.banner.say(text, self.theme, bad=False)
+
+    def apply_theme(self, theme: Theme) -> None:
+        """Use the colors of a theme. The task takes them with the next `show_work`."""
+        self.theme = theme
+        self.lectures.theme = theme
+        self.setStyleSheet(build_style_sheet(theme))
+        self.banner.dress(theme)
+        self.tabs.apply_theme(theme)
+        self.text.apply_theme(theme)
 
     def show_page(self, page: QWidget) -> None:
         """Show the task, the text or the runs."""
@@ -179,110 +255,166 @@ class WindowLayout(QWidget):
         self.text_button.setChecked(page is self.text)
         self.output_button.setChecked(page is self.tabs)
 
+    def is_showing(self, page: QWidget) -> bool:
+        """Return whether a page is the visible one."""
+        return self.pages.currentWidget() is page
+
     def show_work(self, work: StudentWork) -> None:
-        """Show a lecture with its current task, and what can be done there."""
-        lecture, checker, score = work.lecture, self.checker, work.score
-        self.title.say(lecture.title)
+        """Show a lecture with its current task, and enable the buttons that apply to it."""
+        score = work.score
+        row = self.lectures.currentRow()
+        self.title.show_text(work.lecture.title)
         with QSignalBlocker(self.lecture_box):
-            self.lecture_box.setCurrentIndex(self.lectures.currentRow())
+            self.lecture_box.setCurrentIndex(row)
         self.tasks.show_work(work, self.theme)
-        self.page.is_last = self.lectures.currentRow() == self.lectures.count() - 1
+        self.page.is_last_lecture = row == self.lectures.count() - 1
         self.page.show_work(work, self.theme)
         self._score = score
-        self._show_points()
-        self.status.say(self._status(work))
-        self._bar.show_share(1 - len(checker.waiting) / max(1, checker.total))
-        for part in (self._bar, self.stop_button):
-            part.setVisible(checker.is_running)
-        for runner in (*self._runners, self.edit_button):
-            runner.setEnabled(bool(lecture.file))
-        self.check_button.setEnabled(bool(work.task.cases))
-        self.check_all_button.setEnabled(bool(work.outline.cases))
-        self.watch_button.setVisible(self.course.has_captioned_run(lecture.number))
+        self._update_points()
+        self._update_status_row(work)
+        self._update_buttons(work)
 
-    def _show_points(self) -> None:
-        words = str if self.width() < _NARROW else in_words
-        self.points.setText(words(self._score) if self._score else "")
+    def _update_points(self) -> None:
+        """Show the score in words, or only in figures if the window is narrow."""
+        if self._score is None:
+            self.points.setText("")
+        elif self._is_narrow:
+            self.points.setText(str(self._score))
+        else:
+            self.points.setText(self._score.describe())
 
-    def _status(self, work: StudentWork) -> str:
-        checker, names = self.checker, names_of(work.task)
-        if checker.is_running and checker.work is not None:
-            what = "this task" if checker.waiting & {*names} else "the other tasks"
-            if checker.work is not work:
-                what = f"lecture {checker.work.lecture.number}"
-            if left := len(checker.waiting):
-                return f"Grading {what}: {checker.total - left} of {checker.total} done"
+    def _update_status_row(self, work: StudentWork) -> None:
+        checker = self.checker
+        if checker.is_running and checker.pending_cases:
+            self.status.show_text(self._describe_check(work))
+        else:
+            self.status.show_text(self._describe_file(work))
+        pending_fraction = len(checker.pending_cases) / max(1, checker.case_count)
+        self._progress_bar.show_fraction(1 - pending_fraction)
+        self._progress_bar.setVisible(checker.is_running)
+        self.stop_button.setVisible(checker.is_running)
+
+    def _describe_check(self, displayed_work: StudentWork) -> str:
+        """Return what the running check is grading, and how far it has got."""
+        checker = self.checker
+        assert checker.work is not None
+        if checker.work is not displayed_work:
+            subject = f"lecture {checker.work.lecture.number}"
+        elif checker.pending_cases.intersection(list_case_names(displayed_work.task)):
+            subject = "this task"
+        else:
+            subject = "the other tasks"
+        done_count = checker.case_count - len(checker.pending_cases)
+        return f"Grading {subject}: {done_count} of {checker.case_count} done"
+
+    def _describe_file(self, work: StudentWork) -> str:
+        """Return the status text that names the program's file, or "" if the lecture has none."""
         if not work.lecture.file:
             return ""
-        folder = Path(self.course.folder).resolve()
-        file = work.file.relative_to(folder) if work.file.is_relative_to(folder) else work.file
+        course_folder = Path(self.course.folder).resolve()
+        file = work.file
+        if file.is_relative_to(course_folder):
+            file = file.relative_to(course_folder)
         if work.file not in work.version.contents:
             return f"There is no file {file}"
-        return f"{file}" + " · graded whenever you save it" * bool(names)
+        if work.task.cases:
+            return f"{file} · graded whenever you save it"
+        return str(file)
+
+    def _update_buttons(self, work: StudentWork) -> None:
+        has_exercise = bool(work.lecture.file)
+        for button in (*self._run_buttons, self.edit_button):
+            button.setEnabled(has_exercise)
+        self.check_button.setEnabled(bool(work.task.cases))
+        self.check_all_button.setEnabled(bool(work.outline.cases))
+        self.watch_button.setVisible(self.course.has_captioned_run(work.lecture.number))
 
     def show_score(self, row: int, work: StudentWork) -> None:
-        """Show the points of the lecture in a row."""
-        lecture, score = work.lecture, work.score
+        """Show the points of the lecture in a row, both in the sidebar and the drop-down list."""
+        score = work.score
         self.lectures.show_score(row, score)
-        is_listed = score is not None and row != self.lectures.currentRow()  # else it stands beside
-        text = f"{lecture.number}  {lecture.title}" + f"  ·  {score}" * is_listed
+        text = f"{work.lecture.number}  {work.lecture.title}"
+        # The score of the current lecture is shown beside the drop-down list already.
+        if score is not None and row != self.lectures.currentRow():
+            text += f"  ·  {score}"
         self.lecture_box.setItemText(row, text)
 
     def focus_lectures(self) -> None:
-        """Give the keyboard to the list of lectures."""
-        (self.lecture_box if self._side.isHidden() else self.lectures).setFocus()
+        """Give the keyboard focus to whichever list of lectures is visible."""
+        if self._sidebar.isHidden():
+            self.lecture_box.setFocus()
+        else:
+            self.lectures.setFocus()
 
     def focus_field(self, field: QWidget) -> None:
-        """Unfold the options, and give the keyboard to one of them."""
+        """Unfold the form with the options, and give the keyboard focus to one of its fields."""
         self.options_button.setChecked(True)
         field.setFocus(Qt.FocusReason.ShortcutFocusReason)
 
-    def _summarize_options(self) -> None:
-        toggle, summary = self.options_button, self.form.summary
-        room = toggle.width() - 3 * toggle.fontMetrics().height()
-        text = f"Options: {summary}"
-        text = toggle.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, room)
-        text = text if len(text) > len("Options: abc…") else "Options"
-        toggle.setText(f"{text.replace('&', '&&')} {'▾' if toggle.isChecked() else '▴'}")
-        toggle.setToolTip(as_tooltip(f"Run options: {summary}"))
+    def _update_options_button(self) -> None:
+        """Label the button with as much of the selected options as fits on it."""
+        button = self.options_button
+        summary = self.form.summary
+        metrics = button.fontMetrics()
+        padding_and_arrow = 3 * metrics.height()
+        label = metrics.elidedText(
+            f"Options: {summary}", Qt.TextElideMode.ElideRight, button.width() - padding_and_arrow
+        )
+        if len(label) <= len("Options: abc…"):  # too little is left to be useful
+            label = "Options"
+        label = label.replace("&", "&&")  # a single & would mark a mnemonic
+        arrow = "▾" if button.isChecked() else "▴"
+        button.setText(f"{label} {arrow}")
+        button.setToolTip(as_tooltip(f"Run options: {summary}"))
 
-    def _show_opening(self) -> None:
-        """Show that a click was heard, since another window takes a moment to appear."""
-        self.setCursor(Qt.CursorShape.BusyCursor)
-        self._opening.start(_OPENING)
+    def _update_live_button(self) -> None:
+        self.live_button.setVisible(self.form.has_clients)
 
-    def _end_opening(self) -> None:
-        self.unsetCursor()
-
-    def _count_runs(self) -> None:
-        running = sum(view.status is None for view in self.tabs.views)
-        self.output_button.setText("Output" + f" ({running})" * bool(running))
-        self.output_button.setEnabled(bool(self.tabs.count()))
-        if not self.tabs.count() and self.pages.currentWidget() is self.tabs:
+    def _update_output_button(self) -> None:
+        """Show the number of running commands, and leave the page of runs once it is empty."""
+        running_count = sum(1 for view in self.tabs.views if view.status is None)
+        self.output_button.setText(f"Output ({running_count})" if running_count else "Output")
+        has_tabs = self.tabs.count() > 0
+        self.output_button.setEnabled(has_tabs)
+        if not has_tabs and self.is_showing(self.tabs):
             self.show_page(self.page)
 
+    def _on_output_clicked(self, is_checked: bool) -> None:
+        self.show_page(self.tabs if is_checked else self.page)
+
+    def _show_busy_cursor(self) -> None:
+        """Acknowledge a click that opens another window, which takes a moment to appear."""
+        self.setCursor(Qt.CursorShape.BusyCursor)
+        self._busy_cursor_timer.start(_BUSY_CURSOR_MS)
+
+    def _hide_busy_cursor(self) -> None:
+        self.unsetCursor()
+
+    @property
+    def _is_narrow(self) -> bool:
+        return self.width() < _MIN_WIDTH_FOR_SIDEBAR
+
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Fold the list of lectures where the window is narrow."""
-        is_narrow = self.width() < _NARROW
-        has_focus = self.focusWidget() in (self.lectures, self.lecture_box)
-        for part in (self._side, self.title):
-            part.setVisible(not is_narrow)
+        """In a narrow window, replace the sidebar and the title with the drop-down list."""
+        is_narrow = self._is_narrow
+        had_focus = self.focusWidget() in (self.lectures, self.lecture_box)
+        self._sidebar.setVisible(not is_narrow)
+        self.title.setVisible(not is_narrow)
         self.lecture_box.setVisible(is_narrow)
-        if has_focus:
+        if had_focus:
             self.focus_lectures()
-        self._show_points()
+        self._update_points()
 
     def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
-        """Say as much of the options as their button has room for."""
+        """Fit the label of the options button whenever that button is resized."""
         if event is not None and event.type() == QEvent.Type.Resize:
-            self._summarize_options()
+            self._update_options_button()
         return False
 
 
-def _row(*parts: QWidget, stretching: int = 1) -> QHBoxLayout:
-    """Return a row in which the first so many parts take the room that is left."""
+def _create_row(*widgets: QWidget) -> QHBoxLayout:
     row = QHBoxLayout()
-    row.setSpacing(6)
-    for index, part in enumerate(parts):
-        row.addWidget(part, index < stretching)
+    row.setSpacing(_ROW_SPACING)
+    for widget in widgets:
+        row.addWidget(widget)
     return row

@@ -118,7 +118,7 @@ def test_every_control_has_an_accessible_name(shown):
     shown.editor.begin()
     for panel in shown.panels.panels.values():
         shown.panels.setCurrentWidget(panel)
-        for control in shown.keyboard.controls():
+        for control in shown.keyboard.list_controls():
             assert any(map(str.isalpha, Accessible.of(control).name)), control
     shown.editor.remove()
 

@@ -7,7 +7,7 @@ from PyQt6.QtCore import QCoreApplication, QPoint, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QFileDialog, QMessageBox
 
-from emulators.window.slides import SIZE
+from emulators.window.slides import SLIDE_SIZE
 from emulators.window.views.bookmark_menu import BookmarkMenu
 from tests.framework.window.walking import go_to, press, settled, wait
 
@@ -169,7 +169,10 @@ def test_an_animation_has_a_frame_for_each_slide(shown, tmp_path):
     from PIL import Image
 
     with Image.open(exported(shown, tmp_path / "run.gif")) as animation:
-        assert (animation.n_frames, animation.size) == (3, (SIZE.width(), SIZE.height()))
+        assert (animation.n_frames, animation.size) == (
+            3,
+            (SLIDE_SIZE.width(), SLIDE_SIZE.height()),
+        )
 
 
 @pytest.mark.slow

@@ -5,7 +5,7 @@ import pytest
 from emulators.checklists.results import CaseResult
 from emulators.course.catalog import using_course
 from emulators.window.start.start_window import StartWindow
-from emulators.window.start.student_work import Origin
+from emulators.window.start.student_work import ResultOrigin
 from tests.framework.checklists.small_course import write_course
 from tests.framework.window.test_checks_on_saving import enter
 from tests.framework.window.walking import wait
@@ -78,7 +78,7 @@ def score_after_check(desk):
 )
 def test_a_change_to_a_file_of_the_lecture_makes_the_score_stale(desk, course, name):
     append(course / name, "# changed\n")
-    desk.work.look_again()
+    desk.work.refresh()
     assert str(desk.work.score) == "was 4/4"
 
 
@@ -86,7 +86,7 @@ def test_a_change_to_a_file_of_the_lecture_makes_the_score_stale(desk, course, n
 @pytest.mark.parametrize("name", ["lectures/lecture43.py", "docs/lectures/42.md", "notes.txt"])
 def test_a_change_to_another_file_keeps_the_score(desk, course, name):
     append(course / name, "# changed\n")
-    desk.work.look_again()
+    desk.work.refresh()
     assert desk.work.score.is_full
 
 
@@ -95,15 +95,15 @@ def test_a_change_to_another_file_keeps_the_score(desk, course, name):
 def test_the_window_notices_a_new_mistake_by_itself(desk, course, name):
     append(course / name, "(")
     wait(lambda: "before your edit" in desk.points.text() or "was" in desk.points.text())
-    assert "line" in desk.page.remark.text()
+    assert "line" in desk.page.note.text()
 
 
 def test_a_result_is_stale_if_the_lecture_changed_during_its_check(desk, course):
     work = desk.work
-    origin = Origin(work.program, work.version, digest=work.digest)
+    origin = ResultOrigin(work.program, work.version, digest=work.digest)
     append(course / SUITE_FILE, "# changed\n")
-    work.look_again()
-    work.enter("two", CaseResult("passed", 1), origin, False)
+    work.refresh()
+    work.record_result("two", CaseResult("passed", 1), origin, False)
     assert work.is_stale("two")
 
 

@@ -21,12 +21,12 @@ from emulators.runs.config import RunConfig
 from emulators.window.app import run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start.file_watcher import FileWatcher
-from emulators.window.start.markdown_html import html_of, words_of
+from emulators.window.start.markdown_html import parse_command, render_markdown
 from emulators.window.start.output_view import OutputView
-from emulators.window.start.result_card import Finding
+from emulators.window.start.result_card import CardContent
 from emulators.window.start.run_view import RunView
 from emulators.window.start.start_window import StartWindow
-from emulators.window.start.student_work import Origin
+from emulators.window.start.student_work import ResultOrigin
 from emulators.window.widgets.theme import settings
 from tests.framework.checklists.small_course import RIGHT, WRONG, write_course
 from tests.framework.command_line import command
@@ -72,7 +72,9 @@ def enter(desk, **states):
     work = desk.work
     for name, state in states.items():
         result = CaseResult(state, work.outline.cases[name].points * (state == "passed"))
-        work.enter(name, result, Origin(work.program, work.version), state == "failed")
+        work.record_result(
+            name, result, ResultOrigin(work.program, work.version), state == "failed"
+        )
 
 
 def doing(line):
@@ -158,7 +160,7 @@ def test_a_saved_mistake_shows_why_and_its_repair_earns_all_points(desk):
 @pytest.mark.slow
 def test_saving_during_a_check_begins_it_anew(earlier_processes, desk, file):
     file.write_text(doing("for _ in iter(int, 1): pass"), encoding="utf-8")
-    wait(lambda: desk.checker.testing)
+    wait(lambda: desk.checker.current_case)
     processes = descendants() - earlier_processes
     assert processes
     save(desk, "x = (")
@@ -209,10 +211,10 @@ def test_the_window_of_an_earlier_version_says_so(app, file):
 
 def test_a_tab_from_before_an_edit_says_so(desk, file, no_process):
     view = desk.start()
-    assert view.outdated.isHidden()
+    assert view.outdated_notice.isHidden()
     file.write_text(WRONG, encoding="utf-8")
-    desk.tabs.look_again()
-    assert (view.outdated.isHidden(), desk.tabs.tabText(0)[-3:]) == (False, "(…)")
+    desk.tabs.update_titles()
+    assert (view.outdated_notice.isHidden(), desk.tabs.tabText(0)[-3:]) == (False, "(…)")
 
 
 @pytest.mark.slow
@@ -225,7 +227,7 @@ def test_few_tabs_are_kept(desk, no_process):
 @pytest.mark.parametrize("recording", ["", "run.jsonl"])
 def test_a_step_is_a_link_only_if_there_is_a_run_to_open(desk, recording):
     why, card = Why(steps=(WhyStep("It starts.", step=7),)), desk.page.summary
-    card.show_finding(Finding("", explanation=Explanation(why, recording)), desk.theme)
+    card.show_content(CardContent("", explanation=Explanation(why, recording)), desk.theme)
     assert "Step 7" in card.body.toPlainText()
     assert ("href" in card.body.toHtml()) == bool(recording)
 
@@ -245,16 +247,16 @@ def test_a_lecture_with_all_points_says_so_and_offers_the_next(app):
 
 def test_devices_can_be_typed_and_deleted(desk):
     QTest.keyClicks(desk.devices, "12")
-    assert desk.config().devices == 12
+    assert desk.build_config().devices == 12
     for _ in range(2):
         QTest.keyClick(desk.devices, Qt.Key.Key_Backspace)
-    assert "--devices" not in desk.arguments()
+    assert "--devices" not in desk.build_arguments()
 
 
 @pytest.mark.slow
 def test_the_time_from_saving_to_a_verdict_is_measured(desk):
     assert first_verdict(desk) > 0
-    assert desk.work.result("two").state == "passed"
+    assert desk.work.get_result("two").state == "passed"
 
 
 # -- points
@@ -285,7 +287,11 @@ def test_damaged_points_in_the_settings_are_forgotten(desk):
 
 def test_the_last_failure_is_checked_first(desk):
     enter(desk, more="failed", listens="failed", three="passed")
-    assert desk.work.in_order(["two", "three", "more", "listens"])[:3] == ["listens", "more", "two"]
+    assert desk.work.sort_failures_first(["two", "three", "more", "listens"])[:3] == [
+        "listens",
+        "more",
+        "two",
+    ]
 
 
 # -- programs that misbehave
@@ -295,7 +301,7 @@ def test_the_last_failure_is_checked_first(desk):
 @pytest.mark.parametrize("line", ["os._exit(0)", "faulthandler._sigsegv()"])
 def test_a_program_that_ends_python_is_told_so_by_check_and_run(desk, line):
     save(desk, doing(line))
-    assert desk.work.state(desk.work.task) == "failed"
+    assert desk.work.get_task_state(desk.work.task) == "failed"
     shown = (card.body.toPlainText() for card in (desk.page.summary, desk.page.cards["two"]))
     assert line in "".join(shown).replace("\u200b", "")
     view = desk.start()
@@ -313,7 +319,7 @@ def test_the_window_never_runs_the_program(app, file):
     source = "open(__file__ + '.ran', 'w').close()\nclass All(System):\n    roles = {Teller: 2}\n"
     file.write_text(f"from emulators.System import System\n{RIGHT}{source}", encoding="utf-8")
     desk = StartWindow()
-    assert "All" in desk.arguments()
+    assert "All" in desk.build_arguments()
     assert not [*file.parent.glob("*.ran")]
 
 
@@ -327,9 +333,9 @@ def test_stop_ends_a_flood_and_the_processes_that_it_has_started(desk, file):
     wait(lambda: "floodflood" in view.output.toPlainText())
     first = psutil.Process(view.process.pid)
     processes = [first, *first.children(recursive=True)]
-    view.button.click()
+    view.stop_button.click()
     wait(lambda: view.status is not None)
-    assert "Interrupted" in view.state.text()
+    assert "Interrupted" in view.card.title.text()
     assert len(processes) > 1
     assert have_ended(processes)
 
@@ -338,7 +344,7 @@ def test_a_flood_is_cut_and_its_lines_are_broken(app):
     view = OutputView()
     for _ in range(1_000):
         view.add("x" * 5_000)
-    view.catch_up()
+    view.flush()
     lines = view.toPlainText().splitlines()
     assert "some of it is omitted" in lines[1]
     assert max(map(len, lines)) <= 2_000
@@ -364,8 +370,8 @@ def test_a_command_shows_its_verdict_with_why_and_offers_its_run(desk, file, nam
 def test_a_search_shows_its_progress_and_can_be_stopped(desk):
     desk.options.setText("--budget 600 --jobs 1")
     view = desk.stress()
-    wait(lambda: "Searching" in view.state.text())
-    view.button.click()
+    wait(lambda: "Searching" in view.card.title.text())
+    view.stop_button.click()
     wait(lambda: view.status == 130)
 
 
@@ -374,8 +380,8 @@ def test_an_exploration_that_is_stopped_says_how_far_it_came(desk):
     desk.devices.setValue(9)
     desk.options.setText("--budget 600")
     view = desk.explore()
-    wait(lambda: "states" in view.state.text())
-    view.button.click()
+    wait(lambda: "states" in view.card.title.text())
+    view.stop_button.click()
     wait(lambda: view.status is not None)
     assert re.search(r"\d (states|random runs)", view.card.body.toPlainText())
 
@@ -397,7 +403,7 @@ def test_step_keeps_a_chosen_network_unless_it_is_live(desk, no_process, chosen,
 
 def test_options_may_be_quoted(desk):
     desk.options.setText(r'--record "my runs\a.jsonl"')
-    assert desk.arguments()[-1] == r"my runs\a.jsonl"
+    assert desk.build_arguments()[-1] == r"my runs\a.jsonl"
     desk.options.setText('--record "my')
     assert desk.start() is None
     assert "quotation mark" in desk.banner.text
@@ -421,14 +427,14 @@ def test_a_command_in_a_task_is_a_link_that_does_it(desk, no_process):
 
 @pytest.mark.parametrize("rest", ["new folder", "--lecture 1 | head", "--lecture '1", "--no-gui"])
 def test_other_commands_stay_text(rest):
-    assert words_of(f"python3 exercise_runner.py {rest}") == []
-    assert "href" not in html_of(f"`python3 exercise_runner.py {rest}`")
+    assert parse_command(f"python3 exercise_runner.py {rest}") == []
+    assert "href" not in render_markdown(f"`python3 exercise_runner.py {rest}`")
 
 
 def test_the_file_opens_in_the_chosen_editor(desk, file, monkeypatch):
     started = []
     monkeypatch.setattr(
-        "emulators.window.start.editor._start", lambda *words: started.append(words)
+        "emulators.window.start.editor._start_detached", lambda *words: started.append(words)
     )
     settings().setValue("editor", "my editor")
     desk.edit_button.click()
@@ -457,8 +463,8 @@ def test_half_of_a_small_screen_has_room_for_every_button(app, desk):
 
 def test_a_long_chain_takes_the_room_of_the_output_until_it_is_folded(desk, no_process):
     view, lines = desk.start(), tuple(WhyLine("a.py", line, "", "pass") for line in range(1, 60))
-    view.process.told.emit(Concluded(Verdict("Failed", "bad")))
-    view.process.told.emit(Explanation(Why(lines=lines)))
+    view.process.news_received.emit(Concluded(Verdict("Failed", "bad")))
+    view.process.news_received.emit(Explanation(Why(lines=lines)))
     wait(view.output.isHidden)
     view.card.pressed.emit()
     wait(view.output.isVisible)

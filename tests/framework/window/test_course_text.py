@@ -4,7 +4,7 @@ import pytest
 from PyQt6.QtGui import QTextDocument
 
 from emulators.handout.task_texts import parse_tasks
-from emulators.window.start.markdown_html import html_of
+from emulators.window.start.markdown_html import render_markdown
 
 HINTS = [
     '<details markdown="1"><summary>Hint</summary>\n\nSPOILER\n\n</details>',
@@ -16,7 +16,7 @@ HINTS = [
 
 def shown(markdown, unfolded=()):
     document = QTextDocument()
-    document.setHtml(html_of(markdown, unfolded))
+    document.setHtml(render_markdown(markdown, unfolded))
     return document.toPlainText().strip()
 
 

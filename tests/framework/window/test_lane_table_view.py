@@ -174,6 +174,6 @@ def test_slides_have_the_table_and_keep_an_answer_for_its_own_page(app):
     captions = (Caption(2, "Guess", "The answer"), Caption(2, "Besides"), Caption(5, "Later"))
     story = replace(load_captioned_run(current_course()[19]), captions=captions)
     with closing(Slide(story, "light")) as slide:
-        pages = ["The answer" in words for words in slide.each()]
+        pages = ["The answer" in words for words in slide.show_each()]
         assert pages == [False, True, False, False]
         assert_lanes_continue_rows(slide.network, slide.spacetime, slide)

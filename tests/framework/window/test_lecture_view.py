@@ -157,7 +157,7 @@ def test_the_slider_names_the_device_of_a_request_and_a_correct_run_ends_in_gree
 def test_a_typed_command_opens_its_view(opened, command, part):
     shown = opened(actions=LIVE)
     shown.show_side(False)
-    shown.ask_action()
+    shown.ask_command()
     dialog = shown.findChild(QInputDialog)
     dialog.setTextValue(command)
     dialog.accept()

@@ -127,7 +127,7 @@ def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
 
 def test_a_partition_is_typed_and_a_menu_heals_it(at):
     shown = at(1, sending((0, 1, "one"), (0, 2, "two")), 3)
-    shown.ask_action()
+    shown.ask_command()
     (dialog,) = shown.findChildren(QInputDialog)
     dialog.setTextValue("partition 0 1 | 2")
     dialog.accept()

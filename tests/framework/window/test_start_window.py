@@ -16,8 +16,8 @@ from emulators.course.catalog import current_course, using_course
 from emulators.export.captioned_run import load_captioned_run
 from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
-from emulators.window.start.markdown_html import plain
-from emulators.window.start.result_card import Finding, ResultCard
+from emulators.window.start.markdown_html import strip_markdown
+from emulators.window.start.result_card import CardContent, ResultCard
 from emulators.window.start.start_window import StartWindow
 from emulators.window.widgets.theme import settings
 from tests.framework.command_line import command, course_on_paper
@@ -75,14 +75,14 @@ def test_the_choice_becomes_a_command_line_and_is_remembered(own, tmp_path):
     own.seed.setText("42")
     own.options.setText("--fifo --latency 0:0.5")
     own.quiet.setChecked(True)
-    assert own.arguments() == [
+    assert own.build_arguments() == [
         *("--lecture", "1", "--algorithm", "Talker", "--type", "async", "--devices", "7"),
         *("--seed", "42", "--exercises", str(tmp_path), "--quiet"),
         *("--fifo", "--latency", "0:0.5"),
     ]
     own.close()
     again = StartWindow()
-    assert again.arguments() == own.arguments()
+    assert again.build_arguments() == own.build_arguments()
     again.close()
 
 
@@ -91,11 +91,11 @@ def test_a_wrong_seed_or_algorithm_is_said(own):
     assert own.start() is None
     assert "'often' is not a valid seed" in own.banner.text
     own.form.seed_button.click()
-    assert own.config().seed is not None
+    assert own.build_config().seed is not None
     own.algorithm.addItem("Nothing")
     own.algorithm.setCurrentText("Nothing")
     with pytest.raises(UsageError):
-        own.config()
+        own.build_config()
     assert own.start() is None
     assert "Nothing" in own.banner.text
 
@@ -222,7 +222,7 @@ def test_a_run_works_with_the_defaults_of_every_task(start, number, has_solution
     defaults = set()
     for index in range(start.tasks.count()):
         start.choose_task(index)
-        defaults.add(tuple(start.arguments()))
+        defaults.add(tuple(start.build_arguments()))
     for arguments in defaults:
         status, _, complaints = command(*arguments)
         assert (status, complaints) == (0, ""), arguments
@@ -236,7 +236,7 @@ def test_the_algorithm_follows_the_task_as_soon_as_the_file_has_it(start, tmp_pa
     start.choose_task(1)
     assert start.algorithm.currentText() == "Talker"
     file.write_text(f"{TALK}\nclass RingGossip(Talker): ...\n", encoding="utf-8")
-    start.form.offer()
+    start.form.refresh_algorithms()
     assert start.algorithm.currentText() == "RingGossip"
 
 
@@ -245,8 +245,8 @@ def test_a_number_of_devices_is_not_taken_along_to_another_lecture(own):
     own.devices.setValue(2)
     own.set_folder(current_course().exercises_folder)
     own.lectures.setCurrentRow(8)
-    assert "--devices" not in own.arguments()
-    assert own.config().devices == 6
+    assert "--devices" not in own.build_arguments()
+    assert own.build_config().devices == 6
 
 
 def test_the_settings_of_the_first_release_are_taken_over_and_newer_ones_stay(
@@ -269,7 +269,7 @@ def test_an_own_course_has_its_lectures_and_starts_them(app):
         start = StartWindow()
         assert start.lectures.count() == 4
         start.lectures.setCurrentRow(2)
-        assert (start.algorithm.currentText(), start.config().devices) == ("Greeter", 4)
+        assert (start.algorithm.currentText(), start.build_config().devices) == ("Greeter", 4)
         view = start.start()
         wait(lambda: view.status is not None, view.ended)
         start.close()
@@ -310,7 +310,7 @@ def test_run_and_step_have_the_timing_of_the_text(start, monkeypatch, lecture, t
     start.set_folder(current_course().solution_path(lecture).parent)
     start.lectures.setCurrentRow(lecture)
     start.choose_task(task)
-    assert start.config().type == timing
+    assert start.build_config().type == timing
     assert ("async" in start.step().arguments) == (timing == "async")
 
 
@@ -334,14 +334,14 @@ def test_every_task_tab_shows_its_whole_title_inside_the_window(start, size):
         start.lectures.setCurrentRow(row)
         QApplication.processEvents()
         for index, task in enumerate(start.work.outline.tasks):
-            title = plain(task.title).partition(":")[0]
+            title = strip_markdown(task.title).partition(":")[0]
             assert " ".join(tabs.tabText(index).split()).endswith(f"{task.label} {title}")
             assert tabs.rect().contains(tabs.tabRect(index))
 
 
 def test_names_in_a_hint_are_set_as_code_and_other_markup_stays_text(start):
     card = ResultCard(start.theme)
-    card.show_finding(Finding("Title", hint="Call `run` if <b> is set."), start.theme)
+    card.show_content(CardContent("Title", hint="Call `run` if <b> is set."), start.theme)
     assert card.body.toPlainText() == "Hint: Call run if <b> is set."
 
 
@@ -350,4 +350,4 @@ def test_a_role_that_an_earlier_release_has_remembered_is_not_chosen_again(app):
         settings().setValue(name, value)
     start = StartWindow()
     assert start.algorithm.currentText() != "Server"
-    assert start.arguments()[4:] == ["--type", "async"]
+    assert start.build_arguments()[4:] == ["--type", "async"]

@@ -108,7 +108,7 @@ def test_keys_in_the_list_of_messages_choose_and_pick(shown, session):
 
 @pytest.mark.slow
 def test_every_action_can_be_done_without_a_traceback(shown, session, monkeypatch):
-    for name in ("ask_save", "ask_open", "ask_picture", "close"):
+    for name in ("ask_save", "ask_open", "ask_export", "close"):
         monkeypatch.setattr(shown, name, lambda: None)
     # This program has too many schedules, so a search uses up whatever time it is given.
     monkeypatch.setattr("emulators.commands.branch_search.SEARCH_SECONDS", 1)
@@ -117,7 +117,7 @@ def test_every_action_can_be_done_without_a_traceback(shown, session, monkeypatc
     for entry, action in shown.actions_table:
         action.trigger()
         settled(session)
-        if entry.checked:
+        if entry.is_switch:
             action.trigger()
     shown.editor.remove()  # an unsaved bookmark would keep the window open
     settled(session)
