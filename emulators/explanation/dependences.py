@@ -22,8 +22,7 @@ from emulators.explanation.history_search import (
     list_preceding,
     sort_latest_first,
 )
-from emulators.explanation.tracing.calls import TracedCall
-from emulators.explanation.tracing.executions import MESSAGE, Cause, Execution, Write
+from emulators.explanation.tracing.executions import MESSAGE, CallRecord, Cause, Execution, Write
 from emulators.explanation.tracing.statements import Statement, StatementKind
 
 FRAMEWORK_ATTRIBUTES = frozenset(
@@ -294,7 +293,7 @@ def _find_callee_edges(execution: Execution) -> Iterator[Edge]:
     last_calls = {
         child.function: child
         for child in children[-MAX_LOOK_BACK:]
-        if isinstance(child, TracedCall) and child.executions
+        if isinstance(child, CallRecord) and child.executions
     }
     for call in last_calls.values():
         if execution.statement.uses_result:
@@ -302,7 +301,7 @@ def _find_callee_edges(execution: Execution) -> Iterator[Edge]:
         yield from rank_edges(call.executions[:_MAX_NEIGHBORS], DependenceKind.CALLEE)
 
 
-def _find_results(call: TracedCall) -> list[Execution]:
+def _find_results(call: CallRecord) -> list[Execution]:
     """Return a call's last returns and yields, the latest first, or else its last execution."""
     results = [
         execution

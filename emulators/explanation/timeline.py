@@ -19,12 +19,12 @@ from emulators.explanation.listing import MAX_LINES_PER_STEP, list_code_lines, l
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_effects import StepEffect, describe_event_effect
 from emulators.explanation.step_text import describe_cause, describe_time, format_actor
-from emulators.explanation.tracing.calls import TracedCall
 from emulators.explanation.tracing.executions import (
     MESSAGE,
     OUTSIDE,
     RESUME,
     TIMER,
+    CallRecord,
     Cause,
     Execution,
 )
@@ -429,7 +429,7 @@ def _is_evidence(execution: Execution, draft: StepDraft) -> bool:
     )
 
 
-def _get_root_call(execution: Execution) -> TracedCall:
+def _get_root_call(execution: Execution) -> CallRecord:
     """Return the outermost traced call that has led to an execution, such as that of `run`."""
     *_, outermost_caller = execution.iter_call_stack()
     return outermost_caller.call

@@ -6,8 +6,7 @@ import ast
 from collections.abc import Sequence
 
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.tracing.calls import TracedCall
-from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TracedEvent
 from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
 from emulators.explanation.tracing.statements import StatementKind
@@ -41,7 +40,7 @@ def _is_jump(execution: Execution) -> bool:
     return any(isinstance(node, (ast.Return, ast.Break)) for node in execution.statement.nodes)
 
 
-def _find_run_call(graph: DependenceGraph, end: TracedEvent) -> TracedCall | None:
+def _find_run_call(graph: DependenceGraph, end: TracedEvent) -> CallRecord | None:
     """Return the call of `run` that an "end" event has ended, if it was traced."""
     for execution in graph.find_last_executions(end.device, end.clock):
         *_, outermost = execution.iter_call_stack()
@@ -50,7 +49,7 @@ def _find_run_call(graph: DependenceGraph, end: TracedEvent) -> TracedCall | Non
     return None
 
 
-def _find_exit_point(graph: DependenceGraph, run_call: TracedCall) -> Execution:
+def _find_exit_point(graph: DependenceGraph, run_call: CallRecord) -> Execution:
     """Return the execution after which `run` stopped receiving messages.
 
     That is the condition that left the function or its last loop over messages, or the head of
@@ -64,7 +63,7 @@ def _find_exit_point(graph: DependenceGraph, run_call: TracedCall) -> Execution:
     return _find_outermost_loop(execution) or execution
 
 
-def _find_end_of_receiving(graph: DependenceGraph, call: TracedCall) -> Execution:
+def _find_end_of_receiving(graph: DependenceGraph, call: CallRecord) -> Execution:
     """Return the last execution of a call that asks for a message, or decides not to ask again.
 
     If there is none, return the very last execution of the call.
@@ -76,7 +75,7 @@ def _find_end_of_receiving(graph: DependenceGraph, call: TracedCall) -> Executio
     return last_executions[-1]
 
 
-def _find_delegate(execution: Execution) -> TracedCall | None:
+def _find_delegate(execution: Execution) -> CallRecord | None:
     """Return the call to which a statement leaves all the sending and receiving of its function.
 
     An example is ``self.serve()`` in a `run` method that does not use the network itself.
@@ -130,10 +129,10 @@ def _asks_for_message(execution: Execution) -> bool:
     return False
 
 
-def _list_callees(execution: Execution) -> list[TracedCall]:
+def _list_callees(execution: Execution) -> list[CallRecord]:
     """Return the calls that an execution has made, if any of their statements were traced."""
     children = execution.children or ()
-    return [child for child in children if isinstance(child, TracedCall) and child.executions]
+    return [child for child in children if isinstance(child, CallRecord) and child.executions]
 
 
 def _find_outermost_loop(execution: Execution) -> Execution | None:

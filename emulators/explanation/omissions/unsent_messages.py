@@ -15,8 +15,7 @@ from emulators.explanation.step_text import (
     prepare_describer,
     shorten_message,
 )
-from emulators.explanation.tracing.calls import TracedCall
-from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.mailboxes import find_unread_sends
 from emulators.explanation.tracing.positions import locate_event
@@ -72,7 +71,7 @@ def _find_creator(
 
 def _constructs(execution: Execution, class_name: str) -> bool:
     """Return whether an execution has called the constructor of a class."""
-    calls = [child for child in execution.children or () if isinstance(child, TracedCall)]
+    calls = [child for child in execution.children or () if isinstance(child, CallRecord)]
     return any(
         call.function.class_name == class_name and call.function.name == "__init__"
         for call in calls

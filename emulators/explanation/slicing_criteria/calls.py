@@ -16,8 +16,7 @@ from emulators.explanation.slicing_criteria.searches import (
     find_recent_action_edges,
     rank_blocking_conditions,
 )
-from emulators.explanation.tracing.calls import TracedCall
-from emulators.explanation.tracing.executions import Execution
+from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.properties.subjects import Subject
 
@@ -49,7 +48,7 @@ def find_call_criterion(
 
 def _find_calls(
     history: TraceHistory, device: int | None, name: str, step: int | None
-) -> list[TracedCall]:
+) -> list[CallRecord]:
     """Return a device's calls of `name`, the latest first, and then those of ``_name``.
 
     A `device` of None means any device. Calls that began after `step` are left out.
@@ -68,7 +67,7 @@ def _has_run_by(execution: Execution, step: int | None) -> bool:
     return step is None or execution.step <= step
 
 
-def _choose_call(calls: Sequence[TracedCall], arguments: Sequence[Hashable]) -> TracedCall:
+def _choose_call(calls: Sequence[CallRecord], arguments: Sequence[Hashable]) -> CallRecord:
     """Return the first call that had these `arguments`. If none did, return the first of all."""
     # Only numbers and strings are compared, because a subject has tuples in place of lists.
     expected_scalars = list(scalars_in(tuple(arguments)))
@@ -79,7 +78,7 @@ def _choose_call(calls: Sequence[TracedCall], arguments: Sequence[Hashable]) -> 
     return calls[0]
 
 
-def _list_argument_scalars(call: TracedCall) -> list[object]:
+def _list_argument_scalars(call: CallRecord) -> list[object]:
     """Return the numbers and strings in the arguments of a call, apart from ``self``."""
     parameters = call.function.parameters
     is_method = bool(parameters) and parameters[0] == "self"
@@ -88,7 +87,7 @@ def _list_argument_scalars(call: TracedCall) -> list[object]:
     return list(scalars_in(snapshots))
 
 
-def _find_deciding_execution(call: TracedCall, arguments: Sequence[Hashable]) -> Execution:
+def _find_deciding_execution(call: CallRecord, arguments: Sequence[Hashable]) -> Execution:
     """Return the last execution of a call that used the first argument, or else its very last."""
     if arguments:
         for execution in reversed(call.executions):
@@ -118,7 +117,7 @@ def find_variable_criterion(
     return criterion
 
 
-def _find_assignment(call: TracedCall, variable: Hashable, step: int | None) -> Execution | None:
+def _find_assignment(call: CallRecord, variable: Hashable, step: int | None) -> Execution | None:
     """Return the execution that last assigned or mutated a variable of a call, up to `step`.
 
     For a parameter that has kept its value, it is the caller.

@@ -7,8 +7,7 @@ from dataclasses import dataclass, field
 
 from emulators.explanation.dependence_kinds import DependenceKind, Edge
 from emulators.explanation.execution_traits import has_iterated
-from emulators.explanation.tracing.calls import TracedCall
-from emulators.explanation.tracing.executions import Cause, Execution
+from emulators.explanation.tracing.executions import CallRecord, Cause, Execution
 from emulators.explanation.tracing.history import TracedEvent
 from emulators.explanation.tracing.watched_values import ValueChange
 from emulators.properties.subjects import Subject
@@ -29,7 +28,7 @@ class SlicingCriterion:
     """What a device was handling when it should have acted, such as the ignored message."""
     blocking_condition: Execution | None = None
     """The condition that skipped the code which should have run."""
-    call: TracedCall | None = None
+    call: CallRecord | None = None
     """For a call, that call. For a local variable, the call that it belongs to."""
 
     @property

@@ -18,6 +18,7 @@ from typing import Any, Protocol
 from emulators.events.snapshots import CONTAINERS, OPAQUE, snapshot
 from emulators.explanation.tracing.executions import (
     MAX_RECORDED,
+    CallRecord,
     Cause,
     Execution,
     Write,
@@ -64,8 +65,8 @@ class TracerInterface(Protocol):
         """Make all messages that a thread has just received its cause, and return that cause."""
 
 
-class TracedCall:
-    """One call of a function of the program. Instrumented code calls its methods as hooks."""
+class TracedCall(CallRecord):
+    """A call that records itself: instrumented code calls its methods as hooks."""
 
     __slots__ = (
         "_gap_count",
@@ -73,16 +74,8 @@ class TracedCall:
         "_pending_writes",
         "_statements",
         "_tracer",
-        "arguments",
-        "caller",
         "check_watched_values",
-        "current_execution",
-        "depth",
-        "enclosing_call",
-        "executions",
-        "function",
         "last_key",
-        "owner",
         "thread",
     )
 
@@ -100,15 +93,12 @@ class TracedCall:
         self.function = function
         self.thread = thread
         self.enclosing_call = enclosing_call
-        """The call in which the function was defined, and whose variables it can read."""
-        self.caller: Execution | None = None
+        self.caller = None
         self.depth = 0
-        self.arguments: tuple[Any, ...] = ()
-        self.owner: int | None = None
-        """The index of the device for which the function runs."""
-        self.executions: list[Execution] = []
-        self.current_execution: Any = None
-        """An `Execution` from the first statement on, so most hooks need not check for None."""
+        self.arguments = ()
+        self.owner = None
+        self.executions = []
+        self.current_execution = None
         self.check_watched_values: Callable[[Execution | None], None] | None = None
         """Called after each execution that may have changed something."""
         self._tracer = tracer
@@ -202,6 +192,12 @@ class TracedCall:
         if caller.statement.uses_result and not caller.statement.has_comprehension:
             caller.cause = thread.cause
             caller.step = thread.cause.step
+
+    def unlink(self) -> None:
+        """Break the reference cycles through this call, so that the history can be freed."""
+        self.current_execution = None
+        self.caller = None
+        self.thread.top_call = None
 
     def record_outcome(self, outcome: bool) -> bool:
         """Record whether the current condition is true, and return that."""

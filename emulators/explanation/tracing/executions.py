@@ -1,24 +1,22 @@
-"""The records that make up a trace: executions of statements, their causes, and their writes.
+"""The records that make up a trace: calls, executions of statements, causes, and writes.
 
-A trace has up to several hundred thousand of them, so they are `msgspec` structs, which are quick
+A trace has up to several hundred thousand of them, so most are `msgspec` structs, which are quick
 to create. They are compared by identity. The hooks in `calls` fill them in.
 """
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.events.snapshots import ABSENT, OPAQUE, is_whole, part_of, snapshot
-from emulators.explanation.tracing.statements import Statement
+from emulators.explanation.tracing.statements import SourceFunction, Statement
 from emulators.inspection.attributes import variables_of
-
-if TYPE_CHECKING:
-    from emulators.explanation.tracing.calls import TracedCall
 
 # The kinds of causes.
 START = "start"
@@ -81,7 +79,7 @@ class Execution(msgspec.Struct, eq=False):
     number: int
     """Its index among all executions of the history."""
     statement: Statement
-    call: TracedCall
+    call: CallRecord
     cause: Cause
     step: int
     values: list[tuple[int | str, Any]]
@@ -98,7 +96,7 @@ class Execution(msgspec.Struct, eq=False):
     """The messages that it has received or read."""
     writes: tuple[Write, ...] = ()
     events: tuple[RawEvent, ...] = ()
-    children: list[TracedCall | Execution] | None = None
+    children: list[CallRecord | Execution] | None = None
     """The calls that it has made, and the conditions of its comprehensions."""
     parent: Execution | None = None
     """For a condition of a comprehension, the execution that contains the comprehension."""
@@ -119,11 +117,52 @@ class Execution(msgspec.Struct, eq=False):
             yield execution
             execution = execution.call.caller
 
-    def add_child(self, child: TracedCall | Execution) -> None:
+    def add_child(self, child: CallRecord | Execution) -> None:
         """Add a call, or a condition of a comprehension, that is a part of this execution."""
         if self.children is None:  # most executions never need the list
             self.children = []
         self.children.append(child)
+
+
+class CallRecord(ABC):
+    """One call of a function of the program. The subclass `TracedCall` fills it in as it runs."""
+
+    __slots__ = (
+        "arguments",
+        "caller",
+        "current_execution",
+        "depth",
+        "enclosing_call",
+        "executions",
+        "function",
+        "owner",
+    )
+
+    function: SourceFunction
+    arguments: tuple[Any, ...]
+    owner: int | None
+    """The index of the device for which the function runs."""
+    enclosing_call: CallRecord | None
+    """The call in which the function was defined, and whose variables it can read."""
+    caller: Execution | None
+    depth: int
+    """How many traced calls lead to this one."""
+    executions: list[Execution]
+    """The executions of its statements, without the conditions of comprehensions."""
+    current_execution: Any
+    """An `Execution` from the first statement on, so most hooks need not check for None."""
+
+    @abstractmethod
+    def finish_statement(self) -> None:
+        """Record the values that the current execution has written, now that it has ended."""
+
+    @abstractmethod
+    def lose_track(self) -> None:
+        """Give up what a gap in the trace makes unknown."""
+
+    @abstractmethod
+    def unlink(self) -> None:
+        """Break the reference cycles through this call, so that the history can be freed."""
 
 
 class WriteIndex(msgspec.Struct, eq=False):

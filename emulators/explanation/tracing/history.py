@@ -15,8 +15,7 @@ from emulators.events.envelopes import SERIAL, RawEnvelope
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import RawEvent
 from emulators.events.snapshots import part_of, snapshot
-from emulators.explanation.tracing.calls import TracedCall
-from emulators.explanation.tracing.executions import Cause, Execution, Write
+from emulators.explanation.tracing.executions import CallRecord, Cause, Execution, Write
 from emulators.explanation.tracing.gaps import Gaps
 from emulators.explanation.tracing.printed_lines import PrintedLines
 from emulators.explanation.tracing.statements import SourceFunction, Statement
@@ -88,7 +87,7 @@ class TraceHistory:
         self._events_after_run: list[TracedEvent] = []  # as while the results are printed
         self.printed = PrintedLines()
         self.steps = 0
-        self.calls: dict[str, list[TracedCall]] = {}
+        self.calls: dict[str, list[CallRecord]] = {}
         """The calls of the functions with each name."""
         self.by_statement: dict[tuple[Statement, int | None], list[Execution]] = {}
         """The executions of each statement by each device, after `build_index`."""
@@ -277,10 +276,7 @@ class TraceHistory:
     def forget(self) -> None:
         """Free the history now. It has cycles, so the garbage collector would need seconds."""
         for execution in self.executions:
-            call = execution.call
-            call.current_execution = None
-            call.caller = None
-            call.thread.top_call = None
+            execution.call.unlink()
         self._unlink_executions()
         self.printed.clear()
         # This includes the tables of subclasses. The functions stay, because a finalizer of the

@@ -9,13 +9,10 @@ the whole batch of messages.
 from __future__ import annotations
 
 import sys
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
-from emulators.explanation.tracing.executions import OUTSIDE, RESUME, Cause, Execution
+from emulators.explanation.tracing.executions import OUTSIDE, RESUME, CallRecord, Cause, Execution
 from emulators.explanation.tracing.statements import StatementKind
-
-if TYPE_CHECKING:
-    from emulators.explanation.tracing.calls import TracedCall
 
 ALL_LINES = range(sys.maxsize)
 
@@ -23,7 +20,7 @@ ALL_LINES = range(sys.maxsize)
 class MessageScope(NamedTuple):
     """The lines of a call in which a message stays current."""
 
-    call: TracedCall
+    call: CallRecord
     lines: range
     is_firm: bool
     """Whether the message stays current even if the program reads one that it has used before,
@@ -60,7 +57,7 @@ def _outlasts_statement(message: Cause, execution: Execution) -> bool:
     return receiver.statement.lines[0] not in loop_body
 
 
-def _find_receiving_execution(message: Cause, call: TracedCall) -> Execution | None:
+def _find_receiving_execution(message: Cause, call: CallRecord) -> Execution | None:
     """Return the execution in `call` that received a message, directly or through other calls."""
     if message.taken_by is None:
         return None
@@ -79,7 +76,7 @@ class TracedThread:
     """What the tracer knows about one thread of control, such as a task of a device."""
 
     def __init__(self, cause: Cause) -> None:
-        self.top_call: TracedCall | None = None
+        self.top_call: CallRecord | None = None
         """The innermost traced call that is running."""
         self.cause = cause
         self.batch: list[Cause] = []
