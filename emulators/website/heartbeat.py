@@ -109,7 +109,7 @@ def _find_program_line(frame: FrameType | None) -> SourceLocation | None:
 
 
 def _format_line(location: SourceLocation) -> str:
-    """Return a phrase such as "line 12 of exercise1.py"."""
+    """Return a phrase such as "line 12 of program.py"."""
     _, _, file_name = location.file.rpartition("/")
     return f"line {location.line} of {file_name}"
 

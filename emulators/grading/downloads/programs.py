@@ -20,7 +20,7 @@ from emulators.inspection.fingerprints import loose_fingerprint
 from emulators.inspection.source import decode_source_leniently
 
 EXERCISE_NUMBER = re.compile(r"(?i)exercise[\s_-]*0*(?P<number>\d{1,4})(?!\d)")
-"""Matches the number in a file name such as ``exercise1.py`` or ``Exercise_01 (2).py``."""
+"""Matches the number in a file name such as ``exercise42.py`` or ``Exercise_042 (2).py``."""
 _CLASS_AND_BASES = re.compile(r"^[ \t]*class[ \t]+(\w+)[ \t]*(?:\(([^()]{0,300})\))?", re.MULTILINE)
 _IMPORT = re.compile(r"^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+)?import[ \t]+([\w., ]*)", re.MULTILINE)
 _DEFINITION_OR_CONSTANT = re.compile(r"^(?:(?:class|def) +(\w+)|([A-Z_]+) *[:=])", re.MULTILINE)

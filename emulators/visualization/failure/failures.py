@@ -330,7 +330,7 @@ def _replace_names_with_indices(text: str, names: Names) -> str:
 
 
 def _word_error(error: errors.Failure) -> str:
-    """Return a text such as "device 1 fails in line 7 of exercise1.py: KeyError: 3"."""
+    """Return a text such as "device 1 fails in line 7 of program.py: KeyError: 3"."""
     subject = "the run" if error.device is None else f"device {error.device}"
     location = ""
     if error.place:
