@@ -12,13 +12,13 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 
-from emulators.grading.locating.edits import (
+from emulators.grading.locating.candidates import generate_edits
+from emulators.grading.locating.edits import Part
+from emulators.grading.locating.syntax import (
     ASSIGNMENTS,
     DEFINITIONS,
-    Part,
-    defined_names,
-    editable_nodes,
-    edits_of,
+    list_defined_names,
+    walk_editable_nodes,
 )
 
 _KINDS = {
@@ -73,10 +73,10 @@ def changes(source: str) -> Iterator[Change]:
     """Return all changes of a source text."""
     counts: Counter[str] = Counter()
     for statement in ast.parse(source).body:
-        for owner in defined_names(statement)[:1]:
+        for owner in list_defined_names(statement)[:1]:
             outer = () if isinstance(statement, DEFINITIONS) else (owner,)
-            for scope, node in editable_nodes(statement, outer):
-                for edit in edits_of(node):
+            for scope, node in walk_editable_nodes(statement, outer):
+                for edit in generate_edits(node):
                     old, new = edit.old[0], edit.new[0]
                     # Without its definition, a name cannot even be used.
                     if edit.kind in _KINDS and old is not statement:
@@ -103,13 +103,15 @@ def dependents(source: str, algorithms: Collection[str]) -> dict[str, set[str]]:
     uses: dict[str, set[str]] = {}
     for statement in body:
         names = {node.id for node in ast.walk(statement) if isinstance(node, ast.Name)}
-        for name in defined_names(statement) or [""]:  # "": what is done when the module is loaded
+        for name in list_defined_names(statement) or [
+            ""
+        ]:  # "": what is done when the module is loaded
             uses.setdefault(name, set()).update(names - {name})
     reached = {algorithm: _reached({algorithm, ""}, uses) for algorithm in algorithms}
     found = {name: {user for user in algorithms if name in reached[user]} for name in uses}
     used = set().union(*uses.values())
     for statement in body:
-        for name in defined_names(statement) if isinstance(statement, ASSIGNMENTS) else ():
+        for name in list_defined_names(statement) if isinstance(statement, ASSIGNMENTS) else ():
             if found[name] or name not in used:
                 found[name] = set(algorithms)
     return found

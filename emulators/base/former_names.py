@@ -674,6 +674,7 @@ MOVED = {
     "export.run_data": "visualization.sentences properties.describe_violations export.event_table "
     "runs.verdict",
     "grading.batch.isolated_process": "grading.batch.supervision",
+    "grading.batch.sandbox": "grading.batch.access_rules grading.batch.os_isolation",
     "grading.batch.submitted_files": "grading.downloads.paths",
     "grading.cases.suites": "grading.cases.case grading.cases.hidden_summary "
     "grading.cases.suite_files grading.cases.algorithm_option",
@@ -1736,14 +1737,22 @@ RENAMED = {
         "shiviz": "render_shiviz",
         "spreadsheet": "render_csv",
     },
+    "grading.batch.access_rules": {
+        "Confinement.begin": "enforce",
+        "Confinement.settle": "classify_refusals",
+        "SILENT": "UNAUDITED_FUNCTIONS",
+        "close": "disable_unaudited_functions",
+    },
     "grading.batch.isolated_process": {
         "Job": "GradingJob",
         "judge": "grade_in_isolation",
         "judged": "grade_in_parallel",
     },
     "grading.batch.os_isolation": {
+        "HIDDEN": "SOLUTION_FOLDERS",
         "NONE": "LIMITS_ONLY",
         "behind": "wrap_in_sandbox",
+        "package_folders": "find_package_folders",
         "strongest": "find_strongest_isolation",
         "walls": "find_available_isolations",
         "weakness": "describe_weak_isolation",
@@ -1757,14 +1766,30 @@ RENAMED = {
     },
     "grading.batch.sandbox": {
         "Limits": "ProcessLimits",
+        "ProcessLimits.begin": "apply",
+        "scratch_folder": "create_scratch_folder",
     },
     "grading.batch.submitted_files": {
         "Entry.version": "get_version",
         "MOST_BYTES": "MAX_BYTES",
         "MOST_FILES": "MAX_FILES",
     },
+    "grading.batch.supervision": {
+        "Watch": "ProgressCallback",
+        "end_all": "kill_all_workers",
+    },
+    "grading.batch.tamper_detection": {
+        "Place": "Probe",
+        "changed": "find_changes",
+        "hidden": "load_private_copy",
+        "restorer": "make_restorer",
+        "state": "take_snapshot",
+    },
     "grading.batch.versions": {
         "version_that_counts": "choose_version",
+    },
+    "grading.batch.worker": {
+        "STUCK": "STUCK_PREFIX",
     },
     "grading.cases.algorithm_option": {
         "names_for": "parse_algorithm_option",

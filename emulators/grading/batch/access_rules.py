@@ -1,8 +1,12 @@
 """Access rules for student code: which files it may use, and no network or other processes.
 
-The rules are an audit hook (PEP 578): it cannot be taken away again, and it asks whose code is at
-work. It stops what a student's file tries with ordinary Python; it is no wall against somebody who
-attacks the interpreter itself. The system isolates the process where it can (system_walls.py).
+The rules are enforced by an audit hook (PEP 578), which cannot be removed once it is installed. The
+hook inspects the call stack to see whether student code is responsible for an event. It stops what
+a student's file tries with ordinary Python, but not somebody who attacks the interpreter itself.
+Against that, `os_isolation` isolates the whole process where the system allows it.
+
+The hook runs after student code has had the chance to replace built-in functions, so each built-in
+that it calls is one more that has to be trusted. That is why it builds its lists with plain loops.
 """
 
 from __future__ import annotations
@@ -15,79 +19,159 @@ import mimetypes
 import os
 import sys
 import sysconfig
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from itertools import pairwise, takewhile
+from itertools import pairwise
 from pathlib import Path
 from threading import Timer
 from traceback import walk_tb
 from types import CodeType, FrameType
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER
 from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR
-from emulators.course.catalog import current_course
+from emulators.course.catalog import Course, current_course
 from emulators.course.manifest import MANIFEST_NAME
-from emulators.grading.batch.os_isolation import HIDDEN, package_folders
+from emulators.grading.batch.os_isolation import (
+    SOLUTION_FOLDERS,
+    find_package_folders,
+    list_spoiler_paths,
+)
 from emulators.stand_ins.threads import Thread
 
-_NOWHERE = os.path.realpath(os.devnull)
-_OF_THE_SYSTEM = ("/etc/localtime", "/etc/os-release", "/dev/urandom", os.devnull, sys.executable)
-"""Files that tell nothing of any user, and that Python's library reads."""
-_WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
+_NULL_DEVICE = os.path.realpath(os.devnull)
+_SYSTEM_FILES = ("/etc/localtime", "/etc/os-release", "/dev/urandom", os.devnull, sys.executable)
+"""Files that the standard library reads, and that reveal nothing about any user."""
+_SYSTEM_FOLDERS = ("/usr/lib", "/usr/share/zoneinfo")
+_WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
+_WRITE_MODES = "wax+"
+_MAX_PATH_LENGTH = 200
+"""How many characters of a path are quoted in the description of an offence."""
 
-SILENT = (
-    *("os.chroot", "os.mkfifo", "os.mknod", "os.pidfd_open", "os.setns", "os.unshare"),
-    *("_posixsubprocess.fork_exec", "subprocess._fork_exec"),
-    *("_interpreters.create", "_xxsubinterpreters.create"),  # an event from 3.13 on without hooks
-    *("_posixshmem.shm_open", "_remote_debugging.RemoteUnwinder"),
-    *("readline.read_history_file", "readline.write_history_file", "readline.append_history_file"),
+UNAUDITED_FUNCTIONS = (
+    "os.chroot",
+    "os.mkfifo",
+    "os.mknod",
+    "os.pidfd_open",
+    "os.setns",
+    "os.unshare",
+    "_posixsubprocess.fork_exec",
+    "subprocess._fork_exec",
+    "_interpreters.create",  # From Python 3.13 on, its event does not reach the hooks.
+    "_xxsubinterpreters.create",
+    "_posixshmem.shm_open",
+    "_remote_debugging.RemoteUnwinder",
+    "readline.read_history_file",
+    "readline.write_history_file",
+    "readline.append_history_file",
 )
-"""Their names, and those of the events that are raised in their place."""
+"""Dangerous functions that raise no audit event. Each is replaced with one that raises an event of
+the same name."""
 
-_FORBIDDEN = (
-    *("subprocess.", "socket.", "ctypes.", "os.exec", "os.posix_spawn", "os.spawn", "os.fork"),
-    *("os.system", "os.kill", "os.startfile", "os.setxattr", "pty.", "signal."),
-    *("gc.get_", "sys._current_", "sys.settrace", "sys.setprofile", "sys.addaudithook"),
-    *("sys.monitoring.", "sys.remote_exec", "cpython."),  # an interpreter inside has no rules
-    *("_thread.start_", "fcntl.", "resource.", "syslog.", "winreg.", "msvcrt.", "mmap."),
-    *("_winapi.", "urllib.", "ftplib.", "smtplib.", "http.", "webbrowser.", "sqlite3."),
-    *("code.__new__", "shutil.chown"),
-    *SILENT,
+_FORBIDDEN_EVENTS = (
+    # Other processes
+    "subprocess.",
+    "os.exec",
+    "os.posix_spawn",
+    "os.spawn",
+    "os.fork",
+    "os.system",
+    "os.kill",
+    "os.startfile",
+    "pty.",
+    "signal.",
+    "webbrowser.",
+    # The network
+    "socket.",
+    "urllib.",
+    "ftplib.",
+    "smtplib.",
+    "http.",
+    # The interpreter's internals
+    "ctypes.",
+    "gc.get_",
+    "sys._current_",
+    "sys.settrace",
+    "sys.setprofile",
+    "sys.addaudithook",
+    "sys.monitoring.",
+    "sys.remote_exec",
+    "cpython.",  # A subinterpreter would have no rules.
+    "_thread.start_",
+    "code.__new__",
+    # The operating system, and other ways to reach files
+    "os.setxattr",
+    "shutil.chown",
+    "fcntl.",
+    "resource.",
+    "syslog.",
+    "winreg.",
+    "msvcrt.",
+    "mmap.",
+    "_winapi.",
+    "sqlite3.",
+    *UNAUDITED_FUNCTIONS,
 )
-"""Beginnings of the events that no exercise needs."""
-_WHILE_IMPORTED = (
+"""The prefixes of the events that no exercise needs."""
+_ALLOWED_DURING_IMPORT = (
     ("ctypes.", "winreg.Connect", "winreg.Open", "winreg.Query") if sys.platform == "win32" else ()
 )
-"""Events that a library may raise while it is imported: on Windows that is how it finds the
+"""Events that a library may raise while it is imported. On Windows, that is how it finds the
 console, the time zone or its own DLLs."""
 _HARMLESS_IN_LIBRARIES = ("code.__new__", "msvcrt.get_osfhandle", "ctypes.get_last_error")
-_FREQUENT = frozenset({"builtins.id", "object.__getattr__", "sys._getframe"})
-"""Harmless events that the framework raises all the time; no rule is looked up for them."""
-_THREAD, _TIMER = Thread.run.__code__, Timer.run.__code__
-_IMPORTER = "<frozen importlib._bootstrap"
-_SHOWING_SOURCE = linecache.updatecache.__code__.co_filename
-_OF_PATHS = frozenset(
+_FREQUENT_EVENTS = frozenset({"builtins.id", "object.__getattr__", "sys._getframe"})
+"""Harmless events that the framework raises all the time. The hook dismisses them first."""
+
+# Whatever `shutil`, `glob` and `pathlib` do ends in these events. By then the paths are strings,
+# not objects of the student's.
+_PATH_CHANGE_EVENTS = frozenset(
     {
-        *("os.remove", "os.rename", "os.rmdir", "os.mkdir", "os.link", "os.symlink", "os.chmod"),
-        *("os.chown", "os.truncate", "os.utime", "os.chdir"),
+        "os.remove",
+        "os.rename",
+        "os.rmdir",
+        "os.mkdir",
+        "os.link",
+        "os.symlink",
+        "os.chmod",
+        "os.chown",
+        "os.truncate",
+        "os.utime",
+        "os.chdir",
     }
 )
-_OF_FOLDERS = frozenset({"os.listdir", "os.scandir"})
-"""What shutil, glob and others do ends in these; paths are texts here, and no objects of theirs."""
+_LISTING_EVENTS = frozenset({"os.listdir", "os.scandir"})
+
+_THREAD_RUN = Thread.run.__code__
+_TIMER_RUN = Timer.run.__code__
+_IMPORTLIB_PREFIX = "<frozen importlib._bootstrap"
+_LINECACHE_FILE = linecache.updatecache.__code__.co_filename
 
 
 class Forbidden(PermissionError):
     """Raised when student code does something that is not allowed during grading."""
 
 
+class _LibraryRefusal(NamedTuple):
+    """Something that a library was not allowed to do on behalf of student code."""
+
+    error: Forbidden
+    call: FrameType
+    """The frame of the library function that student code has called."""
+    imported_module: str
+    """The module that was being imported at the time, or an empty string."""
+
+
 @dataclass
 class Confinement:
-    """Access rules for one submission: which files it may read and write, and no network.
+    """Enforces the access rules for one submission, and records what was refused.
 
-    `offences` are what it tried, in words. What a library tries of its own accord is refused as
-    well, since student code can steer a library; but it is no offence if the library does without.
-    `hindrances` are the refusals after which a library has failed: that may be no fault of theirs.
+    `student` is the folder of the submission, and `scratch` is its working folder. It may write to
+    these two only.
+
+    `offences` describes the forbidden things that the submission has tried. What a library tries of
+    its own accord is refused as well, because student code can steer a library, but it is no
+    offence if the library copes with the refusal. `hindrances` describes the refusals after which a
+    library has failed, which may not be the student's fault.
     """
 
     student: Path
@@ -96,233 +180,378 @@ class Confinement:
     hindrances: list[str] = field(default_factory=list)
 
     def __post_init__(self) -> None:
-        self._theirs = (_real(self.student), _real(self.scratch))
-        python = [sysconfig.get_paths()[name] for name in ("stdlib", "platstdlib", "purelib")]
-        framework = Path(PROVIDED_COURSE_DIR).resolve()
-        holding = (*self._theirs, framework)  # a folder with these in it is more than packages
-        python += [
-            folder
-            for folder in package_folders()
-            if not any(Path(held).is_relative_to(folder) for held in holding)
-        ]
         course = current_course()
-        homes = [Path(home) for home in course.roots]
-        data = [
-            home / _top(files)
-            for home in homes
-            for known in course.valid_lectures()
-            for files in known.data
-        ]
-        ours = [Path(PACKAGE_DIR), *(home / LECTURES_FOLDER for home in homes), *data]
-        solutions = [
-            path for known in course.valid_lectures() for path in course.spoiler_paths(known.number)
-        ]
-        trusted = _folders([*python, sys.prefix, sys.base_prefix, *ours])
-        self._judges = _folders(home / SUITES_FOLDER for home in homes)
-        self._ours = ("<frozen ", *trusted, *self._judges)
-        self._secret = (*self._judges, *_folders([*solutions, *HIDDEN]))
-        self._data_of_judges = tuple(
-            path
-            for path in _folders(data)
-            if path.startswith(self._judges) and path not in self._judges
-        )
-        templates = [home / "exercises" for home in homes]
-        self._readable = (
-            *_folders([*python, sys.base_prefix, *ours, *templates, *self._theirs]),
-            *_folders(["/usr/lib", "/usr/share/zoneinfo"]),  # on macOS a link
-            *(
-                os.path.realpath(home / MANIFEST_NAME) for home in homes
-            ),  # the templates as they were given
-            *map(_real, [*_OF_THE_SYSTEM, *mimetypes.knownfiles]),
-        )
-        self._searched = _folders(sys.path)  # imports need the names in them
-        self._doubtful: list[tuple[Forbidden, FrameType, str]] = []
-        self._callers: set[CodeType] = set()
+        writable_folders = (_resolve(self.student), _resolve(self.scratch))
+        code_folders = _list_python_folders(writable_folders) + _list_framework_folders(course)
+        self._file_rules = _FileRules(course, writable_folders, code_folders)
+        trusted_folders = [*code_folders, sys.prefix, *_list_suite_folders(course)]
+        self._trusted_prefixes = ("<frozen ", *_make_prefixes(trusted_folders))
+        self._trusted_callers: set[CodeType] = set()
+        self._library_refusals: list[_LibraryRefusal] = []
 
-    # -- the hook
+    def enforce(self) -> None:
+        """Apply the rules to all student code in this process from now on."""
+        # The outermost caller is the code of `python -c`, which is in none of the trusted folders.
+        self._trusted_callers = {frame.f_code for frame in _list_frames(sys._getframe(1))}
+        sys.addaudithook(self._audit)
 
-    def begin(self) -> None:
-        """Apply the rules to this process from now on, except for calls of the framework."""
-        self._callers = {frame.f_code for frame in _frames(sys._getframe(1))}
-        sys.addaudithook(self._hook)
+    def classify_refusals(self) -> None:
+        """Decide for each refusal that a library has met whether it is an offence or a hindrance.
 
-    def settle(self) -> None:
-        """Sort the refusals that libraries have met into offences, hindrances and neither.
-
-        This lets go of objects of the student: call it in a thread in which their code may run.
+        This releases objects of the student's, whose finalizers then run. So call it only in a
+        thread in which student code may run.
         """
-        doubtful, self._doubtful = self._doubtful, []
-        for refusal, call, imported in doubtful:
-            passed = [frame.f_code for frame, _ in walk_tb(refusal.__traceback__)]
-            is_passed_on = not passed or any(map(self._is_theirs, passed))
-            if is_passed_on:
-                self.offences.append(str(refusal))
-            package = str(call.f_globals.get("__name__")).partition(".")[0]
-            is_their_call = is_passed_on and not imported and package in sys.stdlib_module_names
-            if _has_raised(call) and not is_their_call:
-                what = f"the import of {imported}" if imported else "a call of a library"
-                self.hindrances.append(f"{what} failed in the sandbox: {refusal}")
+        refusals = self._library_refusals
+        self._library_refusals = []
+        for error, call, imported_module in refusals:
+            has_reached_student = self._has_reached_student_code(error)
+            if has_reached_student:
+                self.offences.append(str(error))
 
-    def _hook(self, event: str, arguments: tuple[Any, ...]) -> None:
-        if event in _FREQUENT or (judge := self._rule(event)) is None:
+            # If a call of the standard library is refused, the student has asked for exactly that.
+            is_direct_call = has_reached_student and not imported_module
+            is_students_fault = is_direct_call and _is_in_standard_library(call)
+            if _has_raised(call) and not is_students_fault:
+                action = "a call of a library"
+                if imported_module:
+                    action = f"the import of {imported_module}"
+                self.hindrances.append(f"{action} failed in the sandbox: {error}")
+
+    def _has_reached_student_code(self, error: Forbidden) -> bool:
+        """Return whether an error has propagated into student code, rather than being caught.
+
+        An error without a traceback counts too, because student code can remove the traceback.
+        """
+        stack = [frame.f_code for frame, _ in walk_tb(error.__traceback__)]
+        return not stack or any(self._is_student_code(code) for code in stack)
+
+    def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
+        """The audit hook: raise `Forbidden` if student code is behind an event that breaks a rule.
+
+        Python calls it for every audit event, so the first check is the hot path.
+        """
+        if event in _FREQUENT_EVENTS or not _has_rule(event):
             return
-        frames = [*_frames(sys._getframe(1))]
+        frames = _list_frames(sys._getframe(1))
         stack = [frame.f_code for frame in frames]
-        library = [*takewhile(lambda code: not self._is_theirs(code), stack)]
-        if len(library) == len(stack) or _is_harmless(event, bool(library)):
+        library_calls = self._list_calls_below_student_code(stack)
+        has_student_code = len(library_calls) < len(stack)
+        if not has_student_code or _is_harmless(event, by_library=bool(library_calls)):
             return
-        imported = _module_of(library)
-        if imported and event.startswith(_WHILE_IMPORTED):
+        imported_module = _find_imported_module(library_calls)
+        if imported_module and event.startswith(_ALLOWED_DURING_IMPORT):
             return
-        arguments = tuple(map(_plain, arguments))
-        if problem := judge(arguments):
-            refusal = Forbidden(problem)
-            if library and not self._is_asked_for(event, arguments, library, stack):
-                self._doubtful.append((refusal, frames[len(library) - 1], imported))
-            else:
-                self.offences.append(problem)
-            raise refusal
 
-    def _rule(self, event: str) -> Callable[[tuple[Any, ...]], str] | None:
-        if event == "open":
-            return self._opening
-        if event in _OF_PATHS:
-            return lambda arguments: self._changing(event, arguments)
-        if event in _OF_FOLDERS:
-            return self._listing
-        if event.startswith(_FORBIDDEN):
-            return lambda arguments: f"it calls {event}, which is not allowed during grading"
-        return None
+        arguments = tuple(map(_strip_subclass, arguments))
+        offence = self._find_offence(event, arguments)
+        if not offence:
+            return
+        error = Forbidden(offence)
+        if library_calls and not self._is_students_path(event, arguments, library_calls, stack):
+            outermost_call = frames[len(library_calls) - 1]
+            self._library_refusals.append(_LibraryRefusal(error, outermost_call, imported_module))
+        else:
+            self.offences.append(offence)
+        raise error
 
-    def _is_theirs(self, code: CodeType) -> bool:
-        """Return whether a function is student code, or calls in a thread what that has chosen."""
-        is_foreign = not code.co_filename.startswith(self._ours) and code not in self._callers
-        return is_foreign or code is _THREAD or code is _TIMER
+    def _list_calls_below_student_code(self, stack: list[CodeType]) -> list[CodeType]:
+        """Return the start of a call stack, innermost call first, up to the first student code."""
+        calls = []
+        for code in stack:
+            if self._is_student_code(code):
+                break
+            calls.append(code)
+        return calls
 
-    def _is_asked_for(
-        self, event: str, arguments: tuple[Any, ...], library: list[CodeType], stack: list[CodeType]
-    ) -> bool:
-        """Return whether a library goes for a path because student code has named it.
+    def _is_student_code(self, code: CodeType) -> bool:
+        """Return whether the student is responsible for what a function does.
 
-        That is so unless it shows the source of a running function, as a traceback does, or unless
-        a module is being imported. But no import has a reason to go for a suite or a solution.
+        That includes the `run` of a thread or a timer, as it calls whatever the student has chosen.
         """
-        if event.startswith(_FORBIDDEN):
-            return False
-        if event == "open" and arguments[0] in [code.co_filename for code in stack]:
-            return not any(code.co_filename == _SHOWING_SOURCE for code in library)
-        paths = [os.path.join(_real(path), "") for path in _paths(arguments[:1])]
-        is_import = any(code.co_filename.startswith(_IMPORTER) for code in library)
-        return not is_import or any(path.startswith(self._secret) for path in paths)
+        if code is _THREAD_RUN or code is _TIMER_RUN:
+            return True
+        is_in_trusted_file = code.co_filename.startswith(self._trusted_prefixes)
+        return not is_in_trusted_file and code not in self._trusted_callers
 
-    # -- the rules
+    def _find_offence(self, event: str, arguments: tuple[Any, ...]) -> str:
+        """Describe how an event that has a rule breaks it. Return "" if the event is allowed."""
+        if event == "open":
+            return self._file_rules.check_open(*arguments)
+        if event in _PATH_CHANGE_EVENTS:
+            return self._file_rules.check_change(event, _select_paths(arguments))
+        if event in _LISTING_EVENTS:
+            paths = _select_paths(arguments)
+            return self._file_rules.check_listing(paths[0] if paths else ".")
+        return f"it calls {event}, which is not allowed during grading"
 
-    def _opening(self, arguments: tuple[Any, ...]) -> str:
-        path, mode, flags = (*arguments, None, None, None)[:3]
+    def _is_students_path(
+        self,
+        event: str,
+        arguments: tuple[Any, ...],
+        library_calls: list[CodeType],
+        stack: list[CodeType],
+    ) -> bool:
+        """Return whether an audit event in a library is about a path that student code has chosen.
+
+        We assume so, with two exceptions: the library reads the source of a running function, as
+        for a traceback, or it imports a module. But no import needs a suite or a solution.
+        `library_calls` is the part of the `stack` that student code has called.
+        """
+        if event.startswith(_FORBIDDEN_EVENTS):
+            return False  # These events are not about paths.
+        running_files = [code.co_filename for code in stack]
+        if event == "open" and arguments[0] in running_files:
+            return not any(code.co_filename == _LINECACHE_FILE for code in library_calls)
+        real_paths = [_resolve(path) for path in _select_paths(arguments[:1])]
+        is_import = any(code.co_filename.startswith(_IMPORTLIB_PREFIX) for code in library_calls)
+        return not is_import or any(self._file_rules.is_secret(path) for path in real_paths)
+
+
+class _FileRules:
+    """Decides which paths a submission may read, list and change.
+
+    Each `check_…` method returns a description of the offence, or "" if the access is allowed.
+    """
+
+    def __init__(
+        self, course: Course, writable_folders: tuple[str, ...], code_folders: list[Path | str]
+    ) -> None:
+        roots = [Path(root) for root in course.roots]
+        self._writable_folders = writable_folders
+        self._import_path_prefixes = _make_prefixes(sys.path)
+
+        suite_prefixes = _make_prefixes(_list_suite_folders(course))
+        solution_prefixes = _make_prefixes([*list_spoiler_paths(course), *SOLUTION_FOLDERS])
+        self._secret_prefixes = suite_prefixes + solution_prefixes
+        # A lecture's data stays readable even if it is stored among the suites.
+        self._suite_data_prefixes = tuple(
+            prefix
+            for prefix in _make_prefixes(_list_data_paths(course))
+            if prefix.startswith(suite_prefixes) and prefix not in suite_prefixes
+        )
+
+        template_folders = [root / "exercises" for root in roots]
+        manifests = [root / MANIFEST_NAME for root in roots]  # They have the original templates.
+        folders = [*code_folders, *template_folders, *writable_folders, *_SYSTEM_FOLDERS]
+        files = [*manifests, *_SYSTEM_FILES, *mimetypes.knownfiles]
+        self._readable_prefixes = _make_prefixes(folders) + tuple(map(_resolve, files))
+
+    def check_open(
+        self, path: object = None, mode: str | None = None, flags: int | None = None, *_: object
+    ) -> str:
+        """Check the arguments of an "open" event. Anybody can raise one, with any arguments."""
         if not isinstance(path, (str, bytes)):
-            return ""  # a file that is open already
-        real = _real(path)
-        writes = set(mode or "") & set("wax+") or (flags or 0) & _WRITING
-        if writes and not self._is_scratch(real):
-            return f"it opens {_shown(path)} for writing"
-        if not self._is_readable(real) and real not in self._theirs:
-            return f"it opens {_shown(path)}"
+            return ""  # It is the descriptor of a file that is already open.
+        real_path = _resolve(path)
+        if _is_write_access(mode, flags) and not self._is_writable(real_path):
+            return f"it opens {_quote_path(path)} for writing"
+        if not self._is_readable(real_path) and real_path not in self._writable_folders:
+            return f"it opens {_quote_path(path)}"
         return ""
 
-    def _changing(self, event: str, arguments: tuple[Any, ...]) -> str:
-        paths = _paths(arguments)
-        if all(self._is_scratch(_real(path)) for path in paths):
+    def check_change(self, event: str, paths: list[str | bytes]) -> str:
+        """Check an event such as "os.rename", which changes the given paths."""
+        if all(self._is_writable(_resolve(path)) for path in paths):
             return ""
-        return f"it calls {event} on {', '.join(map(_shown, paths))}"
+        quoted_paths = ", ".join(map(_quote_path, paths))
+        return f"it calls {event} on {quoted_paths}"
 
-    def _listing(self, arguments: tuple[Any, ...]) -> str:
-        path = next(iter(_paths(arguments)), ".")
-        real = _real(path) + os.sep
-        is_open = self._is_readable(real) or real in self._searched
-        return "" if is_open else f"it lists {_shown(path)}"
+    def check_listing(self, folder: str | bytes) -> str:
+        """Check the listing of a folder. Imports need to list the folders of `sys.path`."""
+        prefix = _resolve(folder) + os.sep
+        if self._is_readable(prefix) or prefix in self._import_path_prefixes:
+            return ""
+        return f"it lists {_quote_path(folder)}"
 
-    def _is_readable(self, real: str) -> bool:
-        """Return whether a submission may read a path: no suite, and no solution."""
-        inside = os.path.join(real, "")
-        if inside.startswith(self._secret):
-            return inside.startswith(self._data_of_judges)
-        return real.startswith(self._readable) or inside in self._readable
+    def is_secret(self, real_path: str) -> bool:
+        """Return whether a path is among the test suites or the solutions."""
+        return os.path.join(real_path, "").startswith(self._secret_prefixes)
 
-    def _is_scratch(self, real: str) -> bool:
-        return real == _NOWHERE or f"{real}{os.sep}".startswith(_folders(self._theirs))
+    def _is_readable(self, real_path: str) -> bool:
+        with_separator = os.path.join(real_path, "")
+        if self.is_secret(real_path):
+            return with_separator.startswith(self._suite_data_prefixes)
+        is_readable_folder = with_separator in self._readable_prefixes
+        return is_readable_folder or real_path.startswith(self._readable_prefixes)
+
+    def _is_writable(self, real_path: str) -> bool:
+        if real_path == _NULL_DEVICE:
+            return True
+        return f"{real_path}{os.sep}".startswith(_make_prefixes(self._writable_folders))
+
+
+# -- The folders of Python, the framework and the course
+
+
+def _list_python_folders(student_folders: Iterable[str]) -> list[Path | str]:
+    """Return the folders of Python's standard library and of the installed packages."""
+    install_paths = sysconfig.get_paths()
+    folders: list[Path | str] = [sys.base_prefix]
+    folders += [install_paths[name] for name in ("stdlib", "platstdlib", "purelib")]
+
+    # A folder that also contains the submission or the framework holds more than just packages.
+    other_contents = [Path(folder) for folder in student_folders]
+    other_contents.append(Path(PROVIDED_COURSE_DIR).resolve())
+    for folder in find_package_folders():
+        if not any(path.is_relative_to(folder) for path in other_contents):
+            folders.append(folder)
+    return folders
+
+
+def _list_framework_folders(course: Course) -> list[Path | str]:
+    """Return the paths of the framework's package, and of the code and data of the lectures."""
+    lecture_folders = [Path(root, LECTURES_FOLDER) for root in course.roots]
+    return [Path(PACKAGE_DIR), *lecture_folders, *_list_data_paths(course)]
+
+
+def _list_suite_folders(course: Course) -> list[Path]:
+    return [Path(root, SUITES_FOLDER) for root in course.roots]
+
+
+def _list_data_paths(course: Course) -> list[Path]:
+    """Return the files and folders in which the lectures of a course have their data."""
+    paths = []
+    for lecture in course.valid_lectures():
+        for pattern in lecture.data:
+            base = _strip_wildcards(pattern)
+            paths += [Path(root, base) for root in course.roots]
+    return paths
+
+
+def _strip_wildcards(pattern: str) -> str:
+    """Return the file that a glob pattern names, or the folder that contains all its matches."""
+    literal_parts = []
+    for part in pattern.split("/"):
+        if any(wildcard in part for wildcard in "*?["):
+            break
+        literal_parts.append(part)
+    # An empty result would stand for the whole course, so such a pattern is left as it is.
+    return "/".join(literal_parts) or pattern
+
+
+def _make_prefixes(folders: Iterable[Path | str]) -> tuple[str, ...]:
+    """Return the strings with which the paths inside some folders begin, for `str.startswith`.
+
+    Each folder is included both as it is written and with its symbolic links resolved.
+    """
+    prefixes = []
+    for folder in map(str, folders):
+        prefixes.append(f"{folder}{os.sep}")
+        prefixes.append(f"{_resolve(folder)}{os.sep}")
+    return tuple(dict.fromkeys(prefixes))
+
+
+# -- Events and their arguments
+
+
+def _has_rule(event: str) -> bool:
+    """Return whether student code is restricted in causing an audit event."""
+    return (
+        event == "open"
+        or event in _PATH_CHANGE_EVENTS
+        or event in _LISTING_EVENTS
+        or event.startswith(_FORBIDDEN_EVENTS)
+    )
 
 
 def _is_harmless(event: str, by_library: bool) -> bool:
-    """Return whether an event of a forbidden kind reaches nothing outside the process."""
-    return event == "socket.gethostname" or (event in _HARMLESS_IN_LIBRARIES and by_library)
+    """Return whether an event with a forbidden prefix reaches nothing outside the process."""
+    return event == "socket.gethostname" or (by_library and event in _HARMLESS_IN_LIBRARIES)
 
 
-def _module_of(library: list[CodeType]) -> str:
-    """Return the name of the outermost module that these calls import, or an empty text."""
-    for code, caller in reversed([*pairwise(library)]):
-        if code.co_name == "<module>" and caller.co_filename.startswith(_IMPORTER):
-            file = Path(code.co_filename)
-            return file.parent.name if file.stem == "__init__" else file.stem
-    return ""
+def _is_write_access(mode: str | None, flags: int | None) -> bool:
+    """Return whether the mode of `open` or the flags of `os.open` allow changing the file."""
+    if mode and set(mode) & set(_WRITE_MODES):
+        return True
+    if not flags:
+        return False
+    return (flags & _WRITE_FLAGS) != 0
 
 
-def _has_raised(call: FrameType) -> bool:
-    """Return whether a call that is over has ended with an exception."""
-    last = dis.opname[call.f_code.co_code[call.f_lasti]]
-    return not last.startswith(("RETURN", "YIELD", "RESUME"))
+def _strip_subclass(value: Any) -> Any:
+    """Convert an instance of a subclass of `str` or `bytes` to the plain type.
+
+    A student's subclass can override any method, including those that `str(value)` and
+    `bytes(value)` call. So the methods of the base class are called directly.
+    """
+    if isinstance(value, str):
+        return str.__str__(value)
+    if isinstance(value, bytes):
+        return bytes.__getitem__(value, slice(None))
+    return value
 
 
-def _paths(arguments: tuple[Any, ...]) -> list[str | bytes]:
+def _select_paths(arguments: tuple[Any, ...]) -> list[str | bytes]:
     return [argument for argument in arguments if isinstance(argument, (str, bytes))]
 
 
-def _top(pattern: str) -> str:
-    """Return the file that a pattern names, or the folder in which all its matches lie."""
-    fixed = takewhile(lambda part: set(part).isdisjoint("*?["), pattern.split("/"))
-    return "/".join(fixed) or pattern  # never the whole course
-
-
-def _frames(frame: FrameType | None) -> Iterator[FrameType]:
-    while frame is not None:
-        yield frame
-        frame = frame.f_back
-
-
-def _folders(paths: Iterable[object]) -> tuple[str, ...]:
-    """Return the prefixes of all paths in some folders, also with links resolved."""
-    written = [str(path) for path in paths]
-    return tuple(dict.fromkeys(f"{one}{os.sep}" for path in written for one in (path, _real(path))))
-
-
-def _plain(value: Any) -> Any:
-    """Convert an instance of a student's subclass of str or bytes to the original type."""
-    if isinstance(value, str):
-        return str.__str__(value)
-    return bytes.__getitem__(value, slice(None)) if isinstance(value, bytes) else value
-
-
-def _real(path: Any) -> str:
+def _resolve(path: os.PathLike[str] | str | bytes) -> str:
     return os.path.realpath(os.fsdecode(path))
 
 
-def _shown(path: Any) -> str:
-    return repr(os.fsdecode(path))[:200]
+def _quote_path(path: str | bytes) -> str:
+    return repr(os.fsdecode(path))[:_MAX_PATH_LENGTH]
 
 
-def close() -> None:
-    """Disable functions of Python that a submission does not need and that could do harm."""
-    for event in SILENT:
-        name, _, function = event.partition(".")
+# -- The call stack
+
+
+def _list_frames(frame: FrameType | None) -> list[FrameType]:
+    """Return a frame and those of all its callers, innermost first."""
+    frames = []
+    while frame is not None:
+        frames.append(frame)
+        frame = frame.f_back
+    return frames
+
+
+def _find_imported_module(calls: list[CodeType]) -> str:
+    """Return the name of the outermost module that is being imported in some calls, or "".
+
+    `calls` is a part of a call stack, innermost call first.
+    """
+    name = ""
+    for code, caller in pairwise(calls):
+        if code.co_name == "<module>" and caller.co_filename.startswith(_IMPORTLIB_PREFIX):
+            file = Path(code.co_filename)
+            name = file.parent.name if file.stem == "__init__" else file.stem
+    return name
+
+
+def _is_in_standard_library(frame: FrameType) -> bool:
+    module_name = str(frame.f_globals.get("__name__"))
+    package, _, _ = module_name.partition(".")
+    return package in sys.stdlib_module_names
+
+
+def _has_raised(call: FrameType) -> bool:
+    """Return whether the frame of a finished call was left by an exception."""
+    last_opcode = call.f_code.co_code[call.f_lasti]
+    return not dis.opname[last_opcode].startswith(("RETURN", "YIELD", "RESUME"))
+
+
+# -- Functions that the audit hook would not see
+
+
+def disable_unaudited_functions() -> None:
+    """Replace each of the `UNAUDITED_FUNCTIONS` that this Python has with one that refuses."""
+    for qualified_name in UNAUDITED_FUNCTIONS:
+        module_name, _, function_name = qualified_name.partition(".")
+        module_names = [module_name]
+        if module_name == "os":
+            module_names.append(os.name)  # `os` imports its functions from `posix` or `nt`.
         with contextlib.suppress(ImportError):
-            for module in (name, os.name) if name == "os" else (name,):
-                place = vars(importlib.import_module(module))
-                if function in place:
-                    place[function] = _refusing(event)
+            for name in module_names:
+                namespace = vars(importlib.import_module(name))
+                if function_name in namespace:
+                    namespace[function_name] = _make_refusing_function(qualified_name)
 
 
-def _refusing(event: str) -> Any:
-    def refused(*arguments: object, **named: object) -> NoReturn:
+def _make_refusing_function(event: str) -> Callable[..., NoReturn]:
+    """Return a function that raises an audit event, and fails even if the hook lets that pass."""
+
+    def refuse(*arguments: object, **keywords: object) -> NoReturn:
         sys.audit(event)
         raise PermissionError(f"{event} cannot be called while a submission is graded")
 
-    return refused
+    return refuse

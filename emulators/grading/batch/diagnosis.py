@@ -19,37 +19,46 @@ from emulators.runs.program import load
 from emulators.stand_ins.output_capture import capture_output
 
 
-def ungraded_classes(judging: Grader) -> tuple[list[str], list[str]]:
-    """Return the student's classes that no case tests, and the published ones that are missing."""
-    submission = judging.submission
+def find_unmatched_classes(grader: Grader) -> tuple[list[str], list[str]]:
+    """Return the student's classes that no case tests, and the expected classes that are missing.
+
+    Together they suggest that a class is misnamed. Both lists are empty if every class is tested,
+    or if the user has said which classes to grade.
+    """
+    submission = grader.submission
     if submission.names or not submission.ungraded_classes:
         return [], []
-    asked = dict.fromkeys(case.algorithm for case in judging.cases.values() if not case.given)
-    replaced = dict(submission.stand_ins)
-    missing = [name for name in submission.list_missing_algorithms(asked) if name not in replaced]
-    return list(submission.ungraded_classes), missing
+    algorithms = dict.fromkeys(case.algorithm for case in grader.cases.values() if not case.given)
+    stand_ins = dict(submission.stand_ins)
+    missing_classes = [
+        name for name in submission.list_missing_algorithms(algorithms) if name not in stand_ins
+    ]
+    return list(submission.ungraded_classes), missing_classes
 
 
-def load_error(judging: Grader, judge: Callable[[Case, Submission], Verdict]) -> str:
+def find_load_error(grader: Grader, grade_case: Callable[[Case, Submission], Verdict]) -> str:
     """Return why the file does not load, or an empty string. Call this after the last verdict.
 
-    Loading runs student code, so it is done as a case, by `judge`.
+    Loading runs student code, so it is wrapped in a case and handed to `grade_case`.
     """
-    outcomes = {verdict.outcome for verdict in judging.known_verdicts.values()}
-    if Outcome.COULD_NOT_RUN not in outcomes or outcomes & {Outcome.PASSED, Outcome.FAILED}:
+    outcomes = {verdict.outcome for verdict in grader.known_verdicts.values()}
+    has_run = Outcome.PASSED in outcomes or Outcome.FAILED in outcomes
+    if has_run or Outcome.COULD_NOT_RUN not in outcomes:
         return ""
-    first = next(iter(judging.cases.values()))
-    verdict = judge(replace(first, name="", function=_load), judging.submission)
+    any_case = next(iter(grader.cases.values()))
+    loading_case = replace(any_case, name="", function=_load_program)
+    verdict = grade_case(loading_case, grader.submission)
     return verdict.happened if verdict.outcome is Outcome.COULD_NOT_RUN else ""
 
 
-def _load(submission: Submission) -> None:
-    submission.list_classes()  # names a syntax error in the same words as the cases do
+def _load_program(submission: Submission) -> None:
+    """Load the submitted file without running it. Raises `CouldNotRun` if that fails."""
+    submission.list_classes()  # This reports a syntax error in the same words as the cases do.
     config = RunConfig(submission.lecture, submission.algorithm, exercises=submission.folder)
     try:
         with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
             load(config)
     except UnloadableFile as error:
         raise CouldNotRun(str(error)) from None
-    except UsageError:  # It loads, but lacks this class.
+    except UsageError:  # The file loads, but lacks the class of this algorithm.
         return

@@ -1,8 +1,8 @@
 """Grades each submission in a process of its own, on all cores or on other machines.
 
-A process is started, watched, and ended whatever it does. Only the outcome of each case is taken
-from it; the points are those of the suite. The jobs are spread over the cores of one machine, or
-given to a cluster.
+For each submission, we write its files to a temporary folder, start a `worker` in a sandbox, and
+supervise it until it ends or has to be killed. Only the outcome of each case is taken from the
+worker. The points are those of the suite.
 """
 
 from __future__ import annotations
@@ -26,38 +26,51 @@ from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PRO
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.course.course_errors import describe_course_error
 from emulators.grading.batch import suite_time_file, worker
-from emulators.grading.batch.record import GradingRecord
-from emulators.grading.batch.sandbox import (
-    ProcessLimits,
+from emulators.grading.batch.os_isolation import (
+    find_package_folders,
     find_strongest_isolation,
-    package_folders,
-    scratch_folder,
+    list_spoiler_paths,
     wrap_in_sandbox,
 )
+from emulators.grading.batch.record import GradingRecord
+from emulators.grading.batch.sandbox import MEGABYTE, ProcessLimits, create_scratch_folder
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.supervision import Ending, Watch, end_all, supervise
+from emulators.grading.batch.supervision import (
+    ERROR_LOG,
+    ProgressCallback,
+    WorkerExit,
+    kill_all_workers,
+    supervise,
+)
 from emulators.grading.batch.versions import choose_version
-from emulators.grading.batch.worker_answer import read_answer, recordings_of
+from emulators.grading.batch.worker_answer import read_answer, read_recordings
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.provided_changes import list_solution_edits
-from emulators.workers.pool import ClusterErrorText, ThreadPool
+from emulators.workers.pool import ClusterErrorText, Pool, ThreadPool
 
-_START = f"import sys; sys.path += sys.argv[1:-1]; {child_main_code(worker.__name__)}"
-_ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))
-_ROOM = 2**20
-"""Bytes that have to be free when a submission was judged."""
-_PURPOSE = ClusterErrorText(
+_WORKER_CODE = f"import sys; sys.path += sys.argv[1:-1]; {child_main_code(worker.__name__)}"
+_GRADER_ERRORS = (str(Outcome.SUITE_ERROR), str(Outcome.FRAMEWORK_ERROR))
+_INHERITED_VARIABLES = ("PATH", "SYSTEMROOT", "LANG")
+"""The only environment variables that a worker inherits. Others may be private."""
+_SECRET_BYTES = 16
+_CLUSTER_ERROR_TEXT = ClusterErrorText(
     "grade", recovery_hint="the results so far are kept, and the same command resumes from there"
 )
 
 
+def _get_user_course_folder() -> str:
+    """Return the folder of the current course, or "" if it is the framework's own course."""
+    # The last root is always the framework's course, and at most one root comes before it.
+    user_roots = current_course().roots[:-1]
+    return "".join(user_roots)
+
+
 @dataclass(frozen=True)
 class GradingJob:
-    """Order to grade one submission, with all its files, so that another machine can do it.
+    """A request to grade one submission. It includes the files, so another machine can do it.
 
-    `names`, `rests_on`, `sound_cases` and `in_turns` are as in a `Submission`, `full` as in a
-    `Grader`. `course` is the folder of the course, if that is not the framework's; the other
-    machine must have it there. `too_large` are the cases that have passed the limit on memory.
+    `seeds`, `names`, `rests_on`, `sound_cases` and `in_turns` are as in a `Submission`, and `full`
+    is as in a `Grader`.
     """
 
     lecture: int
@@ -65,130 +78,231 @@ class GradingJob:
     seeds: int | None = None
     limits: ProcessLimits = field(default_factory=ProcessLimits)
     hidden: tuple[str, ...] = ()
+    """Paths that the submission must not see, besides the solutions."""
     wall: str = ""
+    """The kind of isolation. By default, it is the strongest that the grading machine has."""
     names: tuple[tuple[str, str], ...] = ()
-    course: str = field(default_factory=lambda: "".join(current_course().roots[:-1]))
+    course: str = field(default_factory=_get_user_course_folder)
+    """The folder of the course, unless it is the framework's. Other machines must have it there."""
     rests_on: str = ""
     full: bool = False
-    watch: Watch | None = None
+    watch: ProgressCallback | None = None
     sound_cases: tuple[str, ...] = ()
     in_turns: bool = False
     too_large: tuple[str, ...] = ()
+    """The cases that have exceeded the memory limit in an earlier attempt."""
+
+
+def grade_in_parallel(
+    jobs: Iterable[GradingJob], count: int, cluster: str = ""
+) -> Generator[GradingRecord]:
+    """Grade many submissions in parallel, and yield each result as soon as it is ready.
+
+    `count` jobs run at a time. If `cluster` is the address of a Dask scheduler, as many run as its
+    workers have threads. Raises `UsageError` if the cluster cannot be reached or is lost. Closing
+    the generator kills the jobs that are running on this machine.
+    """
+    from emulators.workers.cluster import ClusterPool
+
+    pool: Pool
+    if cluster:
+        pool = ClusterPool(cluster, _CLUSTER_ERROR_TEXT)
+    else:
+        pool = ThreadPool(count, kill_all_workers)
+    with pool:
+        for _, future in pool.run_unordered(grade_in_isolation, jobs):
+            yield future.result()
 
 
 def grade_in_isolation(job: GradingJob) -> GradingRecord:
     """Grade one submission in an isolated process, and return the result.
 
-    Each file that may be the work gets a process. What the machine or the grader did wrong is tried
-    once more. After that, `trouble` says it.
+    If several files may be the student's work, each is graded in a process of its own. After a
+    failure of the machine or the grader, we try once more. If that fails too, the `trouble` of the
+    result says why.
     """
     versions = (job.entry, *job.entry.rivals)
-    records = [_judged_with_care(replace(job, entry=version)) for version in versions]
-    return replace(choose_version(versions, records), digest=job.entry.digest)
+    records = [_grade_with_retry(replace(job, entry=version)) for version in versions]
+    record = choose_version(versions, records)
+    return replace(record, digest=job.entry.digest)
 
 
-def _judged_with_care(job: GradingJob) -> GradingRecord:
-    record = _judged_once(job)
-    if errors := [verdict["name"] for verdict in record.verdicts if verdict["outcome"] in _ERRORS]:
-        job = replace(job, sound_cases=_sound_cases(job, errors))
-    return _judged_once(job) if record.trouble else record
+def _grade_with_retry(job: GradingJob) -> GradingRecord:
+    """Grade one version of a submission, and try again if the machine or the grader has failed."""
+    record = _grade_once(job)
+    crashed_cases = [
+        verdict["name"] for verdict in record.verdicts if verdict["outcome"] in _GRADER_ERRORS
+    ]
+    if crashed_cases:
+        # If such a case works on the reference solution, the next attempt blames the submission.
+        job = replace(job, sound_cases=_find_sound_cases(job, crashed_cases))
+    return _grade_once(job) if record.trouble else record
 
 
-def _sound_cases(job: GradingJob, suspects: list[str]) -> tuple[str, ...]:
-    """Return the cases that are known to work. The process of a submission sees no solution."""
-    course = _course_of(job)
+def _find_sound_cases(job: GradingJob, crashed_cases: list[str]) -> tuple[str, ...]:
+    """Return the names of the cases that are known to work, as the reference solution passes them.
+
+    A worker cannot find that out itself, because it sees no solutions. If there is no solution,
+    the `crashed_cases` are trusted only if they come with the framework.
+    """
+    course = _get_course(job)
     solution = course.solution_path(job.lecture)
     if not solution.is_file():
-        return tuple(suspects) if course.has_provided_suite(job.lecture) else ()
-    files = tuple((file.name, file.read_bytes()) for file in sorted(solution.parent.glob("*.py")))
+        return tuple(crashed_cases) if course.has_provided_suite(job.lecture) else ()
+    paths = sorted(solution.parent.glob("*.py"))
+    files = tuple((path.name, path.read_bytes()) for path in paths)
     entry = Entry(solution.name, files, file=solution.name)
-    return _passed(replace(job, entry=entry, names=(), rests_on="", full=True, watch=None))
+    solution_job = replace(job, entry=entry, names=(), rests_on="", full=True, watch=None)
+    return _find_passing_cases(solution_job)
 
 
 @lru_cache(maxsize=4)
-def _passed(job: GradingJob) -> tuple[str, ...]:
-    verdicts = _judged_once(job).verdicts
+def _find_passing_cases(job: GradingJob) -> tuple[str, ...]:
+    """Grade a job, and return the names of the cases that pass."""
+    record = _grade_once(job)
     return tuple(
-        verdict["name"] for verdict in verdicts if verdict["outcome"] == str(Outcome.PASSED)
+        verdict["name"] for verdict in record.verdicts if verdict["outcome"] == str(Outcome.PASSED)
     )
 
 
-def _judged_once(job: GradingJob) -> GradingRecord:
-    wall = job.wall or find_strongest_isolation()
-    record = GradingRecord(
-        job.entry.name, job.entry.digest, job.lecture, wall, remark=job.entry.remark
-    )
-    record.file, record.undecided = job.entry.file, job.entry.undecided
-    if job.entry.problem:
-        record.problem = job.entry.problem
+def _grade_once(job: GradingJob) -> GradingRecord:
+    """Grade one version of a submission. Failures of the machine become the record's `trouble`."""
+    record = _create_empty_record(job)
+    if record.problem:
         return record
-    too_large = ""
+
+    oversized_case = ""
     try:
-        with scratch_folder() as own:
-            course = _course_of(job)
-            _write_files(own, job, course)
-            secret = secrets.token_hex(16)
-            ended = _run(job, course, own, wall, secret)
-            case = read_answer(ended.answer, secret, record, own)
-            if ended.passed == "memory" and not record.done and case not in ("", *job.too_large):
-                too_large = case
-            if not record.problem and not record.done:
-                record.trouble = ended.trouble(own, job.limits)
-                record.problem = record.trouble or ended.reason(own, job.limits)
-            record.recordings = dict(recordings_of(own / "recordings", record))
-            (own / "room").write_bytes(bytes(_ROOM))  # else it may have failed for want of it
+        with create_scratch_folder() as folder:
+            oversized_case = _grade_in_folder(job, record, folder)
+            record.recordings = read_recordings(folder / "recordings", record)
+            _check_free_space(folder)
     except OSError as error:
         record.trouble = f"{error.strerror or error}, in {tempfile.gettempdir()}"
     except UsageError as error:
         record.trouble = str(error)
-    if too_large:  # it costs one case, as where the system refuses the memory
-        return _judged_once(replace(job, too_large=(*job.too_large, too_large)))
+
+    if oversized_case:
+        # Start over without that case. Too much memory then costs only one case, as it does on a
+        # system that refuses the allocation.
+        return _grade_once(replace(job, too_large=(*job.too_large, oversized_case)))
     return record
 
 
-def _course_of(job: GradingJob) -> Course:
+def _create_empty_record(job: GradingJob) -> GradingRecord:
+    """Return a record with what is known about a submission before it is graded."""
+    entry = job.entry
+    return GradingRecord(
+        entry.name,
+        entry.digest,
+        job.lecture,
+        wall=job.wall or find_strongest_isolation(),
+        problem=entry.problem,
+        remark=entry.remark,
+        file=entry.file,
+        undecided=entry.undecided,
+    )
+
+
+def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> str:
+    """Run a worker in an empty folder, and enter its results into `record`.
+
+    If it was killed for its use of memory in a case that is not yet in `job.too_large`, return the
+    name of that case. Otherwise return an empty string.
+    """
+    course = _get_course(job)
+    _prepare_folder(folder, job, course)
+    secret = secrets.token_hex(_SECRET_BYTES)
+    worker_exit = _run_worker(job, course, folder, record.wall, secret)
+    last_case = read_answer(worker_exit.output, secret, record, folder)
+    if record.done:
+        return ""
+
+    if not record.problem:
+        record.trouble = worker_exit.describe_trouble(folder, job.limits)
+        record.problem = record.trouble or worker_exit.describe_cause(folder, job.limits)
+    if worker_exit.exceeded_limit == "memory" and last_case not in job.too_large:
+        return last_case
+    return ""
+
+
+def _check_free_space(folder: Path) -> None:
+    """Raise `OSError` if the disk is nearly full, since a submission may have failed for that."""
+    (folder / "room").write_bytes(bytes(MEGABYTE))
+
+
+def _get_course(job: GradingJob) -> Course:
     """Return the course of a job. Raises `UsageError` on a machine that does not have it."""
     if job.course and not os.path.isdir(job.course):
         raise UsageError(f"the grading machine has no course in {job.course}")
-    if job.course == "".join(current_course().roots[:-1]):
+    if job.course == _get_user_course_folder():
         return current_course()
     return Course(job.course, PROVIDED_COURSE_DIR) if job.course else BUILTIN_COURSE
 
 
-def _write_files(own: Path, job: GradingJob, course: Course) -> None:
-    """Write the files of a submission, and the data of its lecture, into a folder."""
+def _prepare_folder(folder: Path, job: GradingJob, course: Course) -> None:
+    """Write the files of a submission, and the data of its lecture, into a worker's folder."""
     for name in ("submission", "work", "recordings"):
-        (own / name).mkdir()
-    job.entry.write(own / "submission")
+        (folder / name).mkdir()
+    job.entry.write(folder / "submission")
     lecture = course.lecture(job.lecture)
+
     # The data files are copied, because a program may write beside them.
-    for name, file in course.data_files(job.lecture).items():
-        (own / "work" / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(file, own / "work" / name)
+    work_folder = folder / "work"
+    for name, source in course.data_files(job.lecture).items():
+        target = work_folder / name
+        target.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(source, target)
+
+    if lecture.prepare is None:
+        return
     try:
-        if lecture.prepare is not None:
-            lecture.prepare(own / "work", {})
+        lecture.prepare(work_folder, {})
     except (OSError, UsageError):
         raise
-    except Exception as error:
+    except Exception as error:  # `prepare` is the instructor's code.
         raise UsageError(describe_course_error(error) or describe(error)) from None
 
 
-def _run(job: GradingJob, course: Course, own: Path, wall: str, secret: str) -> Ending:
-    """Run the grading process until it has ended or is too slow."""
-    folders = [os.path.dirname(PACKAGE_DIR), *package_folders(), PROVIDED_COURSE_DIR]
-    python = [sys.executable, "-s", "-B", "-c", _START, *folders]
-    solutions = [
-        path for known in course.valid_lectures() for path in course.spoiler_paths(known.number)
-    ]
-    hidden = [*map(Path, job.hidden), *solutions]
-    command = wrap_in_sandbox(wall, python, own, hidden, Path(course.folder))
-    told = {
+def _run_worker(
+    job: GradingJob, course: Course, folder: Path, isolation: str, secret: str
+) -> WorkerExit:
+    """Start a worker in its prepared folder, and wait until it has ended or has been killed."""
+    command = _build_command(job, course, folder, isolation)
+    request = _build_request(job, course, folder, secret)
+    with (
+        (folder / ERROR_LOG).open("wb") as error_log,
+        suite_time_file.open_in(folder / "recordings") as suite_time,
+    ):
+        process = subprocess.Popen(
+            command,
+            cwd=folder / "work",
+            env=_build_environment(course, folder),
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=error_log,
+            start_new_session=True,
+        )
+        return supervise(process, request, job.limits, job.watch, suite_time)
+
+
+def _build_command(job: GradingJob, course: Course, folder: Path, isolation: str) -> list[str]:
+    """Return the command line that starts a worker in a sandbox."""
+    import_folders = [os.path.dirname(PACKAGE_DIR), *find_package_folders()]
+    # -s ignores the user's site-packages, and -B writes no bytecode.
+    command = [sys.executable, "-s", "-B", "-c", _WORKER_CODE, *import_folders, PROVIDED_COURSE_DIR]
+    hidden_paths = [Path(path) for path in job.hidden] + list_spoiler_paths(course)
+    return wrap_in_sandbox(isolation, command, folder, hidden_paths, Path(course.folder))
+
+
+def _build_request(job: GradingJob, course: Course, folder: Path, secret: str) -> bytes:
+    """Return the line of JSON that a worker reads from its standard input."""
+    request = {
         "secret": secret,
         "lecture": job.lecture,
-        "folder": str(own / "submission"),
-        "scratch": str(own / "work"),
-        "out": str(own / "recordings"),
+        "folder": str(folder / "submission"),
+        "scratch": str(folder / "work"),
+        "out": str(folder / "recordings"),
         "seeds": job.seeds,
         "in_turns": job.in_turns,
         "names": job.names,
@@ -199,45 +313,20 @@ def _run(job: GradingJob, course: Course, own: Path, wall: str, secret: str) -> 
         "too_large": job.too_large,
         "limits": asdict(job.limits),
     }
-    with (
-        (own / "errors.txt").open("wb") as errors,
-        suite_time_file.open_in(own / "recordings") as suite_time,
-    ):
-        process = subprocess.Popen(
-            command,
-            cwd=own / "work",
-            env={**_environment(own), COURSE_VARIABLE: os.path.realpath(course.folder)},
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=errors,
-            start_new_session=True,
-        )
-        return supervise(
-            process, json.dumps(told).encode() + b"\n", job.limits, job.watch, suite_time
-        )
+    return json.dumps(request).encode() + b"\n"
 
 
-def _environment(own: Path) -> dict[str, str]:
-    """Return the environment variables of the grading process, without private ones."""
-    names = ("PATH", "SYSTEMROOT", "LANG")
-    kept = {name: os.environ[name] for name in names if name in os.environ}
-    home = str(own / "work")
-    folders = dict.fromkeys(("HOME", "USERPROFILE", "TMPDIR"), home)
-    threads = {"OMP_NUM_THREADS": "1"}  # else numpy takes memory for each core when it is imported
-    return {**kept, **folders, **threads, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1"}
-
-
-def grade_in_parallel(
-    jobs: Iterable[GradingJob], count: int, cluster: str = ""
-) -> Generator[GradingRecord]:
-    """Grade many submissions in parallel; return each result when it is ready.
-
-    `count` jobs are done at a time; with the address of a Dask scheduler as `cluster`, as many as
-    its workers have threads. Raises `UsageError` where the cluster is not there, or lost.
-    Closing the generator ends the jobs that are running on this machine.
-    """
-    from emulators.workers.cluster import ClusterPool
-
-    with ClusterPool(cluster, _PURPOSE) if cluster else ThreadPool(count, end_all) as pool:
-        for _, future in pool.run_unordered(grade_in_isolation, jobs):
-            yield future.result()
+def _build_environment(course: Course, folder: Path) -> dict[str, str]:
+    """Return the environment variables of a worker that runs in `folder`."""
+    inherited = {name: os.environ[name] for name in _INHERITED_VARIABLES if name in os.environ}
+    work_folder = str(folder / "work")
+    return {
+        **inherited,
+        "HOME": work_folder,
+        "USERPROFILE": work_folder,
+        "TMPDIR": work_folder,
+        "OMP_NUM_THREADS": "1",  # Otherwise, importing numpy takes memory for each core.
+        "PYTHONHASHSEED": "0",
+        "PYTHONUTF8": "1",
+        COURSE_VARIABLE: os.path.realpath(course.folder),
+    }

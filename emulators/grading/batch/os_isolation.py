@@ -1,4 +1,9 @@
-"""Isolates a grading process with the system's namespaces, with or without bubblewrap."""
+"""Isolates a grading process with Linux namespaces, with or without bubblewrap.
+
+There are three kinds of isolation. `BUBBLEWRAP` cuts off the network and other processes, makes the
+file system read-only, and hides the solutions. `NAMESPACES` only cuts off the network and other
+processes. With `LIMITS_ONLY`, nothing but the protections inside the process applies.
+"""
 
 from __future__ import annotations
 
@@ -14,22 +19,13 @@ from pathlib import Path
 
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, find_installed_spec
+from emulators.course.catalog import Course
 
+BUBBLEWRAP = "bubblewrap"
+NAMESPACES = "namespaces"
+LIMITS_ONLY = "limits only"
 
-def package_folders() -> list[str]:
-    """Return the folders outside this Python from which it has packages that a grader needs.
-
-    ``pip install --user`` puts them there, for one; a grading process would not look.
-    """
-    specs = filter(None, map(find_installed_spec, AUTO_INSTALLED_PACKAGES))
-    folders = [Path(spec.origin).parent.parent for spec in specs if spec.submodule_search_locations]
-    own = (sys.prefix, sys.base_prefix)
-    outside = (one.resolve() for one in folders if not any(map(one.is_relative_to, own)))
-    return [*dict.fromkeys(map(str, outside))]
-
-
-BUBBLEWRAP, NAMESPACES, LIMITS_ONLY = "bubblewrap", "namespaces", "limits only"
-_UNSHARE = [
+_UNSHARE_COMMAND = (
     "unshare",
     "--user",
     "--map-root-user",
@@ -38,90 +34,151 @@ _UNSHARE = [
     "--pid",
     "--fork",
     "--kill-child",
-]
-_BWRAP = ["bwrap", "--unshare-all", "--die-with-parent", "--as-pid-1", "--ro-bind", "/", "/"]
-"""With a first process of its own, or a new session, bubblewrap would hide the processor time of
-the command. Whoever starts it gives it a session without a terminal."""
-_WEAK = "a submission is confined only by limits and rules, see docs/reference/sandbox.md"
-_SWITCH = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
-"""Has a 1 where AppArmor permits namespaces only to programs with a profile: Ubuntu 23.10."""
-_FRAMEWORK = Path(PROVIDED_COURSE_DIR).resolve()
-_SOLVED = ("tests/solutions", "tests/mutants")
-HIDDEN = tuple(_FRAMEWORK / name for name in _SOLVED)
+)
+# With an init process of its own, or with a new session, bubblewrap would hide the CPU time of the
+# command. So whoever starts it has to give it a session without a terminal.
+_BUBBLEWRAP_COMMAND = ("bwrap", "--unshare-all", "--die-with-parent", "--as-pid-1")
+_BASIC_MOUNTS = ("--ro-bind", "/", "/", "--dev", "/dev", "--proc", "/proc")
+_PROBE_TIMEOUT = 20
+
+_WEAK_ISOLATION = "a submission is confined only by limits and rules, see docs/reference/sandbox.md"
+_APPARMOR_SWITCH = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
+"""Contains 1 if AppArmor permits namespaces only to programs with a profile, as in Ubuntu 23.10."""
+
+_FRAMEWORK_ROOT = Path(PROVIDED_COURSE_DIR).resolve()
+_SOLUTION_SUBFOLDERS = ("tests/solutions", "tests/mutants")
+SOLUTION_FOLDERS = tuple(_FRAMEWORK_ROOT / name for name in _SOLUTION_SUBFOLDERS)
+
+
+def find_package_folders() -> list[str]:
+    """Return the folders outside this Python installation that have packages which a worker needs.
+
+    ``pip install --user`` puts packages in such a folder, where a worker would not look by itself.
+    """
+    folders = []
+    for name in AUTO_INSTALLED_PACKAGES:
+        spec = find_installed_spec(name)
+        if spec is None or not spec.submodule_search_locations:
+            continue
+        folder = Path(spec.origin).parent.parent  # The origin is FOLDER/PACKAGE/__init__.py.
+        if not folder.is_relative_to(sys.prefix) and not folder.is_relative_to(sys.base_prefix):
+            folders.append(str(folder.resolve()))
+    return list(dict.fromkeys(folders))
+
+
+def list_spoiler_paths(course: Course) -> list[Path]:
+    """Return the files and folders that give away the solution of any lecture of a course."""
+    paths: list[Path] = []
+    for lecture in course.valid_lectures():
+        paths += course.spoiler_paths(lecture.number)
+    return paths
 
 
 @lru_cache(maxsize=1)
 def find_strongest_isolation() -> str:
-    """Return the strongest kind of sandbox that works on this machine."""
+    """Return the strongest kind of isolation that works on this machine."""
     return next(find_available_isolations())
 
 
 def find_available_isolations() -> Iterator[str]:
-    """Return the kinds of sandbox that work on this machine, the strongest first."""
+    """Yield the kinds of isolation that work on this machine, the strongest first."""
     if sys.platform == "linux":
-        if _works([*_BWRAP, "--dev", "/dev", "--proc", "/proc", "true"]):
+        if _runs_successfully([*_BUBBLEWRAP_COMMAND, *_BASIC_MOUNTS, "true"]):
             yield BUBBLEWRAP
-        if _works([*_UNSHARE, "true"]):
+        if _runs_successfully([*_UNSHARE_COMMAND, "true"]):
             yield NAMESPACES
     yield LIMITS_ONLY
 
 
-def describe_weak_isolation(wall: str, switch: Path = _SWITCH) -> str:
-    """Return a warning if the system has no sandbox, else an empty text."""
+def _runs_successfully(command: list[str]) -> bool:
+    if shutil.which(command[0]) is None:
+        return False
+    try:
+        result = subprocess.run(command, capture_output=True, timeout=_PROBE_TIMEOUT, check=False)
+    except (OSError, subprocess.TimeoutExpired):
+        return False
+    return result.returncode == 0
+
+
+def describe_weak_isolation(wall: str, switch: Path = _APPARMOR_SWITCH) -> str:
+    """Return a warning if the kind of isolation, `wall`, is `LIMITS_ONLY`, or else "".
+
+    `switch` is the file that says whether AppArmor is the reason.
+    """
     if wall != LIMITS_ONLY:
         return ""
     with contextlib.suppress(OSError):
         if switch.read_text().strip() == "1":
-            return f"AppArmor does not allow the sandbox to use namespaces here: {_WEAK}"
-    return f"No namespaces on this machine: {_WEAK}"
-
-
-def _works(command: list[str]) -> bool:
-    if shutil.which(command[0]) is None:
-        return False
-    try:
-        return subprocess.run(command, capture_output=True, timeout=20, check=False).returncode == 0
-    except (OSError, subprocess.TimeoutExpired):
-        return False
+            return f"AppArmor does not allow the sandbox to use namespaces here: {_WEAK_ISOLATION}"
+    return f"No namespaces on this machine: {_WEAK_ISOLATION}"
 
 
 def wrap_in_sandbox(
-    wall: str, command: list[str], own: Path, hidden: Iterable[Path] = (), course: Path = _FRAMEWORK
+    wall: str,
+    command: list[str],
+    own: Path,
+    hidden: Iterable[Path] = (),
+    course: Path = _FRAMEWORK_ROOT,
 ) -> list[str]:
-    """Return a command line that runs another command in a sandbox.
+    """Return a command line that runs `command` with the kind of isolation that `wall` names.
 
-    It may write below `own` only; `hidden` folders, the solutions and what else is temporary are
-    empty for it, except for the `course`, and `hidden` files cannot be opened. Without bubblewrap
-    nothing is hidden.
+    The other parameters matter only with bubblewrap. The command may then write only inside the
+    folder `own`. It sees neither the `hidden` files and folders, nor the solutions of the `course`,
+    nor other temporary files.
     """
     if wall == NAMESPACES:
-        return [*_UNSHARE, *command]
+        return [*_UNSHARE_COMMAND, *command]
     if wall != BUBBLEWRAP:
         return command
-    parts = [*_BWRAP, "--dev", "/dev", "--proc", "/proc"]
-    for folder in _existing(_temporary(), _FRAMEWORK):
-        parts += ["--tmpfs", str(folder)]
-        for needed in (*package_folders(), str(course.resolve())):
-            parts += ["--ro-bind", needed, needed] if folder in Path(needed).parents else []
-    secret = [*HIDDEN, *(course / name for name in _SOLVED), *hidden]
-    for file in filter(Path.is_file, secret):
-        parts += ["--ro-bind", os.devnull, str(file.resolve())]
-    for folder in _existing(secret, course):
-        parts += ["--tmpfs", str(folder)]
-    return [*parts, "--bind", str(own), str(own), "--chdir", str(own / "work"), "--", *command]
+
+    # A later mount covers an earlier one, so the order matters.
+    options = list(_BASIC_MOUNTS)
+    options += _build_mounts_to_hide_temporary_files(course)
+    options += _build_mounts_to_hide_secrets(hidden, course)
+    options += ["--bind", str(own), str(own), "--chdir", str(own / "work")]
+    return [*_BUBBLEWRAP_COMMAND, *options, "--", *command]
 
 
-def _temporary() -> list[Path]:
-    """Return the folder of temporary files, unless it contains Python or the framework."""
+def _build_mounts_to_hide_temporary_files(course: Path) -> list[str]:
+    """Return bubblewrap's options to empty the temporary folder, but for packages and the course.
+
+    There are none if Python or the framework is installed in that folder.
+    """
     folder = Path(tempfile.gettempdir()).resolve()
-    needed = [_FRAMEWORK, Path(sys.prefix), Path(sys.base_prefix), Path(sys.executable)]
-    return [] if any(folder in path.resolve().parents for path in needed) else [folder]
+    installations = [_FRAMEWORK_ROOT, Path(sys.prefix), Path(sys.base_prefix), Path(sys.executable)]
+    if any(folder in path.resolve().parents for path in installations):
+        return []
+    if not _can_hide_folder(folder, _FRAMEWORK_ROOT):
+        return []
+
+    options = ["--tmpfs", str(folder)]
+    needed_folders = find_package_folders()
+    needed_folders.append(str(course.resolve()))
+    for path in needed_folders:
+        if folder in Path(path).parents:
+            options += ["--ro-bind", path, path]
+    return options
 
 
-def _existing(folders: Iterable[Path], course: Path) -> list[Path]:
-    """Return the folders that exist and contain neither the framework nor the course."""
-    resolved = [folder.resolve() for folder in folders if folder.is_dir()]
-    needed = (_FRAMEWORK, course.resolve())
-    return [
-        folder for folder in resolved if not any(path.is_relative_to(folder) for path in needed)
-    ]
+def _build_mounts_to_hide_secrets(hidden: Iterable[Path], course: Path) -> list[str]:
+    """Return bubblewrap's options to cover the solutions and the `hidden` files and folders."""
+    course_solutions = [course / name for name in _SOLUTION_SUBFOLDERS]
+    paths = [*SOLUTION_FOLDERS, *course_solutions, *hidden]
+    options = []
+    for path in paths:
+        if path.is_file():
+            options += ["--ro-bind", os.devnull, str(path.resolve())]
+    # The folders come last, because a file cannot be covered once its folder has been emptied.
+    for path in paths:
+        if _can_hide_folder(path, course):
+            options += ["--tmpfs", str(path.resolve())]
+    return options
+
+
+def _can_hide_folder(path: Path, course: Path) -> bool:
+    """Return whether a path is a folder that contains neither the framework nor the course."""
+    if not path.is_dir():
+        return False
+    folder = path.resolve()
+    needed_folders = (_FRAMEWORK_ROOT, course.resolve())
+    return not any(needed.is_relative_to(folder) for needed in needed_folders)

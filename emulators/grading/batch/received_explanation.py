@@ -1,4 +1,4 @@
-"""Validates and bounds an explanation that comes from a worker or from a stored result."""
+"""Validates and shortens an explanation that comes from a worker or from a stored result."""
 
 from __future__ import annotations
 
@@ -9,29 +9,31 @@ import msgspec
 from emulators.base.phrases import replace_unprintable
 from emulators.explanation.answer import Why
 
-_MOST_TEXT = 500
-"""Characters of each text."""
+_MAX_TEXT_LENGTH = 500
 _MAX_ITEMS = 20
-"""Entries of each list. No release has shown more steps, lines, notes or lines of output."""
+"""The length of each list. No release has shown more steps, lines, notes or lines of output."""
 _MAX_NAMES = 1000
 
 
-def received_why(plain: Any) -> Why | None:
-    """Return the chain in plain values of which nothing is known; None if they are none."""
+def parse_untrusted_why(data: Any) -> Why | None:
+    """Convert untrusted JSON data to an explanation of bounded size, or None if it is invalid."""
     try:
-        why = Why.from_dict(plain)
-        names = [_bounded(name) for name in why.names[:_MAX_NAMES]]
-        return Why.from_dict(_bounded(why.as_dict()) | {"names": names})
+        why = Why.from_dict(data)
+        fields = _truncate(why.as_dict())
+        # The list of names has a higher limit than the other lists.
+        fields["names"] = [_truncate(name) for name in why.names[:_MAX_NAMES]]
+        return Why.from_dict(fields)
     except (msgspec.MsgspecError, ValueError):
         return None
 
 
-def _bounded(value: Any) -> Any:
-    """Return plain values with short lists, and texts of one short and legible line."""
+def _truncate(value: Any) -> Any:
+    """Return a copy of JSON data with short lists, and with strings of one short printable line."""
     if isinstance(value, dict):
-        return {key: _bounded(part) for key, part in value.items()}
+        return {key: _truncate(item) for key, item in value.items()}
     if isinstance(value, list):
-        return [_bounded(item) for item in value[:_MAX_ITEMS]]
+        return [_truncate(item) for item in value[:_MAX_ITEMS]]
     if isinstance(value, str):
-        return replace_unprintable(value[:_MOST_TEXT].replace("\n", " "))
+        line = value[:_MAX_TEXT_LENGTH].replace("\n", " ")
+        return replace_unprintable(line)
     return value

@@ -1,4 +1,4 @@
-"""Result of one graded submission: stored in a file, or converted to a report."""
+"""The result of grading one submission, which can be stored in a file or turned into a report."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from emulators.base.files import write_atomically
 from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.file_locations import command
 from emulators.explanation.answer import Why
-from emulators.grading.batch.received_explanation import received_why
+from emulators.grading.batch.received_explanation import parse_untrusted_why
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence, FailureKind, Outcome
 from emulators.grading.submission import Submission
@@ -22,127 +22,177 @@ from emulators.grading.verdicts.verdict import Verdict
 
 FORMAT_VERSION = 1
 SUBMISSION_FOLDER = "submission"
-"""The folder beside recordings that has the files of the submission, to run them again."""
+"""The folder beside the recordings that has the submitted files, so that they can be replayed."""
 _FAILURE_KINDS = {kind.name.lower(): kind for kind in FailureKind}
+_CHECK_OPTION = re.compile(r""" (--check) ['"]?([^\s'"]+)""")
+"""The only option in the replay command of a failed run that is the same on every computer."""
 
 
 @dataclass
 class GradingRecord:
-    """Result of one graded submission: its verdicts as plain values. `verdicts` are plain values,
-    as `serialize_verdict` makes them.
+    """The result of grading one submission. The names of the fields are the keys of a stored file.
 
-    `problem` says why cases are missing, `remark` what an instructor should know all the same,
-    `offences` what it tried that is not allowed, `wall` what was around its process. `recordings`
-    are texts by the names of their files. `trouble` says what the machine did or the grader: such a
-    record is no grade. Nor is one that is `undecided`: its problem is a question for a person.
-    `file` is the path of the graded file among those handed in; it is empty if there was none.
-    `template` and `note` are as in a `Report`. `uses` has the fingerprints of the files that the
-    suite has used, by their paths, which are relative within the course. `load_error` says why the
-    file does not load. `ungraded_classes` are the student's own device classes that no case has
-    tested, although the file lacks the `missing_classes` that the cases ask for.
+    A record that has `trouble`, or that is `undecided`, is not a grade.
     """
 
     name: str
     digest: str
+    """The hash of the submitted files."""
     lecture: int
     wall: str
+    """The kind of isolation in which the submission was graded."""
     verdicts: list[dict[str, Any]] = field(default_factory=list)
+    """The verdicts as JSON data, in the form that a JSON report has for its cases."""
     problem: str = ""
+    """Why some cases have no verdict."""
     remark: str = ""
+    """Anything else that the instructor should know."""
     trouble: str = ""
+    """What went wrong with the machine or the grader."""
     offences: list[str] = field(default_factory=list)
+    """The forbidden things that the submission has tried."""
     done: bool = False
+    """Whether the worker has reported that there are no more verdicts."""
     recordings: dict[str, str] = field(default_factory=dict)
+    """The contents of the recordings by file name. `save` leaves them out."""
     template: str = ""
+    """As in a `Report`."""
     file: str = ""
+    """The path of the graded file among the submitted ones, or "" if there was none."""
     undecided: bool = False
+    """Whether a person has to look at the `problem` and decide."""
     uses: dict[str, str] = field(default_factory=dict)
+    """The fingerprints of the files that the suite has used. Paths in the course are relative."""
     note: str = ""
+    """As in a `Report`."""
     load_error: str = ""
+    """Why the file does not load."""
     ungraded_classes: list[str] = field(default_factory=list)
+    """The student's own device classes that no case has tested."""
     missing_classes: list[str] = field(default_factory=list)
+    """If there are such classes, the ones that the cases ask for and that the file lacks."""
 
     def save(self, path: Path, key: str) -> None:
-        """Write the result to a file, with the `key` for which it is valid."""
+        """Write the result to a file. `load_record` accepts it only with the same `key`."""
         path.parent.mkdir(parents=True, exist_ok=True)
-        kept = {name: value for name, value in asdict(self).items() if name != "recordings"}
-        text = json.dumps(
-            {"version": FORMAT_VERSION, "key": key, **kept}, indent=1, ensure_ascii=False
-        )
+        contents = {"version": FORMAT_VERSION, "key": key, **asdict(self)}
+        del contents["recordings"]
+        text = json.dumps(contents, indent=1, ensure_ascii=False)
         write_atomically(path, f"{text}\n".encode())
 
     def to_report(self, cases: list[Case], recordings: Path | None = None) -> Report:
-        """Convert the result to a report, with cases and points of the suite."""
-        known = {verdict.get("name"): verdict for verdict in self.verdicts}
-        verdicts = (self._verdict(case, known.get(case.name), recordings) for case in cases)
-        left_out = {case.name for case in cases if case.given} - set(known)
-        kept = [one for one in verdicts if self.problem or one.case.name not in left_out]
-        submission = Submission(self.lecture, Path(self.name))
-        return Report(submission, tuple(kept), self.template, note=self.note)
+        """Convert the result to a report. The points come from the suite's `cases`.
 
-    def _verdict(self, case: Case, known: Any, recordings: Path | None) -> Verdict:
-        if known is None:
-            reason = self.problem or "no verdict was given"
-            return Verdict(case, Outcome.COULD_NOT_RUN, reason)
-        outcome, why = Outcome(known["outcome"]), received_why(known.get("why"))
-        evidence = _evidence(known, recordings, why)
-        named = why.lines[0] if why and why.lines and evidence is None else None
-        return Verdict(
-            replace(case, sentence=str(known.get("sentence", case.sentence))),
-            outcome,
-            str(known["happened"]),
-            str(known["expected"]),
-            FRAMEWORK_BUG_HINT if outcome is Outcome.FRAMEWORK_ERROR else str(known["hint"]),
-            evidence,
-            tuple(map(str, known["details"])),
-            float(known["seconds"]),
-            str(known.get("looked_at", "")),
-            place=SourceLocation(named.file, named.line, named.function) if named else None,
-            shortcut=str(known.get("shortcut", "")),
-            notes=tuple(map(str, known.get("notes", ()))),
-            blocker=str(known.get("follows", "")),
-            only_rule=outcome is Outcome.FAILED and bool(known.get("only_rule")),
-            failure_kind=_FAILURE_KINDS.get(str(known.get("failure_kind")), FailureKind.VIOLATION),
-        )
+        `recordings` is the folder to which the recordings of this result were written.
+        """
+        stored_verdicts = {verdict.get("name"): verdict for verdict in self.verdicts}
+        verdicts = []
+        for case in cases:
+            if case.name in stored_verdicts:
+                verdicts.append(_parse_verdict(stored_verdicts[case.name], case, recordings))
+            elif self.problem or not case.given:  # A case of provided code may have been left out.
+                reason = self.problem or "no verdict was given"
+                verdicts.append(Verdict(case, Outcome.COULD_NOT_RUN, reason))
+        submission = Submission(self.lecture, Path(self.name))
+        return Report(submission, tuple(verdicts), self.template, note=self.note)
 
 
 def load_record(path: Path, key: str) -> GradingRecord | None:
-    """Read a stored result; return None if there is none for this key."""
+    """Read a stored result. Return None if it is missing, damaged, or saved with another key."""
     try:
-        kept = json.loads(path.read_text(encoding="utf-8"))
-        if kept.pop("version") != FORMAT_VERSION or kept.pop("key") != key:
+        fields = json.loads(path.read_text(encoding="utf-8"))
+        version = fields.pop("version")
+        stored_key = fields.pop("key")
+        if version != FORMAT_VERSION or stored_key != key:
             return None
-        return GradingRecord(**kept)
+        return GradingRecord(**fields)
     except (OSError, ValueError, TypeError, KeyError):
         return None
 
 
-_CHECKS = re.compile(r""" (--check) ['"]?([^\s'"]+)""")
-"""The option in the command of a failed run that is the same on every computer."""
+def join_remarks(*remarks: str) -> str:
+    """Join the remarks that are not empty with semicolons."""
+    return "; ".join(remark for remark in remarks if remark)
 
 
-def _evidence(known: dict[str, Any], recordings: Path | None, why: Why | None) -> Evidence | None:
-    given = known.get("evidence")
-    if not given:
+def _parse_verdict(data: dict[str, Any], case: Case, recordings: Path | None) -> Verdict:
+    """Convert the JSON data of a verdict, which is untrusted, to a verdict on `case`.
+
+    `recordings` is the folder that has the recording of a failed run.
+    """
+    outcome = Outcome(data["outcome"])
+    why = parse_untrusted_why(data.get("why"))
+    evidence = _parse_evidence(data, recordings, why)
+
+    # A verdict without a failed run stores its location as the only line of an explanation.
+    location = None
+    if evidence is None and why and why.lines:
+        first_line = why.lines[0]
+        location = SourceLocation(first_line.file, first_line.line, first_line.function)
+
+    hint = FRAMEWORK_BUG_HINT if outcome is Outcome.FRAMEWORK_ERROR else str(data["hint"])
+    sentence = str(data.get("sentence", case.sentence))
+    return Verdict(
+        replace(case, sentence=sentence),
+        outcome,
+        happened=str(data["happened"]),
+        expected=str(data["expected"]),
+        hint=hint,
+        evidence=evidence,
+        details=tuple(map(str, data["details"])),
+        seconds=float(data["seconds"]),
+        looked_at=str(data.get("looked_at", "")),
+        place=location,
+        shortcut=str(data.get("shortcut", "")),
+        notes=tuple(map(str, data.get("notes", ()))),
+        blocker=str(data.get("follows", "")),
+        only_rule=outcome is Outcome.FAILED and bool(data.get("only_rule")),
+        failure_kind=_FAILURE_KINDS.get(str(data.get("failure_kind")), FailureKind.VIOLATION),
+    )
+
+
+def _parse_evidence(
+    verdict_data: dict[str, Any], recordings: Path | None, why: Why | None
+) -> Evidence | None:
+    """Return the failed run in the JSON data of a verdict, or None if it has none.
+
+    The stored commands were for the worker's temporary folder, so they are built anew for the
+    folder `recordings`.
+    """
+    data = verdict_data.get("evidence")
+    if not data:
         return None
-    name = Path(given["recording"] or "").name
-    recording = recordings / name if recordings is not None and name else None
-    options = tuple(word for pair in _CHECKS.findall(given.get("replay", "")) for word in pair)
+    file_name = Path(data["recording"] or "").name
+    recording = None
+    if recordings is not None and file_name:
+        recording = recordings / file_name
+
+    options = _extract_check_options(data.get("replay", ""))
+    replay_command = _build_replay_command(recording, options)
     return Evidence(
-        str(given["run"]),
-        tuple(map(str, given["events"])),
-        recording,
-        *_commands(recording, options),
-        played=known.get("played"),
-        exempt=str(given.get("exempt", "")),
+        run=str(data["run"]),
+        lines=tuple(map(str, data["events"])),
+        recording=recording,
+        replay=replay_command,
+        window=f"{replay_command} --gui" if replay_command else "",
+        played=verdict_data.get("played"),
+        exempt=str(data.get("exempt", "")),
         options=options,
         why=why,
     )
 
 
-def _commands(recording: Path | None, options: tuple[str, ...]) -> tuple[str, str]:
+def _extract_check_options(command_line: str) -> tuple[str, ...]:
+    """Return the ``--check NAME`` options in a command line, as a flat tuple of arguments."""
+    arguments = []
+    for option, value in _CHECK_OPTION.findall(command_line):
+        arguments += [option, value]
+    return tuple(arguments)
+
+
+def _build_replay_command(recording: Path | None, options: tuple[str, ...]) -> str:
+    """Return the command that replays a recording with the submitted files, or "" if it is gone."""
     if recording is None or not recording.is_file():
-        return "", ""
-    files = recording.parent / SUBMISSION_FOLDER
-    replay = command("--replay", recording.as_posix(), "--exercises", files.as_posix(), *options)
-    return replay, f"{replay} --gui"
+        return ""
+    folder = recording.parent / SUBMISSION_FOLDER
+    return command("--replay", recording.as_posix(), "--exercises", folder.as_posix(), *options)

@@ -1,7 +1,7 @@
-"""Sandbox for student code: the limits of its process, and the entrance to the other barriers.
+"""The temporary folder and the resource limits of a process that grades a submission.
 
-Inside the process are rules for files, network and processes (access_rules.py). Around it the
-system builds walls where it can (system_walls.py).
+They are one layer of the sandbox. Inside the process, `access_rules` restricts files, the network
+and other processes. Around it, `os_isolation` uses what the operating system offers.
 """
 
 from __future__ import annotations
@@ -11,83 +11,65 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from emulators.base.files import temporary_folder
-from emulators.grading.batch.access_rules import SILENT, Confinement, Forbidden, close
-from emulators.grading.batch.os_isolation import (
-    BUBBLEWRAP,
-    HIDDEN,
-    LIMITS_ONLY,
-    NAMESPACES,
-    describe_weak_isolation,
-    find_available_isolations,
-    find_strongest_isolation,
-    package_folders,
-    wrap_in_sandbox,
-)
 from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
 
-__all__ = [
-    "BUBBLEWRAP",
-    "HIDDEN",
-    "NAMESPACES",
-    "LIMITS_ONLY",
-    "SILENT",
-    "Confinement",
-    "Forbidden",
-    "ProcessLimits",
-    "wrap_in_sandbox",
-    "close",
-    "package_folders",
-    "scratch_folder",
-    "find_strongest_isolation",
-    "find_available_isolations",
-    "describe_weak_isolation",
-]
+MEGABYTE = 2**20
+_MAX_OPEN_FILES = 256
 
 
-def scratch_folder() -> AbstractContextManager[Path]:
+def create_scratch_folder() -> AbstractContextManager[Path]:
     """Return a context manager for the temporary folder in which one submission is graded."""
     return temporary_folder("grading-")
 
 
 @dataclass(frozen=True)
 class ProcessLimits:
-    """Limits of a grading process: processor time, real time, memory and size of files.
+    """The resource limits of a grading process.
 
     The times do not include what the suite uses. Only the supervisor knows how much that is, so the
-    system's limit on processor time is just a backstop.
-    `patience` is how much of its usual patience the watchdog has with code that does not come back.
+    system's limit on CPU time is just a backstop.
     """
 
     cpu: int = 120
+    """CPU time in seconds."""
     wall: int = 300
+    """Real time in seconds."""
     memory: int = 2048
+    """Memory in megabytes."""
     file: int = 64
+    """The size of each file in megabytes."""
     patience: float = 1.0
+    """A factor for the time after which the watchdog interrupts code that does not return."""
 
-    def begin(self) -> list[str]:
-        """Set the limits that this system supports; return the others."""
+    def apply(self) -> list[str]:
+        """Apply the limits to this process. Return the names of those that the system lacks."""
         try:
             import resource
-        except ImportError:  # Windows: supervision.py keeps it to its times and memory
+        except ImportError:  # On Windows, the supervisor enforces the times and the memory.
             return ["cpu", "memory", "file"]
-        wanted = {
+        limits = {
             "cpu": (resource.RLIMIT_CPU, self.cpu + MAX_SUITE_SECONDS),
-            "memory": (resource.RLIMIT_AS, self.memory * 2**20),
-            "file": (resource.RLIMIT_FSIZE, self.file * 2**20),
-            "files": (resource.RLIMIT_NOFILE, 256),
+            "memory": (resource.RLIMIT_AS, self.memory * MEGABYTE),
+            "file": (resource.RLIMIT_FSIZE, self.file * MEGABYTE),
+            "files": (resource.RLIMIT_NOFILE, _MAX_OPEN_FILES),
             "core": (resource.RLIMIT_CORE, 0),
         }
-        return [name for name, (kind, most) in wanted.items() if not _limited(kind, most)]
+        unsupported = []
+        for name, (kind, limit) in limits.items():
+            if not _try_set_limit(kind, limit):
+                unsupported.append(name)
+        return unsupported
 
 
-def _limited(kind: int, most: int) -> bool:
+def _try_set_limit(kind: int, limit: int) -> bool:
+    """Lower the soft and the hard limit of a `resource.RLIMIT_…`. Return whether that worked."""
     import resource
 
-    _, hard = resource.getrlimit(kind)
-    if hard != resource.RLIM_INFINITY:
-        most = min(most, hard)
+    _, hard_limit = resource.getrlimit(kind)
+    if hard_limit != resource.RLIM_INFINITY:
+        limit = min(limit, hard_limit)
     try:
-        resource.setrlimit(kind, (most, most))
+        resource.setrlimit(kind, (limit, limit))
     except (ValueError, OSError):
         return False
     return True

@@ -1,4 +1,4 @@
-"""Supervision of a worker process: its time limit, its output, and how it has ended."""
+"""Supervises a worker process: enforces its limits, collects its output, and explains its exit."""
 
 from __future__ import annotations
 
@@ -16,154 +16,130 @@ from pathlib import Path
 
 from emulators.base.phrases import replace_unprintable
 from emulators.grading.batch import suite_time_file, worker
-from emulators.grading.batch.sandbox import ProcessLimits
+from emulators.grading.batch.sandbox import MEGABYTE, ProcessLimits
 from emulators.grading.batch.suite_time_file import MAX_SUITE_SECONDS
 from emulators.grading.batch.worker_answer import strip_folder
 from emulators.processes.process_tree import ProcessTree
 
-_KILLS = frozenset({-9, 137, -15, 143, -1, 129, -2, 130})
-"""How a process ends that somebody else has ended."""
-_CRASHES = frozenset({-11, 139, -6, 134, 0xC0000005, 0xC00000FD, 0xC0000409})
-"""How a process ends after an invalid access, a stack overflow or an abort."""
-_KILLED = "unshare: sigprocmask"
-"""What unshare complains about where its child was killed, and it cannot kill itself likewise."""
-_TESTING = re.compile(rb'\["\w+","testing",\[(\d{1,6}),"(.*)"\]\]\n')
-"""The line of an answer that says what a `Watch` is told."""
-_MOST_ANSWER = 30_000_000
-_LONGEST_READ = 65536
-_MOST_START = 300
-"""Seconds that a worker may take to load the framework. They are not the submission's."""
-_LOOK = 0.05
-"""Seconds between two looks at what a worker uses."""
-_running: set[subprocess.Popen[bytes]] = set()
+ERROR_LOG = "errors.txt"
+"""The file in a worker's folder that receives its standard error."""
 
+# A process that dies of signal N has the exit status -N, or 128 + N if a sandbox reports it.
+_KILLED_STATUSES = frozenset({-9, 137, -15, 143, -1, 129, -2, 130})
+"""SIGKILL, SIGTERM, SIGHUP and SIGINT."""
+_CPU_LIMIT_STATUSES = frozenset({-9, 137, -24, 152})
+"""SIGKILL and SIGXCPU."""
+_CRASH_STATUSES = frozenset({-11, 139, -6, 134, 0xC0000005, 0xC00000FD, 0xC0000409})
+"""SIGSEGV and SIGABRT, and an access violation, a stack overflow or an abort on Windows."""
+_UNSHARE_KILLED_PREFIX = "unshare: sigprocmask"
+"""What `unshare` prints if its child was killed, and it cannot kill itself in the same way."""
+_FAULTHANDLER_PREFIX = "Timeout"
+"""How `faulthandler` begins the stacks of a process that hangs, innermost frames first."""
 
-Watch = Callable[[int, str], None]
-"""Is told how many cases have a verdict, and the name of the one that is being tested."""
+_PROGRESS_LINE = re.compile(rb'\["\w+","testing",\[(?P<count>\d{1,6}),"(?P<case>.*)"\]\]\n')
+_MAX_OUTPUT_BYTES = 30_000_000
+_MAX_READ_BYTES = 65536
+_ERROR_TAIL_BYTES = 20_000
+_MAX_ERROR_LENGTH = 300
+_STARTUP_TIMEOUT = 300
+"""Seconds that a worker may take to load the framework. They are not charged to the submission."""
+_POLL_INTERVAL = 0.05
+
+_running_workers: set[subprocess.Popen[bytes]] = set()
+
+ProgressCallback = Callable[[int, str], None]
+"""Is called with the number of cases that have a verdict, and the name of the current case."""
 
 
 def supervise(
     process: subprocess.Popen[bytes],
-    told: bytes,
+    request: bytes,
     limits: ProcessLimits,
-    watch: Watch | None,
+    on_progress: ProgressCallback | None,
     suite_time: FileIO | None = None,
-) -> Ending:
-    """Give a worker its job, and wait for its end. Its real time counts from its first line.
+) -> WorkerExit:
+    """Send a worker its request, and wait until it ends or has to be killed.
 
-    `suite_time` is the file in which the worker notes the time that is not the submission's.
+    The limits apply from its first line of output. `suite_time` is the file in which the worker
+    notes the time that the suite has used, which does not count.
     """
+    monitor = _LimitMonitor(process, limits, suite_time)
+    try:
+        _running_workers.add(process)
+        output = _start_up(process, request)
+        with monitor:
+            output += _read_remaining_output(process, on_progress)
+            status, cpu_seconds = _wait_for_exit(process)
+    finally:
+        _running_workers.discard(process)
+        _clean_up(process)
+    return WorkerExit(
+        output,
+        status,
+        cpu_seconds=cpu_seconds - monitor.suite_cpu_seconds,
+        was_starved=monitor.was_starved,
+        exceeded_limit=monitor.exceeded_limit,
+    )
+
+
+def kill_all_workers() -> None:
+    """Kill all workers that this process is supervising."""
+    for process in list(_running_workers):  # Other threads change the set.
+        _kill(process)
+
+
+def _start_up(process: subprocess.Popen[bytes], request: bytes) -> bytes:
+    """Send a worker its request, and return its first line. It is killed if that takes too long."""
     assert process.stdin is not None
     assert process.stdout is not None
-    timer = threading.Timer(_MOST_START, _kill, [process])
-    guard = _Guard(process, limits, suite_time)
+    timer = threading.Timer(_STARTUP_TIMEOUT, _kill, args=[process])
     timer.start()
     try:
-        _running.add(process)
-        with contextlib.suppress(OSError):
-            process.stdin.write(told)
+        with contextlib.suppress(OSError):  # The worker may have died already.
+            process.stdin.write(request)
             process.stdin.close()
-        answer = process.stdout.readline(_LONGEST_READ)
-        timer.cancel()
-        with guard:
-            answer += _limited_output(process, watch)
-            status, used = _waited(process)
+        return process.stdout.readline(_MAX_READ_BYTES)
     finally:
         timer.cancel()
-        _running.discard(process)
-        _kill(process)
-        process.wait()
-        for stream in (process.stdin, process.stdout):
-            if stream is not None:
-                with contextlib.suppress(OSError):
-                    stream.close()
-    passed = guard.passed
-    return Ending(answer, status, passed == "wall", used - guard.suite_cpu, guard.starved, passed)
 
 
-class _Guard:
-    """Context manager: a thread that kills a worker which passes a limit.
-
-    Only Linux keeps a process to its processor time and memory. `passed` names the limit.
-    The time that the suite has used, `suite_cpu` and `suite_wall`, is not held against the worker.
-    """
-
-    def __init__(
-        self, process: subprocess.Popen[bytes], limits: ProcessLimits, suite_time: FileIO | None
-    ) -> None:
-        self.passed = ""
-        self.starved = False
-        self.suite_cpu = self.suite_wall = 0.0
-        self._process = process
-        self._limits = limits
-        self._suite_time = suite_time
-        self._over = threading.Event()
-        self._thread = threading.Thread(target=self._watch, name="guard", daemon=True)
-
-    def __enter__(self) -> None:
-        self._thread.start()
-
-    def __exit__(self, *error: object) -> None:
-        self._over.set()
-        self._thread.join()
-
-    def _watch(self) -> None:
-        limits = self._limits
-        began = time.monotonic()
-        tree = ProcessTree(self._process.pid)
-        cpu_at_half_time = 0.0
-        while not self.passed and not self._over.wait(_LOOK):
-            usage = tree.usage()
-            if self._suite_time is not None:
-                self.suite_cpu, self.suite_wall = suite_time_file.read(self._suite_time)
-            cpu = usage.cpu_seconds - self.suite_cpu
-            wall = time.monotonic() - began - self.suite_wall
-            if wall < limits.wall / 2:
-                cpu_at_half_time = cpu
-            if usage.memory > limits.memory * 2**20:
-                self.passed = "memory"
-            elif self.suite_wall > MAX_SUITE_SECONDS:
-                self.passed = "suite"
-            elif cpu > limits.cpu:
-                self.passed = "cpu"
-            elif wall > limits.wall:
-                self.passed = "wall"
-                self.starved = _is_starved(limits.wall, cpu, cpu_at_half_time)
-        if self.passed:
-            _kill(self._process)
+def _read_remaining_output(
+    process: subprocess.Popen[bytes], on_progress: ProgressCallback | None
+) -> bytes:
+    """Read a worker's output to the end, and report its progress. Kill it if it writes too much."""
+    assert process.stdout is not None
+    chunks = []
+    size = 0
+    while chunk := process.stdout.readline(_MAX_READ_BYTES):
+        if on_progress and (match := _PROGRESS_LINE.fullmatch(chunk)):
+            case_name = match["case"].decode("utf-8", "replace")
+            on_progress(int(match["count"]), replace_unprintable(case_name))
+        chunks.append(chunk)
+        size += len(chunk)
+        if size > _MAX_OUTPUT_BYTES:
+            _kill(process)
+            break
+    return b"".join(chunks)
 
 
-def _is_starved(seconds: float, used: float, used_at_half_time: float) -> bool:
-    """Return whether a process had a core for less than half of its time, but is still at work.
-
-    One that waits for something uses next to nothing.
-    """
-    return used < seconds / 2 and used - used_at_half_time > max(0.1, seconds / 100)
-
-
-def _waited(process: subprocess.Popen[bytes]) -> tuple[int, float]:
-    """Wait for the end of a process; return its exit status and processor time."""
-    if not hasattr(os, "wait4"):  # Windows, which ends nobody for these
+def _wait_for_exit(process: subprocess.Popen[bytes]) -> tuple[int, float]:
+    """Wait for a process to end, and return its exit status and its CPU seconds."""
+    if not hasattr(os, "wait4"):
+        # The CPU time only serves to tell why the system has killed a process. Windows never does.
         return process.wait(), 0.0
     _, status, usage = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)
     return process.returncode, usage.ru_utime + usage.ru_stime
 
 
-def _limited_output(process: subprocess.Popen[bytes], watch: Watch | None) -> bytes:
-    """Return the output of a process; kill the process if it writes too much."""
-    assert process.stdout is not None
-    parts = []
-    size = 0
-    while part := process.stdout.readline(_LONGEST_READ):
-        if watch and (testing := _TESTING.fullmatch(part)):
-            watch(int(testing[1]), replace_unprintable(testing[2].decode("utf-8", "replace")))
-        parts.append(part)
-        size += len(part)
-        if size > _MOST_ANSWER:
-            _kill(process)
-            break
-    return b"".join(parts)
+def _clean_up(process: subprocess.Popen[bytes]) -> None:
+    """Kill whatever is left of a process, and close its pipes."""
+    _kill(process)
+    process.wait()
+    for stream in (process.stdin, process.stdout):
+        if stream is not None:
+            with contextlib.suppress(OSError):
+                stream.close()
 
 
 def _kill(process: subprocess.Popen[bytes]) -> None:
@@ -176,87 +152,178 @@ def _kill(process: subprocess.Popen[bytes]) -> None:
             process.kill()
 
 
-def end_all() -> None:
-    """Kill all grading processes."""
-    for process in list(_running):
-        _kill(process)
+class _LimitMonitor:
+    """A context manager that runs a thread which kills a worker as soon as it exceeds a limit.
+
+    Only Linux can enforce the CPU time and the memory by itself. The time that the suite has used
+    is not charged to the worker. `exceeded_limit` and `was_starved` are as in `WorkerExit`.
+    """
+
+    def __init__(
+        self, process: subprocess.Popen[bytes], limits: ProcessLimits, suite_time: FileIO | None
+    ) -> None:
+        self.exceeded_limit = ""
+        self.was_starved = False
+        self.suite_cpu_seconds = 0.0
+        self._suite_real_seconds = 0.0
+        self._process = process
+        self._limits = limits
+        self._suite_time = suite_time
+        self._stop = threading.Event()
+        self._thread = threading.Thread(target=self._watch, name="guard", daemon=True)
+
+    def __enter__(self) -> None:
+        self._thread.start()
+
+    def __exit__(self, *exception_info: object) -> None:
+        self._stop.set()
+        self._thread.join()
+
+    def _watch(self) -> None:
+        """Poll what the worker uses, until it exceeds a limit or the `with` block ends."""
+        start_time = time.monotonic()
+        tree = ProcessTree(self._process.pid)
+        cpu_at_half_time = 0.0
+        while not self._stop.wait(_POLL_INTERVAL):
+            usage = tree.usage()
+            if self._suite_time is not None:
+                suite_times = suite_time_file.read(self._suite_time)
+                self.suite_cpu_seconds, self._suite_real_seconds = suite_times
+            cpu_seconds = usage.cpu_seconds - self.suite_cpu_seconds
+            real_seconds = time.monotonic() - start_time - self._suite_real_seconds
+            if real_seconds < self._limits.wall / 2:
+                cpu_at_half_time = cpu_seconds
+
+            self.exceeded_limit = self._find_exceeded_limit(usage.memory, cpu_seconds, real_seconds)
+            if self.exceeded_limit == "wall":
+                self.was_starved = _is_starved(self._limits.wall, cpu_seconds, cpu_at_half_time)
+            if self.exceeded_limit:
+                _kill(self._process)
+                return
+
+    def _find_exceeded_limit(self, memory: int, cpu_seconds: float, real_seconds: float) -> str:
+        """Return the name of the limit that the worker has exceeded, or "" if there is none."""
+        if memory > self._limits.memory * MEGABYTE:
+            return "memory"
+        if self._suite_real_seconds > MAX_SUITE_SECONDS:
+            return "suite"
+        if cpu_seconds > self._limits.cpu:
+            return "cpu"
+        if real_seconds > self._limits.wall:
+            return "wall"
+        return ""
+
+
+def _is_starved(real_seconds: float, cpu_seconds: float, cpu_at_half_time: float) -> bool:
+    """Return whether a process had a core for less than half of its time, but is still computing.
+
+    A process that merely waits for something uses next to no CPU time in the second half.
+    """
+    max_idle_cpu_seconds = max(0.1, real_seconds / 100)
+    is_computing = cpu_seconds - cpu_at_half_time > max_idle_cpu_seconds
+    return is_computing and cpu_seconds < real_seconds / 2
 
 
 @dataclass(frozen=True)
-class Ending:
-    """How a grading process has ended. `starved`: others had the processor.
+class WorkerExit:
+    """How a worker process has ended."""
 
-    `passed` names the field of `ProcessLimits` that it has exceeded, or is "suite".
-    """
-
-    answer: bytes
+    output: bytes
     status: int
-    too_slow: bool
-    used: float
-    starved: bool
-    passed: str = ""
+    cpu_seconds: float
+    """The CPU time that it has used, without that of the suite."""
+    was_starved: bool
+    """Whether it ran out of real time because other programs had the processor."""
+    exceeded_limit: str = ""
+    """Why the supervisor has killed it, if it has: "cpu", "wall", "memory" or "suite"."""
 
-    def trouble(self, own: Path, limits: ProcessLimits) -> str:
-        """Return what the machine did to the process, such as a full disk; else an empty text."""
-        last = _last_lines(own)[-1]
-        if not self.answer:  # not a line of the submission was at work
-            return f"its process could not start: {last[:300]}".rstrip(": ")
-        if self.passed == "suite":
+    def describe_trouble(self, folder: Path, limits: ProcessLimits) -> str:
+        """Say why the worker in `folder` ended early, if the machine or the suite is to blame.
+
+        Return an empty string if the submission is to blame.
+        """
+        error_lines = _read_error_tail(folder)
+        last_line = error_lines[-1]
+        if not self.output:  # The worker writes its first line before any student code runs.
+            return f"its process could not start: {last_line[:_MAX_ERROR_LENGTH]}".rstrip(": ")
+        if self.exceeded_limit == "suite":
             return f"your suite takes more than {MAX_SUITE_SECONDS} s for one submission"
-        if place := _stuck_suite(_last_lines(own)):
-            return f"your suite does not return and cannot be interrupted: {place}"
-        if self.starved:
+        if location := _find_stuck_suite(error_lines):
+            return f"your suite does not return and cannot be interrupted: {location}"
+        if self.was_starved:
             return (
                 f"it did not finish within {limits.wall} s, because the machine was busy with "
                 "other programs"
             )
-        killed = self.status in _KILLS or last.startswith(_KILLED)
-        if killed and not self.passed and self.used < limits.cpu - 1:
-            return f"the system killed its process after {self.used:.0f} s (too little memory?)"
+        was_killed = self.status in _KILLED_STATUSES or last_line.startswith(_UNSHARE_KILLED_PREFIX)
+        was_within_limits = not self.exceeded_limit and self.cpu_seconds < limits.cpu - 1
+        if was_killed and was_within_limits:
+            seconds = self.cpu_seconds
+            return f"the system killed its process after {seconds:.0f} s (too little memory?)"
         return ""
 
-    def reason(self, own: Path, limits: ProcessLimits) -> str:
-        """Return in words why a process ended too early."""
-        if self.too_slow:
+    def describe_cause(self, folder: Path, limits: ProcessLimits) -> str:
+        """Say why the worker in `folder` ended early, given that the submission is to blame."""
+        if self.exceeded_limit == "wall":
             return f"it did not finish within {limits.wall} s"
-        if self.passed == "memory":
+        if self.exceeded_limit == "memory":
             return f"it needs more than {limits.memory} MB of memory"
         if self.status == 0:
             return "it ended the process in which it was graded (os._exit?)"
-        lines = _last_lines(own)
-        if self.passed or self.status in (-9, 137, -24, 152) or lines[-1].startswith(_KILLED):
+
+        error_lines = _read_error_tail(folder)
+        last_line = error_lines[-1]
+        if (
+            self.exceeded_limit
+            or self.status in _CPU_LIMIT_STATUSES
+            or last_line.startswith(_UNSHARE_KILLED_PREFIX)
+        ):
             return f"it was killed by the system: more than {limits.cpu} s of CPU time?"
-        if self.status in _CRASHES:
+        if self.status in _CRASH_STATUSES:
             return "the interpreter crashed (recursion too deep, or too little memory?)"
-        if lines[0].startswith("Timeout"):
-            place = next((line for line in lines if "submission" in line), "")
-            return f"a call does not return and cannot be interrupted: {place.strip()}"
-        if lines[-1].startswith(worker.STUCK):
-            return lines[-1]
-        return f"its process ended with status {self.status}: {lines[-1][:300]}".rstrip(": ")
+        if error_lines[0].startswith(_FAULTHANDLER_PREFIX):
+            student_frames = [line.strip() for line in error_lines if "submission" in line]
+            location = student_frames[0] if student_frames else ""
+            return f"a call does not return and cannot be interrupted: {location}"
+        if last_line.startswith(worker.STUCK_PREFIX):
+            return last_line
+        message = last_line[:_MAX_ERROR_LENGTH]
+        return f"its process ended with status {self.status}: {message}".rstrip(": ")
 
 
-def _stuck_suite(lines: list[str]) -> str:
-    """Return the place in a suite at which a worker has given up, given its last error output."""
-    if lines[-1].startswith(worker.STUCK):
-        places = [lines[-1].removeprefix(worker.STUCK)]
-    elif lines[0].startswith("Timeout"):  # the stacks from faulthandler, innermost frames first
-        places = [line.strip() for line in lines]
+def _find_stuck_suite(error_lines: list[str]) -> str:
+    """Return the location in a test suite at which a worker got stuck, given its error output.
+
+    Return an empty string if it did not get stuck, or did so in the submission.
+    """
+    last_line = error_lines[-1]
+    if last_line.startswith(worker.STUCK_PREFIX):
+        locations = [last_line.removeprefix(worker.STUCK_PREFIX)]
+    elif error_lines[0].startswith(_FAULTHANDLER_PREFIX):
+        locations = [line.strip() for line in error_lines]
     else:
         return ""
-    for place in places:
-        path = place.removeprefix('File "').replace("\\", "/")
+    # The innermost frame that is either the submission's or the suite's decides.
+    for location in locations:
+        path = location.removeprefix('File "').replace("\\", "/")
         if path.startswith("submission/") or "/submission/" in path:
             return ""
         if "tests/lectures/" in path:
-            return place
+            return location
     return ""
 
 
-def _last_lines(own: Path) -> list[str]:
-    """Return the last lines that a process wrote to standard error."""
-    with contextlib.suppress(OSError), (own / "errors.txt").open("rb") as file:
-        file.seek(max(0, file.seek(0, os.SEEK_END) - 20_000))
-        text = strip_folder(own, file.read().decode("utf-8", "replace"))
-        return text.strip().splitlines() or [""]
-    return [""]
+def _read_error_tail(folder: Path) -> list[str]:
+    """Return the last lines that the worker in a folder wrote to standard error.
+
+    The result has at least one line, which may be empty.
+    """
+    try:
+        with (folder / ERROR_LOG).open("rb") as file:
+            size = file.seek(0, os.SEEK_END)
+            file.seek(max(0, size - _ERROR_TAIL_BYTES))
+            tail = file.read()
+    except OSError:
+        return [""]
+    text: str = strip_folder(folder, tail.decode("utf-8", "replace"))
+    return text.strip().splitlines() or [""]

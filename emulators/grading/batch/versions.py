@@ -1,95 +1,161 @@
-"""The choice between versions of a student's work, made by their verdicts.
+"""Chooses which file counts, if several files of a submission may be the student's solution.
 
-A file in which nothing was begun never counts, whichever template it is. Of the others, the one
-with the best claim counts, unless that would cost the student a case or was a toss of a coin. A
-version that is not as it was handed in, and does not load, needs a look: the fault may be ours.
+Each of these versions has been graded. An untouched template never counts, whichever template it
+is. Of the others, the one with the best claim counts, unless that would cost the student a case or
+the choice would be arbitrary. Then a person has to decide. That is also so if a version does not
+load after we have extracted or renamed it, because the fault may be ours.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
-from emulators.grading.batch.record import GradingRecord
+from emulators.grading.batch.record import GradingRecord, join_remarks
 from emulators.grading.batch.submitted_files import Entry
 from emulators.grading.outcome import Outcome
 
-_MISSING = re.compile(r"\b(Name|Import|ModuleNotFound|FileNotFound)Error\b")
+_MISSING_PART_ERROR = re.compile(r"\b(Name|Import|ModuleNotFound|FileNotFound)Error\b")
 """The errors of a run that needs a module, a statement or a file which is not there."""
 
 
+class _GradedVersion(NamedTuple):
+    entry: Entry
+    record: GradingRecord
+
+
 def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) -> GradingRecord:
-    """Return the result that counts, with a remark on the choice; or one that needs a look."""
+    """Return the record that counts, with a remark on the choice, or else an undecided record.
+
+    `versions` are sorted with the best claim first, and `records` are their results.
+    """
     for record in records:
         if record.trouble:
             return record
-    pairs = list(zip(versions, records, strict=True))
-    begun = [(version, record) for version, record in pairs if _is_begun(record)]
-    (best, record), *others = begun or pairs[:1]
-    if best.is_guess and not begun:
-        problem = f"{best.file} has no class that solves a task of this lecture"
-        return _undecided(record, "; ".join(filter(None, [problem, best.remark])))
-    for version, own in begun:
-        is_beaten = (
-            own is not record and bool(_earned(record)) and _earned(record) >= _all_cases(record)
+
+    all_versions = [_GradedVersion(*pair) for pair in zip(versions, records, strict=True)]
+    started_versions = [version for version in all_versions if _is_started(version.record)]
+    best = started_versions[0] if started_versions else all_versions[0]
+    if doubt := _find_doubt(best, started_versions):
+        return _create_undecided_record(best.record, doubt)
+
+    rejections = [
+        _describe_rejected_version(version)
+        for version in all_versions
+        if version.entry is not best.entry
+    ]
+    rejections += versions[0].passed_over
+    choice = _describe_choice(best.entry, rejections)
+    return replace(best.record, remark=join_remarks(choice, best.record.remark))
+
+
+def _find_doubt(best: _GradedVersion, started_versions: list[_GradedVersion]) -> str:
+    """Return why a person has to decide whether the `best` version counts, or "" if it does.
+
+    `started_versions` are those that the student has worked on. If any, `best` is the first.
+    """
+    if best.entry.is_guess and not started_versions:
+        problem = f"{best.entry.file} has no class that solves a task of this lecture"
+        return join_remarks(problem, best.entry.remark)
+
+    for entry, record in started_versions:
+        # A rival that does not load is of no interest if it could not have done better anyway.
+        is_outdone = record is not best.record and _has_full_points(best.record)
+        if entry.is_extract and not is_outdone and (cause := _find_load_failure(record)):
+            problem = f"the program in {entry.file} does not load: {cause}"
+            return join_remarks(problem, entry.remark)
+
+    if not all(_is_safe_to_prefer(best, rival) for rival in started_versions[1:]):
+        scores = ", ".join(
+            f"{entry.file} would get {_format_points(record)}" for entry, record in started_versions
         )
-        if version.is_extract and not is_beaten and (cause := _why_not_loaded(own)):
-            problem = f"the program in {version.file} does not load: {cause}"
-            return _undecided(record, "; ".join(filter(None, [problem, version.remark])))
-    earned = _earned(record)
-    if not all(
-        _earned(other) == earned or (best.claim < rival.claim and _earned(other) <= earned)
-        for rival, other in others
-    ):
-        each = ", ".join(f"{version.file} would get {_points(own)}" for version, own in begun)
-        return _undecided(record, f"several files may be the submission: {each}")
-    losers = (
-        f"{version.file} ({_points(other) if _is_begun(other) else 'not started'})"
-        for version, other in pairs
-        if version is not best
-    )
-    choice = _choice(best, [*losers, *versions[0].passed_over])
-    return replace(record, remark="; ".join(filter(None, [choice, record.remark])))
+        return f"several files may be the submission: {scores}"
+    return ""
 
 
-def _is_begun(record: GradingRecord) -> bool:
-    """Return False if all cases with points are not implemented yet, or wait for such a one."""
+def _is_safe_to_prefer(best: _GradedVersion, rival: _GradedVersion) -> bool:
+    """Return whether the choice makes no difference, or follows the claims and costs no case."""
+    best_cases = _find_scoring_cases(best.record)
+    rival_cases = _find_scoring_cases(rival.record)
+    if rival_cases == best_cases:
+        return True
+    return best.entry.claim < rival.entry.claim and rival_cases <= best_cases
+
+
+def _is_started(record: GradingRecord) -> bool:
+    """Return whether the student has worked on a file, to judge by the cases that carry points.
+
+    The file is untouched if some of these cases are not implemented yet, and none passes or fails.
+    """
+    # "most" is the maximum number of points of a case.
     outcomes = {Outcome(verdict["outcome"]) for verdict in record.verdicts if verdict["most"]}
-    is_open = Outcome.NOT_YET_IMPLEMENTED in outcomes and not record.problem
-    return not is_open or not outcomes.isdisjoint({Outcome.PASSED, Outcome.FAILED})
+    if record.problem or Outcome.NOT_YET_IMPLEMENTED not in outcomes:
+        return True
+    return Outcome.PASSED in outcomes or Outcome.FAILED in outcomes
 
 
-def _why_not_loaded(record: GradingRecord) -> str:
-    """Return why no case could run, or what a run did not find; or else an empty text."""
-    asked = [verdict for verdict in record.verdicts if verdict["outcome"] != str(Outcome.NOT_ASKED)]
-    if all(verdict["outcome"] == str(Outcome.COULD_NOT_RUN) for verdict in asked):
-        return str(asked[0]["happened"]) if asked else record.problem
-    return next(filter(_MISSING.search, (str(verdict["happened"]) for verdict in asked)), "")
+def _find_load_failure(record: GradingRecord) -> str:
+    """Return why no case could run, or the error about something that a run lacked, or else ""."""
+    verdicts = [
+        verdict for verdict in record.verdicts if verdict["outcome"] != str(Outcome.NOT_ASKED)
+    ]
+    if not verdicts:
+        return record.problem
+    messages = [str(verdict["happened"]) for verdict in verdicts]
+    if all(verdict["outcome"] == str(Outcome.COULD_NOT_RUN) for verdict in verdicts):
+        return messages[0]
+    for message in messages:
+        if _MISSING_PART_ERROR.search(message):
+            return message
+    return ""
 
 
-def _all_cases(record: GradingRecord) -> set[str]:
-    return {case["name"] for case in record.verdicts if case["most"] and not case.get("bonus")}
+def _has_full_points(record: GradingRecord) -> bool:
+    """Return whether a file has earned points, and has done so in every case that is no bonus."""
+    scoring_cases = _find_scoring_cases(record)
+    required_cases = {
+        verdict["name"]
+        for verdict in record.verdicts
+        if verdict["most"] and not verdict.get("bonus")  # "most" is the maximum number of points.
+    }
+    return bool(scoring_cases) and scoring_cases >= required_cases
 
 
-def _earned(record: GradingRecord) -> set[str]:
+def _find_scoring_cases(record: GradingRecord) -> set[str]:
+    """Return the names of the cases in which a file has earned points."""
     return {verdict["name"] for verdict in record.verdicts if verdict["points"]}
 
 
-def _points(record: GradingRecord) -> str:
+def _format_points(record: GradingRecord) -> str:
     points = sum(verdict["points"] for verdict in record.verdicts)
-    return f"{points:g} point{'s' * (points != 1)}"
+    unit = "point" if points == 1 else "points"
+    return f"{points:g} {unit}"
 
 
-def _undecided(record: GradingRecord, problem: str) -> GradingRecord:
+def _create_undecided_record(record: GradingRecord, problem: str) -> GradingRecord:
+    """Return a record for the same student that has no verdicts, and asks a person to decide."""
     return GradingRecord(
-        record.name, "", record.lecture, record.wall, problem=problem, undecided=True
+        name=record.name,
+        digest="",
+        lecture=record.lecture,
+        wall=record.wall,
+        problem=problem,
+        undecided=True,
     )
 
 
-def _choice(best: Entry, losers: Iterable[str]) -> str:
-    """Return in words which file counted; an empty text if it has the right name, and no rival."""
-    if others := ", ".join(losers):
-        return f"{best.file} counted, not {others}"
-    is_renamed = best.taken_for and not best.remark.startswith(f"{best.file} ")
-    return f"{best.file} was treated as {best.taken_for}" if is_renamed else ""
+def _describe_rejected_version(version: _GradedVersion) -> str:
+    score = _format_points(version.record) if _is_started(version.record) else "not started"
+    return f"{version.entry.file} ({score})"
+
+
+def _describe_choice(best: Entry, rejections: list[str]) -> str:
+    """Say which file has counted. Return "" if it has the expected name and was the only one."""
+    if rejections:
+        return f"{best.file} counted, not {', '.join(rejections)}"
+    is_already_mentioned = best.remark.startswith(f"{best.file} ")
+    if best.taken_for and not is_already_mentioned:
+        return f"{best.file} was treated as {best.taken_for}"
+    return ""

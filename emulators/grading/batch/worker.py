@@ -1,15 +1,17 @@
-"""Worker process that grades one submission: reads a job, writes the verdict of each case.
+"""The worker process that grades one submission: it reads a job, and writes a verdict per case.
 
-isolated_process.py starts it with ``python -m``. The job is a line of JSON on the
-standard input; every line of the answer, on what was the standard output, begins with the secret
-of the job. A case is judged in a thread of its own: no frame of `main` can be reached from it, and
-the secret is nowhere else. Failed runs are traced after the last verdict, so that nothing which
-happens then can change the grade.
+`isolated_process` starts it, and sends the job as a line of JSON on standard input. Each line of
+the answer is a JSON list `[secret, kind, value]`, which `worker_answer` reads. The secret comes
+with the job, and keeps student code from forging a line.
+
+Student code must therefore never get hold of the secret, or of the function that sends a line.
+These are only in local variables of the main thread, and each case runs in a thread of its own,
+from which no frame of the main thread can be reached. Failed runs are traced only after the last
+verdict, so that nothing which happens then can change the grade.
 """
 
 from __future__ import annotations
 
-import contextlib
 import gc
 import io
 import json
@@ -19,24 +21,21 @@ import threading
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from functools import partial
-from importlib import import_module
 from pathlib import Path
-from pkgutil import iter_modules, walk_packages
-from typing import Any, TypeVar
+from typing import Any, BinaryIO, NoReturn, TypeVar
 
 import msgspec
 
+from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import declaration_folders
-from emulators.course.catalog import Course, current_course
-from emulators.course.declaration import Lecture
-from emulators.course.earlier_templates import ORIGINAL
-from emulators.course.property_registry import available_properties
+from emulators.course.catalog import current_course
 from emulators.course.used_files import FileUseTracker
-from emulators.course.workloads import load_workload
 from emulators.explanation.answer import Why
 from emulators.grading.batch import diagnosis, suite_time_file, tamper_detection
-from emulators.grading.batch.sandbox import Confinement, ProcessLimits, close
+from emulators.grading.batch.access_rules import Confinement, disable_unaudited_functions
+from emulators.grading.batch.preloading import preload_checkers
+from emulators.grading.batch.sandbox import MEGABYTE, ProcessLimits
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
@@ -47,226 +46,219 @@ from emulators.grading.verdicts.error_verdicts import build_error_verdict
 from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
-from emulators.inspection.imported_files import imported_lecture_modules
-from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
-from emulators.stand_ins.provided_programs import install_stand_ins
 
-_JUDGING_PACKAGES = (
-    *("emulators.api", "emulators.properties", "emulators.course", "emulators.explore"),
-    *("emulators.inspection", "emulators.simulation.hints", "emulators.stress"),
-)
-_JUDGING_MODULES = (
-    *(
-        "emulators.grading.failures.evidence",
-        "emulators.runs.release_rules",
-        "emulators.runs.replay",
-    ),
-    *(
-        "emulators.events.recorder",
-        "emulators.events.recording_reader",
-        "emulators.events.differences",
-        "emulators.events.value_layout",
-        "emulators.simulation.faults.attack_injector",
-    ),
-    *("emulators.grading.series.schedules", "emulators.simulation.state_bytes"),
-    *("emulators.runs.assumptions", "emulators.export.run_data", "emulators.simulation.mix"),
-)
-_STACK = 16 * 2**20
-_MOST_TRACING = 30.0
-"""Real seconds for which the tracing of one run is waited for."""
-_UNTRACED = Why(problem="The run could not be traced within the limits of grading.")
-_Result = TypeVar("_Result")
-STUCK = "an endless loop that cannot be interrupted, at "
+STUCK_PREFIX = "an endless loop that cannot be interrupted, at "
 """How the last line on standard error begins when the process has given up."""
+_STDOUT_DESCRIPTOR = 1
+_THREAD_STACK_BYTES = 16 * MEGABYTE
+_MAX_REPORTED_CHANGES = 10
+_TRACING_TIMEOUT = 30.0
+"""Real seconds that the tracing of one run may take."""
+_NOT_TRACED = Why(problem="The run could not be traced within the limits of grading.")
+
+_Result = TypeVar("_Result")
 
 
 def main() -> int:
     """Read a job from standard input, grade the submission, and write the verdicts."""
-    gc.disable()  # it runs only while a case is judged
+    gc.disable()  # A collection may run student code, so it is enabled only during a case.
     job = json.loads(sys.stdin.readline())
-    answer = _private_output()
+    output = _detach_standard_streams()
     secret = job.pop("secret")
-    encode = msgspec.json.Encoder().encode  # in C: nobody can exchange what it does
+    # Unlike `json`, this encoder is written in C, so student code cannot patch it.
+    encode = msgspec.json.Encoder().encode
 
-    def tell(kind: str, value: Any) -> None:
-        answer.write(encode([secret, kind, value]) + b"\n")
-        answer.flush()
+    def send(kind: str, value: Any) -> None:
+        output.write(encode([secret, kind, value]) + b"\n")
+        output.flush()
 
-    folder = Path(job["folder"])
-    used = FileUseTracker([str(folder.parent), *declaration_folders()], job["folder"])
+    worker_folder = Path(job["folder"]).parent
+    ignored_folders = [str(worker_folder), *declaration_folders()]
+    file_tracker = FileUseTracker(ignored_folders, job["folder"])
     try:
         cases = load_cases(job["lecture"])
     except UsageError as error:
-        tell("unloadable", str(error))
+        send("unloadable", str(error))
         return 1
-    options = {name: job[name] for name in ("seeds", "in_turns", "rests_on", "sound_cases")}
-    submission = Submission(job["lecture"], folder, out=Path(job["out"]), traces=False, **options)
-    submission = submission.with_class_names(dict(job["names"]))
-    _load_all()
-    confinement = Confinement(folder, Path(job["scratch"]))
+    _grade_and_exit(job, cases, file_tracker, send)
+
+
+def _grade_and_exit(
+    job: dict[str, Any],
+    cases: list[Case],
+    file_tracker: FileUseTracker,
+    send: Callable[[str, Any], None],
+) -> NoReturn:
+    """Lock this process down, grade the submission, `send` all results, and end the process.
+
+    This has to stay one function. Once student code has run, it may have replaced any function or
+    class of a module, so `send` must not be passed to one. And returning would release objects of
+    the student's, whose finalizers would run in this thread.
+    """
+    submission = _create_submission(job)
+    preload_checkers()
+    confinement = Confinement(Path(job["folder"]), Path(job["scratch"]))
     limits = ProcessLimits(**job["limits"])
-    limits.begin()
-    watchdog.scale_timeouts(limits.patience)
-    watchdog.on_unresponsive = lambda place: print(f"{STUCK}{place}", file=sys.__stderr__)
-    watchdog.on_suite_time = partial(
-        suite_time_file.write, suite_time_file.open_in(Path(job["out"]))
-    )
-    close()
-    guard = tamper_detection.hidden()
-    before = guard.state()
-    restore = guard.restorer()
-    gc.freeze()  # nothing of the framework is garbage
+    _apply_limits(limits, Path(job["out"]))
+    disable_unaudited_functions()
+    detector = tamper_detection.load_private_copy()
+    snapshot = detector.take_snapshot()
+    restore_stdlib = detector.make_restorer()
+    gc.freeze()  # Nothing of the framework is garbage, so collections can skip it.
+    graded_names: list[str] = []
 
-    done: list[str] = []
-
-    def judge(case: Case, submission: Submission) -> Verdict:
-        tell("uses", _within_the_course(used))
-        tell("testing", [len(done), case.name])
+    def grade_confined(case: Case, submission: Submission) -> Verdict:
+        send("uses", _list_used_files(file_tracker))
+        send("testing", [len(graded_names), case.name])
         if case.name in job["too_large"]:
-            return build_error_verdict(case, submission, MemoryError(), bool)
-        verdict = _judged(case, submission, confinement)
-        # A package that patches Python does so once, at its import; student code does it again.
-        return _judged(case, submission, confinement) if restore() else verdict
+            return build_error_verdict(case, submission, MemoryError(), is_sound=lambda: False)
+        verdict = _grade_in_thread(case, submission, confinement)
+        if restore_stdlib():
+            # A package patches Python only once, when it is imported, so the second attempt is
+            # clean. Student code does it again, and is caught.
+            return _grade_in_thread(case, submission, confinement)
+        return verdict
 
-    confinement.begin()
-    tell("begun", None)
+    confinement.enforce()
+    send("begun", None)
     note = describe_provided_changes(submission, cases, job["solution_edits"])
-    tell("note", note)
-    told, hindrances = 0, []
-    judging = Grader(cases, submission, judge, job["full"])
-    tell("remark", judging.submission.stand_in_note)
-    tell("template", judging.template)
-    tell("classes", diagnosis.ungraded_classes(judging))
-    for verdict in judging.grade_all():
-        touched = guard.changed(before)
-        if touched:
-            tell("tampered", touched[:10])
+    send("note", note)
+    grader = Grader(cases, submission, grade_confined, full=job["full"])
+    send("remark", grader.submission.stand_in_note)
+    send("template", grader.template)
+    send("classes", diagnosis.find_unmatched_classes(grader))
+
+    sent_offence_count = 0
+    hindrances: list[str] = []
+    for verdict in grader.grade_all():
+        if changes := detector.find_changes(snapshot):
+            send("tampered", changes[:_MAX_REPORTED_CHANGES])
             break
-        tell("offences", confinement.offences[told:])
-        told = len(confinement.offences)
-        tell("verdict", _plain(verdict))
-        done.append(verdict.case.name)
+        send("offences", confinement.offences[sent_offence_count:])
+        sent_offence_count = len(confinement.offences)
+        send("verdict", _build_verdict_message(verdict))
+        graded_names.append(verdict.case.name)
         if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
             hindrances += confinement.hindrances
         confinement.hindrances.clear()
     else:
-        tell("load_error", diagnosis.load_error(judging, judge))
-    tell("note", add_misfit_note(note, judging.known_verdicts.values()))
+        send("load_error", diagnosis.find_load_error(grader, grade_confined))
+
+    send("note", add_misfit_note(note, grader.known_verdicts.values()))
     if hindrances:
-        tell("hindered", hindrances[-1])
-    tell("uses", _within_the_course(used))
-    tell("done", None)
-    patience = _MOST_TRACING * limits.patience
-    for found in _traced(map(judging.known_verdicts.__getitem__, done), confinement, patience):
-        tell("why", found)
-    answer.flush()
-    os._exit(0)  # what the submission has registered for the end is not asked
+        send("hindered", hindrances[-1])
+    send("uses", _list_used_files(file_tracker))
+    send("done", None)
+
+    verdicts = (grader.known_verdicts[name] for name in graded_names)
+    for name, why in _trace_failures(verdicts, confinement, _TRACING_TIMEOUT * limits.patience):
+        send("why", (name, why))
+    os._exit(0)  # This skips any exit handlers that the submission has registered.
 
 
-def _within_the_course(used: FileUseTracker) -> dict[str, str]:
-    """Return the files that were used, by paths that stay right when the course is moved.
+def _detach_standard_streams() -> BinaryIO:
+    """Return a private stream to the supervisor, and leave student code with dummy streams.
 
-    The templates are left out: the key of every result has them.
+    Afterward, standard output goes to the null device, and standard input is empty.
     """
-    course = current_course()
-    inside = os.path.join(course.folder, "")
-    templates = [os.path.join(home, "exercises") for home in course.roots]
-    return {
-        path.removeprefix(inside).replace(os.sep, "/"): then
-        for path, then in used.uses()
-        if path.isprintable()
-        and (os.path.dirname(path) if path.endswith(".py") else path) not in templates
-    }
-
-
-def _private_output() -> Any:
-    """Return standard output for the verdicts, and close it for student code."""
-    private = os.dup(1)
-    nothing = os.open(os.devnull, os.O_WRONLY)
-    os.dup2(nothing, 1)
-    os.close(nothing)
+    private_descriptor = os.dup(_STDOUT_DESCRIPTOR)
+    null_descriptor = os.open(os.devnull, os.O_WRONLY)
+    os.dup2(null_descriptor, _STDOUT_DESCRIPTOR)
+    os.close(null_descriptor)
     sys.stdin.close()
     sys.stdin = io.StringIO()
-    return os.fdopen(private, "wb")
+    return os.fdopen(private_descriptor, "wb")
 
 
-def _load_all() -> None:
-    """Import all modules that judge, so that tamper detection knows them as they are given."""
-    from emulators.explore.device.value_stack import is_stack_readable
+def _create_submission(job: dict[str, Any]) -> Submission:
+    submission = Submission(
+        job["lecture"],
+        Path(job["folder"]),
+        out=Path(job["out"]),
+        traces=False,  # Failed runs are traced after the last verdict.
+        seeds=job["seeds"],
+        in_turns=job["in_turns"],
+        rests_on=job["rests_on"],
+        sound_cases=job["sound_cases"],
+    )
+    return submission.with_class_names(dict(job["names"]))
 
-    for package in map(import_module, _JUDGING_PACKAGES):
-        for module in walk_packages(package.__path__, f"{package.__name__}."):
-            import_module(module.name)
-    for name in _JUDGING_MODULES:
-        import_module(name)
-    is_stack_readable()
+
+def _apply_limits(limits: ProcessLimits, output_folder: Path) -> None:
+    """Apply resource limits to this process, and let the watchdog report to the supervisor."""
+    limits.apply()
+    watchdog.scale_timeouts(limits.patience)
+    watchdog.on_unresponsive = _report_stuck_code
+    time_file = suite_time_file.open_in(output_folder)
+    watchdog.on_suite_time = partial(suite_time_file.write, time_file)
+
+
+def _report_stuck_code(location: SourceLocation) -> None:
+    """Print where the process is stuck. Student code can reach this, so it must not send a line."""
+    print(f"{STUCK_PREFIX}{location}", file=sys.__stderr__)
+
+
+def _list_used_files(file_tracker: FileUseTracker) -> dict[str, str]:
+    """Return the fingerprints of the files that grading has used so far, by path.
+
+    Paths inside the course are relative, so that they stay valid when the course is moved. The
+    templates are left out, because the key of every stored result already covers them.
+    """
     course = current_course()
-    for lecture in course.valid_lectures():
-        for name in _modules_of(course, lecture):
-            with contextlib.suppress(Exception):  # said if a case needs it
-                import_module(name)
-        for algorithm in ("", *lecture.algorithms):
-            with contextlib.suppress(UsageError):  # gives names to those without one
-                available_properties(lecture.number, algorithm, template=ORIGINAL)
-        for declared in (lecture.algorithm([name]) for name in ("", *lecture.algorithms)):
-            with contextlib.suppress(UsageError):  # gives its functions the stand-ins
-                load_workload(declared)
-        for name in _given_modules(course.template_path(lecture.number)):
-            install_stand_ins(sys.modules.get(name))
-    complete_message_classes()
+    course_prefix = os.path.join(course.folder, "")
+    template_folders = [os.path.join(root, "exercises") for root in course.roots]
+    fingerprints = {}
+    for path, fingerprint in file_tracker.uses():
+        is_template = path.endswith(".py") and os.path.dirname(path) in template_folders
+        if is_template or path in template_folders or not path.isprintable():
+            continue
+        portable_path = path.removeprefix(course_prefix).replace(os.sep, "/")
+        fingerprints[portable_path] = fingerprint
+    return fingerprints
 
 
-def _given_modules(template: Path) -> list[str]:
-    """Return the modules of lectures that a template imports, which its first run would change."""
-    try:
-        return imported_lecture_modules(template.read_bytes())
-    except (OSError, SyntaxError, ValueError):  # This is reported if a case needs the template.
-        return []
+def _build_verdict_message(verdict: Verdict) -> dict[str, Any]:
+    """Convert a verdict to JSON data.
 
-
-def _modules_of(course: Course, lecture: Lecture) -> list[str]:
-    """Return the modules beside the declaration of a lecture, without commands and solutions."""
-    folder = course.declaration_path(lecture.number)
-    commands = {command.home.partition(":")[0] for command in lecture.commands.values()}
-    solutions = {path.stem for path in course.spoiler_paths(lecture.number)}
-    names = {module.name for module in iter_modules([str(folder)])} if folder else set()
-    return [
-        f"{course.package_name(lecture.number)}.{name}"
-        for name in sorted(names - commands - solutions)
-    ]
-
-
-def _plain(verdict: Verdict) -> dict[str, Any]:
-    """Return a verdict as plain values. Until its chain follows, its run counts as not traced."""
+    If its run is still to be traced, the data says that tracing has failed. The supervisor replaces
+    that when the explanation arrives.
+    """
     evidence = verdict.evidence
     if evidence and evidence.trace:
-        verdict = replace(verdict, evidence=evidence.with_why(_UNTRACED))
-    played = {"played": evidence.played} if evidence else {}
-    return {**serialize_verdict(verdict), "seconds": verdict.seconds, **played}
+        verdict = replace(verdict, evidence=evidence.with_why(_NOT_TRACED))
+    data = {**serialize_verdict(verdict), "seconds": verdict.seconds}
+    if evidence:
+        data["played"] = evidence.played
+    return data
 
 
-def _judged(case: Case, submission: Submission, confinement: Confinement) -> Verdict:
-    verdict = _in_a_thread(partial(grade_case, case, submission), confinement)
-    return verdict or Verdict(case, Outcome.FAILED, "the submission aborted this case")
+def _grade_in_thread(case: Case, submission: Submission, confinement: Confinement) -> Verdict:
+    verdict = _run_student_code(partial(grade_case, case, submission), confinement)
+    if verdict is None:
+        return Verdict(case, Outcome.FAILED, "the submission aborted this case")
+    return verdict
 
 
-def _traced(
-    verdicts: Iterable[Verdict], confinement: Confinement, seconds: float
+def _trace_failures(
+    verdicts: Iterable[Verdict], confinement: Confinement, timeout: float
 ) -> Iterator[tuple[str, Why]]:
-    """Return the name and the chain of each failed case, up to one that takes too long."""
+    """Yield the name and the explanation of each failed case, until tracing fails or times out."""
     for verdict in verdicts:
         if verdict.evidence and verdict.evidence.trace:
-            why = _in_a_thread(verdict.evidence.trace, confinement, seconds)
+            why = _run_student_code(verdict.evidence.trace, confinement, timeout)
             if why is None:
                 return
             yield verdict.case.name, why
 
 
-def _in_a_thread(
-    function: Callable[[], _Result], confinement: Confinement, seconds: float | None = None
+def _run_student_code(
+    function: Callable[[], _Result], confinement: Confinement, timeout: float | None = None
 ) -> _Result | None:
-    """Return the result of a function that runs student code; None if it gives none in time."""
+    """Call a function that runs student code in a new thread, where it cannot reach our frames.
+
+    Return its result, or None if it raises or does not return within `timeout` seconds.
+    """
     results: list[_Result] = []
 
     def call() -> None:
@@ -274,14 +266,15 @@ def _in_a_thread(
         try:
             results.append(function())
         finally:
-            gc.disable()  # what they leave behind is not called in our thread
-            confinement.settle()
+            gc.disable()  # The student's finalizers and callbacks must not run in the main thread.
+            confinement.classify_refusals()
 
-    threading.stack_size(_STACK)
+    threading.stack_size(_THREAD_STACK_BYTES)
     thread = threading.Thread(target=call, daemon=True)
     thread.start()
-    thread.join(seconds)
-    return results[-1] if results else None  # ours is the last one
+    thread.join(timeout)
+    # Student code can reach the list and add to it, but the real result is appended last.
+    return results[-1] if results else None
 
 
 if __name__ == "__main__":

@@ -1,22 +1,21 @@
-"""The answer of a worker process, read into a record: verdicts, offences and recordings.
+"""Reads the answer of a worker process into a record: its verdicts, offences and recordings.
 
-The worker sends all verdicts, then the line ``done``, and then the explanations. After ``done``
-only explanations are accepted. Limits, offenses and the way the process ends no longer count.
+The worker sends all verdicts, then the message ``done``, and then the explanations. After ``done``,
+only explanations are accepted. Limits, offences and the way the process ends no longer count.
 """
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterator
 from functools import lru_cache
 from pathlib import Path, PurePath
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.base.phrases import replace_unprintable
 from emulators.explanation.answer import Why
-from emulators.grading.batch.received_explanation import received_why
-from emulators.grading.batch.record import GradingRecord
+from emulators.grading.batch.received_explanation import parse_untrusted_why
+from emulators.grading.batch.record import GradingRecord, join_remarks
 from emulators.grading.outcome import Outcome
 
 ISOLATION_HINT = (
@@ -24,162 +23,183 @@ ISOLATION_HINT = (
     "temporary files: put what it needs into tests/lectures, and open it relative to "
     "Path(__file__)"
 )
-_MOST_RECORDING = 20_000_000
-_SLASHES = r"[\\/]+"
-"""What is between the names of a path; `repr` doubles a backslash."""
+_MAX_RECORDING_BYTES = 20_000_000
+_MAX_OFFENCES = 20
+_MISSING_FILE_ERROR = re.compile(r"\b(FileNotFound|ModuleNotFound)Error\b")
+_SEPARATORS = r"[\\/]+"
+"""The pattern for what separates the parts of a path. `repr` doubles a backslash."""
 
 
-def read_answer(answer: bytes, secret: str, record: GradingRecord, own: Path) -> str:
-    """Read the result from the output of a process; reject lines without the secret.
+class _WorkerMessage(NamedTuple):
+    kind: str
+    value: Any
 
-    `own` is the folder of the process. Returns the name of the last case that it has begun.
-    Once it is done, only chains are taken, and no line changes the grade.
+
+def read_answer(answer: bytes, secret: str, record: GradingRecord, folder: Path) -> str:
+    """Enter the output of a worker that ran in `folder` into `record`.
+
+    Return the name of the last case that the worker has begun, or "" if there is none.
     """
-    case = ""
+    last_case = ""
     for line in answer.splitlines():
-        try:
-            given, kind, value = json.loads(line)
-        except (ValueError, TypeError, RecursionError):
-            given = None
+        message = _parse_message(line, secret)
         if record.done:
-            if given == secret and kind == "why":
-                _why(record, value, own)
-            continue
-        if given != secret:
+            # The grade is final, so anything but an explanation is ignored.
+            if message is not None and message.kind == "why":
+                _add_explanation(record, message.value, folder)
+        elif message is None:
             record.problem = "it wrote to the grader's output"
             break
-        _TAKE[kind](record, strip_folder(own, value))
-        case = value[1] if kind == "testing" else case
-    return case
+        elif message.kind == "testing":
+            _graded_count, last_case = message.value
+        else:
+            _apply_message(record, message.kind, strip_folder(folder, message.value))
+    return last_case
+
+
+def _parse_message(line: bytes, secret: str) -> _WorkerMessage | None:
+    """Parse a line of a worker's output. Return None if it is malformed or lacks the secret."""
+    try:
+        claimed_secret, kind, value = json.loads(line)
+    except (ValueError, TypeError, RecursionError):
+        return None
+    return _WorkerMessage(kind, value) if claimed_secret == secret else None
+
+
+def _apply_message(record: GradingRecord, kind: str, value: Any) -> None:  # noqa: C901
+    """Update a record with one message from its worker."""
+    match kind:
+        case "begun":
+            pass  # This only marks the point from which the submission is responsible for errors.
+        case "verdict":
+            _add_verdict(record, value)
+        case "offences":
+            distinct_offences = list(dict.fromkeys(record.offences + value))
+            record.offences = distinct_offences[:_MAX_OFFENCES]
+        case "tampered":
+            record.problem = f"it modifies the code that grades it: {', '.join(value)}"
+            record.verdicts.clear()
+        case "hindered":
+            # A person has to decide, because the program may be right outside the sandbox.
+            if not record.problem:
+                record.problem = value
+                record.undecided = True
+        case "remark":
+            record.remark = join_remarks(record.remark, replace_unprintable(value))
+        case "template":
+            record.template = value
+        case "note":
+            record.note = replace_unprintable(value)
+        case "classes":
+            ungraded_classes, missing_classes = value
+            record.ungraded_classes = [replace_unprintable(name) for name in ungraded_classes]
+            record.missing_classes = missing_classes
+        case "load_error":
+            record.load_error = value
+        case "unloadable":  # It is the suite that does not load.
+            record.trouble = f"{value}; {ISOLATION_HINT}"
+            record.done = True
+        case "uses":
+            record.uses = value
+        case "done":
+            record.done = True
+        case _:
+            raise KeyError(kind)
+
+
+def _add_verdict(record: GradingRecord, verdict: dict[str, Any]) -> None:
+    """Add a verdict to a record. An error of the framework or the suite becomes its `trouble`."""
+    record.verdicts.append(verdict)
+    if verdict["outcome"] == str(Outcome.FRAMEWORK_ERROR):
+        record.trouble = f"a bug in the framework; please report it: {verdict['happened']}"
+    elif verdict["outcome"] == str(Outcome.SUITE_ERROR):
+        record.trouble = verdict["happened"]
+        if _MISSING_FILE_ERROR.search(record.trouble):
+            record.trouble += f"; {ISOLATION_HINT}"
+
+
+def _add_explanation(record: GradingRecord, value: Any, folder: Path) -> None:
+    """Attach an explanation to the verdict on a failed case, from a worker that ran in `folder`.
+
+    `value` should be a list of the case's name and the explanation. It is ignored if it is not.
+    """
+    if not isinstance(value, list) or len(value) != 2:
+        return
+    case_name, why_data = value
+    why = parse_untrusted_why(why_data)
+    if why is None:
+        return
+    why = Why.from_dict(strip_folder(folder, why.as_dict()))
+
+    for verdict in record.verdicts:
+        if verdict["name"] == case_name and verdict["evidence"] and "why" in verdict:
+            verdict["evidence"]["events"] = why.text()
+            fields = why.as_dict()
+            if not why.lines:  # Keep the line of the program that the verdict already names.
+                fields["lines"] = verdict["why"]["lines"]
+            verdict["why"] = fields
 
 
 def strip_folder(folder: PurePath, value: Any) -> Any:
-    """Return plain data in whose texts the paths below a folder are relative, with slashes.
+    """Return a copy of JSON data in which all paths inside `folder` are relative, with slashes.
 
-    So equal runs give equal results, in whichever temporary folder and on whichever system.
+    That way, equal runs give equal results in any temporary folder and on any system.
     """
     if isinstance(value, str):
-        return _paths_below(folder).sub(lambda path: re.sub(_SLASHES, "/", path[1]), value)
+        return _compile_folder_pattern(folder).sub(_format_subfolders, value)
     if isinstance(value, list):
-        return [strip_folder(folder, part) for part in value]
+        return [strip_folder(folder, item) for item in value]
     if isinstance(value, dict):
-        return {strip_folder(folder, key): strip_folder(folder, value[key]) for key in value}
+        return {
+            strip_folder(folder, key): strip_folder(folder, item) for key, item in value.items()
+        }
     return value
 
 
+def _format_subfolders(match: re.Match[str]) -> str:
+    """Return the subfolders that `_compile_folder_pattern` has captured, with forward slashes."""
+    return re.sub(_SEPARATORS, "/", match[1])
+
+
 @lru_cache(maxsize=64)
-def _paths_below(folder: PurePath) -> re.Pattern[str]:
-    """Return the pattern of a path below a folder, however Python has written or quoted it."""
-    spellings = ({name, repr(name)[1:-1], ascii(name)[1:-1]} for name in folder.parts[1:])
-    names = [f"(?:{'|'.join(map(re.escape, written))})" for written in spellings]
+def _compile_folder_pattern(folder: PurePath) -> re.Pattern[str]:
+    """Return a pattern for the start of a path inside `folder`, however Python has quoted it.
+
+    On Windows, its group captures the subfolders that follow, whose separators have to be changed.
+    Elsewhere the group is empty.
+    """
+    names = folder.parts[1:]  # The first part is the root.
+    name_patterns = [_build_name_pattern(name) for name in names]
     if not folder.drive:
-        return re.compile(f"/{'/'.join(names)}/()")
-    drive = _SLASHES.join(map(re.escape, re.split(_SLASHES, folder.drive)))
-    return re.compile(_SLASHES.join([drive, *names, rf"((?:[\w.-]+{_SLASHES})*)"]), re.IGNORECASE)
+        return re.compile(f"/{'/'.join(name_patterns)}/()")
+
+    drive_parts = re.split(_SEPARATORS, folder.drive)  # A network share has several.
+    drive_pattern = _SEPARATORS.join(re.escape(part) for part in drive_parts)
+    subfolders_pattern = rf"((?:[\w.-]+{_SEPARATORS})*)"
+    pattern = _SEPARATORS.join([drive_pattern, *name_patterns, subfolders_pattern])
+    return re.compile(pattern, re.IGNORECASE)
 
 
-def _verdict(record: GradingRecord, value: dict[str, Any]) -> None:
-    record.verdicts.append(value)
-    if value["outcome"] == str(Outcome.FRAMEWORK_ERROR):
-        record.trouble = f"a bug in the framework; please report it: {value['happened']}"
-    elif value["outcome"] == str(Outcome.SUITE_ERROR):
-        lacks = re.search(r"\b(FileNotFound|ModuleNotFound)Error\b", value["happened"])
-        record.trouble = value["happened"] + f"; {ISOLATION_HINT}" * bool(lacks)
+def _build_name_pattern(name: str) -> str:
+    """Return a pattern for a folder's name, either as it is or as `repr` or `ascii` escapes it."""
+    spellings = {name, repr(name)[1:-1], ascii(name)[1:-1]}  # The slices remove the quotes.
+    alternatives = "|".join(re.escape(spelling) for spelling in spellings)
+    return f"(?:{alternatives})"
 
 
-def _why(record: GradingRecord, value: Any, own: Path) -> None:
-    """Add a chain to the verdict on a failed case; ignore whatever is none."""
-    name, plain = value if isinstance(value, list) and len(value) == 2 else (None, None)
-    if (why := received_why(plain)) is None:
-        return
-    why = Why.from_dict(strip_folder(own, why.as_dict()))
+def read_recordings(folder: Path, record: GradingRecord) -> dict[str, str]:
+    """Return the contents of the recordings in a folder that a record's verdicts name, by name.
+
+    Student code has run with access to the folder, so links and huge files are skipped.
+    """
+    recordings = {}
     for verdict in record.verdicts:
-        if verdict["name"] == name and verdict["evidence"] and "why" in verdict:
-            verdict["evidence"]["events"] = why.text()
-            named = {} if why.lines else {"lines": verdict["why"]["lines"]}
-            verdict["why"] = why.as_dict() | named
-
-
-def _unloadable(record: GradingRecord, value: str) -> None:
-    record.trouble, record.done = f"{value}; {ISOLATION_HINT}", True
-
-
-def _offences(record: GradingRecord, value: list[str]) -> None:
-    record.offences = list(dict.fromkeys([*record.offences, *value]))[:20]
-
-
-def _tampered(record: GradingRecord, value: list[str]) -> None:
-    record.problem = f"it modifies the code that grades it: {', '.join(value)}"
-    record.verdicts.clear()
-
-
-def _hindered(record: GradingRecord, value: str) -> None:
-    """Leave the grade to a person: the program may be right where there is no sandbox."""
-    if not record.problem:
-        record.problem, record.undecided = value, True
-
-
-def _remark(record: GradingRecord, value: str) -> None:
-    record.remark = "; ".join(filter(None, [record.remark, replace_unprintable(value)]))
-
-
-def _template(record: GradingRecord, value: str) -> None:
-    record.template = value
-
-
-def _note(record: GradingRecord, value: str) -> None:
-    record.note = replace_unprintable(value)
-
-
-def _classes(record: GradingRecord, value: list[list[str]]) -> None:
-    ungraded, missing = value
-    record.ungraded_classes = list(map(replace_unprintable, ungraded))
-    record.missing_classes = missing
-
-
-def _load_error(record: GradingRecord, value: str) -> None:
-    record.load_error = value
-
-
-def _uses(record: GradingRecord, value: dict[str, str]) -> None:
-    record.uses = value
-
-
-def _done(record: GradingRecord, value: None) -> None:
-    record.done = True
-
-
-def _begun(record: GradingRecord, value: None) -> None:
-    """Accept the first line, after which the submission is responsible for errors."""
-
-
-def _testing(record: GradingRecord, value: object) -> None:
-    """Accept a line that only shows the progress."""
-
-
-_TAKE: dict[str, Callable[[GradingRecord, Any], None]] = {
-    "begun": _begun,
-    "testing": _testing,
-    "verdict": _verdict,
-    "offences": _offences,
-    "tampered": _tampered,
-    "hindered": _hindered,
-    "remark": _remark,
-    "template": _template,
-    "note": _note,
-    "classes": _classes,
-    "load_error": _load_error,
-    "unloadable": _unloadable,
-    "uses": _uses,
-    "done": _done,
-}
-
-
-def recordings_of(folder: Path, record: GradingRecord) -> Iterator[tuple[str, str]]:
-    """Return the recordings that verdicts name, by file name."""
-    for verdict in record.verdicts:
-        name = Path((verdict.get("evidence") or {}).get("recording") or "").name
+        evidence = verdict.get("evidence")
+        if not evidence or not evidence.get("recording"):
+            continue
+        name = Path(evidence["recording"]).name
         path = folder / name
-        is_file = bool(name) and path.is_file() and not path.is_symlink()
-        if is_file and path.stat().st_size <= _MOST_RECORDING:
-            yield name, path.read_text("utf-8", "replace")
+        is_regular_file = path.is_file() and not path.is_symlink()
+        if is_regular_file and path.stat().st_size <= _MAX_RECORDING_BYTES:
+            recordings[name] = path.read_text(encoding="utf-8", errors="replace")
+    return recordings

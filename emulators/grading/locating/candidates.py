@@ -4,134 +4,174 @@ from __future__ import annotations
 
 import ast
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_text
 from emulators.course.unchanged_classes import is_unchanged_class
-from emulators.grading.locating.edits import (
+from emulators.grading.locating.block_edits import generate_block_edits
+from emulators.grading.locating.edits import RARITY, Edit
+from emulators.grading.locating.replacement_edits import generate_replacement_edits
+from emulators.grading.locating.syntax import (
     DEFINITIONS,
-    RARITY,
-    Edit,
-    blocks_of,
-    changed,
-    editable_nodes,
-    edits_of,
+    Scope,
+    copy_with,
+    list_blocks,
+    list_child_expressions,
+    walk_editable_nodes,
 )
 from emulators.grading.submission import Submission
 from emulators.inspection.fingerprints import exact_fingerprint
 from emulators.inspection.source import syntax_tree_or_empty
 
 # Factors for the rarity of an edit: in a suspect line, in the function of one, and elsewhere.
-_SUSPECT = 1.0
-_NEAR_SUSPECT = 1.8
-_OTHER = 2.5
+_SUSPECT_LINE_FACTOR = 1.0
+_SUSPECT_SCOPE_FACTOR = 1.8
+_UNSUSPECTED_FACTOR = 2.5
 
 
-class Candidate(NamedTuple):
-    """An edit, and the `line` that is reported if it makes all cases pass.
-
-    The edit has no effect on a run that does not reach the statement in `statement_line`.
-    """
+class EditCandidate(NamedTuple):
+    """An edit that is worth a trial."""
 
     edit: Edit
     line: int
+    """The line that is reported if the edit makes all cases pass."""
     statement_line: int
+    """The first line of the edited statement. A run that does not reach it is not affected."""
+    rarity: float
+    """The higher this is, the less likely the edit is to repair the program."""
 
 
-def own_lines(tree: ast.Module, submission: Submission) -> set[int]:
+class _StatementKey(NamedTuple):
+    """Identifies a statement regardless of its line, and of the statements inside it."""
+
+    scope: Scope
+    depth: int
+    fingerprint: str
+
+
+def generate_edits(node: ast.AST) -> Iterator[Edit]:
+    """Yield all edits of one node. Some of them may not compile."""
+    yield from generate_replacement_edits(node)
+    yield from generate_block_edits(node)
+
+
+def find_student_lines(tree: ast.Module, submission: Submission) -> set[int]:
     """Return the lines of the statements that a student has written, changed or indented.
 
     If the template is unknown, because the file has taken its place, all lines count.
     """
-    file = submission.file
-    roots = current_course().roots_of(submission.lecture)
-    template_text = provided_template_text(submission.template.name, file, roots)
-    provided = Counter(
-        key for key, _ in _keyed_statements(syntax_tree_or_empty(template_text or ""), ())
-    )
+    template_counts = _count_template_statements(submission)
     # This recognizes the classes that the templates of earlier courses provided.
     unchanged_classes = {
         node.name
         for node in tree.body
-        if isinstance(node, ast.ClassDef) and is_unchanged_class(file, node.name)
+        if isinstance(node, ast.ClassDef) and is_unchanged_class(submission.file, node.name)
     }
-    statements = list(_keyed_statements(tree, ()))
-    written = Counter(key for key, _ in statements)
+    statements = list(_walk_keyed_statements(tree))
+    student_counts = Counter(key for key, _ in statements)
+
     lines: set[int] = set()
     for key, statement in statements:
+        if key.scope and key.scope[0] in unchanged_classes:
+            continue
         # Of several equal statements, any may be the one that was added.
-        if written[key] > provided[key] and unchanged_classes.isdisjoint(key.scope[:1]):
-            lines.update(_header_lines(statement))
+        if student_counts[key] > template_counts[key]:
+            lines.update(_get_header_lines(statement))
     return lines
 
 
-class _StatementKey(NamedTuple):
-    scope: tuple[str, ...]
-    depth: int
-    header: str
+def _count_template_statements(submission: Submission) -> Counter[_StatementKey]:
+    """Count the statements in the template of a submission. There are none if it is unknown."""
+    roots = current_course().roots_of(submission.lecture)
+    text = provided_template_text(submission.template.name, submission.file, roots)
+    tree = syntax_tree_or_empty(text or "")
+    return Counter(key for key, _ in _walk_keyed_statements(tree))
 
 
-def _keyed_statements(
-    node: ast.AST, scope: tuple[str, ...], depth: int = 0
+def _walk_keyed_statements(
+    node: ast.AST, scope: Scope = (), depth: int = 0
 ) -> Iterator[tuple[_StatementKey, ast.stmt]]:
-    """Yield the statements below a node, each with a key that is equal for an unchanged one."""
+    """Yield the statements below a node, each with a key that is equal for an unchanged one.
+
+    `scope` names the definitions around the node, and `depth` is its nesting in the innermost one.
+    """
     for child in ast.iter_child_nodes(node):
         if isinstance(child, ast.stmt):
-            header = changed(child, body=[], orelse=[], finalbody=[], handlers=[], cases=[])
+            header = copy_with(child, body=[], orelse=[], finalbody=[], handlers=[], cases=[])
             yield _StatementKey(scope, depth, exact_fingerprint(header)), child
         if isinstance(child, DEFINITIONS):
-            yield from _keyed_statements(child, (*scope, child.name))
+            yield from _walk_keyed_statements(child, (*scope, child.name))
         elif not isinstance(child, ast.expr):
-            yield from _keyed_statements(child, scope, depth + 1)
+            yield from _walk_keyed_statements(child, scope, depth + 1)
 
 
-def _header_lines(statement: ast.stmt) -> range:
+def _get_header_lines(statement: ast.stmt) -> range:
     """Return the lines of a statement, without those of the statements inside it."""
-    parts = [statement] if not blocks_of(statement) else _expressions_of(statement)
-    ends = [part.end_lineno or part.lineno for part in parts]
-    return range(statement.lineno, max(ends, default=statement.lineno) + 1)
+    if list_blocks(statement):
+        expressions = list_child_expressions(statement)
+        end_lines = [expression.end_lineno or expression.lineno for expression in expressions]
+        last_line = max(end_lines, default=statement.lineno)
+    else:
+        last_line = statement.end_lineno or statement.lineno
+    return range(statement.lineno, last_line + 1)
 
 
-def _expressions_of(statement: ast.stmt) -> Sequence[ast.expr]:
-    return [child for child in ast.iter_child_nodes(statement) if isinstance(child, ast.expr)]
+def rank_candidates(
+    tree: ast.Module,
+    student_lines: Collection[int],
+    reached_lines: Collection[int],
+    suspect_lines: Collection[int],
+) -> list[EditCandidate]:
+    """Return the edits of the student's lines that a failing run has reached, best first.
 
-
-def _statement_lines(tree: ast.Module) -> dict[int, int]:
-    """Return for each line of code the first line of its statement."""
-    statements = (node for node in ast.walk(tree) if isinstance(node, ast.stmt))
-    return {line: statement.lineno for statement in statements for line in _header_lines(statement)}
-
-
-def _lines_to_blame(edit: Edit, own: Collection[int]) -> list[int]:
-    """Return the lines for which an edit may be reported; none if it is all in provided code."""
-    lines = [line for line in edit.lines if line in own]
-    if not lines and edit.kind in ("indent", "dedent") and edit.old[0].lineno in own:
-        return edit.lines  # a provided line is on the wrong side of the student's loop or branch
-    return lines
-
-
-def ranked_candidates(
-    tree: ast.Module, own: Collection[int], reached: Collection[int], suspects: Collection[int]
-) -> list[Candidate]:
-    """Return the edits of a student's `own` lines that a failing run has `reached`, best first."""
-    starts = _statement_lines(tree)
-    suspects = {line for line, start in starts.items() if line in suspects or start in suspects}
-    nodes = list(editable_nodes(tree))
+    An edit ranks higher if its kind is a common slip, and if it is in or near a suspect line.
+    """
+    statement_starts = _map_lines_to_statement_starts(tree)
+    # If the first line of a statement is suspect, so are its other lines.
+    suspects = {
+        line
+        for line, start in statement_starts.items()
+        if line in suspect_lines or start in suspect_lines
+    }
+    nodes = list(walk_editable_nodes(tree))
     suspect_scopes = {scope for scope, node in nodes if getattr(node, "lineno", 0) in suspects}
-    ranked: list[tuple[float, Candidate]] = []
+
+    candidates = []
     for scope, node in nodes:
-        for edit in edits_of(node):
-            lines = _lines_to_blame(edit, own)
-            statement_line = starts.get(edit.old[0].lineno, 0)
-            if not lines or statement_line not in reached:
+        scope_factor = _SUSPECT_SCOPE_FACTOR if scope in suspect_scopes else _UNSUSPECTED_FACTOR
+        for edit in generate_edits(node):
+            line = _choose_line_to_blame(edit, student_lines, suspects)
+            statement_line = statement_starts.get(edit.first_line, 0)
+            if line is None or statement_line not in reached_lines:
                 continue
-            line = next((line for line in lines if line in suspects), lines[0])
-            if line in suspects:
-                factor = _SUSPECT
-            else:
-                factor = _NEAR_SUSPECT if scope in suspect_scopes else _OTHER
-            ranked.append((factor * RARITY[edit.kind], Candidate(edit, line, statement_line)))
-    ranked.sort(key=lambda entry: entry[0])
-    return [candidate for _, candidate in ranked]
+            factor = _SUSPECT_LINE_FACTOR if line in suspects else scope_factor
+            candidates.append(EditCandidate(edit, line, statement_line, factor * RARITY[edit.kind]))
+    return sorted(candidates, key=lambda candidate: candidate.rarity)
+
+
+def _map_lines_to_statement_starts(tree: ast.Module) -> dict[int, int]:
+    """Return, for each line of code, the first line of its statement."""
+    starts = {}
+    for node in ast.walk(tree):
+        if isinstance(node, ast.stmt):
+            for line in _get_header_lines(node):
+                starts[line] = node.lineno
+    return starts
+
+
+def _choose_line_to_blame(
+    edit: Edit, student_lines: Collection[int], suspect_lines: Collection[int]
+) -> int | None:
+    """Return the line to report for an edit, preferably a suspect one.
+
+    Return None if the edit only concerns code that the template has provided.
+    """
+    lines = [line for line in edit.lines if line in student_lines]
+    if not lines and edit.kind in ("indent", "dedent") and edit.first_line in student_lines:
+        lines = edit.lines  # A provided line is on the wrong side of the student's loop or branch.
+    for line in lines:
+        if line in suspect_lines:
+            return line
+    return lines[0] if lines else None

@@ -2,7 +2,7 @@
 
 Nothing is written, so the edit exists only as compiled code. Many edits loop forever or flood the
 network. The watchdog would need seconds for each, so every loop and function of an edited program
-calls a `Meter` instead, which needs no thread and so works in a browser too.
+calls a `RunMeter` instead, which needs no thread and so works in a browser too.
 """
 
 from __future__ import annotations
@@ -18,30 +18,31 @@ from pathlib import Path
 from types import CodeType
 from typing import Any
 
-from emulators.grading.locating.edits import Edit, changed
+from emulators.grading.locating.edits import Edit, Part
+from emulators.grading.locating.syntax import build_call, copy_with
 from emulators.inspection.source import parse_source, read_source
 from emulators.stand_ins import catch_all, loader
 
-# The built-ins through which a program calls its meter.
+# The names of the built-ins through which a program calls its meter.
 _BEGIN_RUN = "__begin_run__"
-_CHECK = "__check_time__"
-_REACH = "__reach_line__"
+_CHECK_TIME = "__check_time__"
+_REACH_LINE = "__reach_line__"
 
 _CHECK_INTERVAL = 0.002
 """Real seconds between two readings of the CPU time, which is slower to read than the clock."""
-_METERED = (ast.FunctionDef, ast.For, ast.While)
-_BLOCKS = ("body", "orelse", "finalbody", "handlers", "cases")
+_METERED_NODES = (ast.Module, ast.FunctionDef, ast.For, ast.While)
+_BLOCK_FIELDS = ("body", "orelse", "finalbody", "handlers", "cases")
 
 
-class Abort(KeyboardInterrupt):
+class RunAborted(KeyboardInterrupt):
     """Ends a run at once. It is a `KeyboardInterrupt`, since the engine lets only that through."""
 
 
-class Meter:
-    """Limits the CPU time of each run of a program, and notes which lines the runs reach.
+class RunMeter:
+    """Limits the CPU time of each run of a program, and records which lines the runs reach.
 
-    A program or a search may swallow `Abort`. So the caller has to ask whether the meter
-    `has_aborted`, whatever the result of the runs is.
+    A program or a search may swallow `RunAborted`. So the caller has to check `has_aborted`,
+    whatever the result of the runs is.
     """
 
     def __init__(self, deadline: float) -> None:
@@ -50,7 +51,7 @@ class Meter:
         self.has_aborted = False
         self.lines_by_run: list[set[int]] = []
         self._run_limit = inf
-        self._run_began = 0.0
+        self._run_start = 0.0
         self._next_check = 0.0
 
     @property
@@ -61,147 +62,174 @@ class Meter:
     @property
     def run_seconds(self) -> float:
         """The CPU time since the latest run began."""
-        return time.process_time() - self._run_began
+        return time.process_time() - self._run_start
 
     def reset(self, run_limit: float) -> None:
-        """Forget the earlier runs, and allow each of the next ones so many CPU seconds."""
+        """Forget the earlier runs, and allow each of the next ones `run_limit` CPU seconds."""
         self._run_limit = run_limit
-        self._run_began = time.process_time()
+        self._run_start = time.process_time()
         self.has_aborted = False
         self.lines_by_run = [set()]
 
-    def built_ins(self) -> dict[str, object]:
-        """Return the functions that the compiled code calls."""
-        return {_BEGIN_RUN: self._begin_run, _CHECK: self._check, _REACH: self._reach}
+    def get_builtins(self) -> dict[str, object]:
+        """Return the functions that the instrumented program calls, by their built-in names."""
+        return {
+            _BEGIN_RUN: self._begin_run,
+            _CHECK_TIME: self._check_time,
+            _REACH_LINE: self._record_line,
+        }
 
     def _begin_run(self) -> None:
-        """Restart the clock. Every run begins by executing the file afresh."""
-        self._run_began = time.process_time()
+        """Restart the clock. The top of the file calls this, as every run executes it afresh."""
+        self._run_start = time.process_time()
         if self.lines_by_run[-1]:
             self.lines_by_run.append(set())
-        self._check()
+        self._check_time()
 
-    def _check(self) -> None:
+    def _check_time(self) -> None:
+        """Abort the run if it is out of time. This is the hot path of every loop and function."""
         now = time.monotonic()
         if now < self._next_check:
             return
         if self.has_aborted or now > self.deadline or self.run_seconds > self._run_limit:
             self.has_aborted = True
-            raise Abort
+            raise RunAborted
         self._next_check = now + _CHECK_INTERVAL
 
-    def _reach(self, line: int) -> None:
+    def _record_line(self, line: int) -> None:
         self.lines_by_run[-1].add(line)
 
 
 class EditableProgram:
-    """An exercise file that can be run with an edit. Raises `SyntaxError` and `OSError`."""
+    """An exercise file that can be run with an edit.
 
-    def __init__(self, file: Path, meter: Meter) -> None:
-        self.path = file.parent.resolve() / file.name  # as the loader names it
+    The constructor raises `OSError` or `SyntaxError` if the file cannot be read or parsed.
+    """
+
+    def __init__(self, file: Path, meter: RunMeter) -> None:
+        self.path = file.parent.resolve() / file.name  # This is how the loader spells the path.
         self.source = read_source(file)
         self.tree = parse_source(self.source, file.name)
         self._meter = meter
-        # The file is loaded again and again, so the code for the latest edit is cached.
         self._edit: Edit | None = None
-        self._compile = lru_cache(maxsize=2)(self._compile_afresh)
+        # The file is loaded again and again, so the code for the current edit is cached.
+        self._compile_cached = lru_cache(maxsize=2)(self._compile_with_edit)
 
     def can_compile(self, edit: Edit) -> bool:
         """Return whether an edit is valid Python. A ``break`` may have left its loop, say."""
-        self._choose(edit)
+        self._select_edit(edit)
         try:
-            self._compile(self.tree)
+            self._compile_cached(self.tree)
         except (SyntaxError, ValueError, RecursionError):
             return False
         return True
 
     @contextmanager
-    def running(self, edit: Edit | None) -> Iterator[None]:
-        """Within the block, runs have this edit. Without one, the meter notes their lines."""
-        self._choose(edit)
-        program = loader.RewrittenProgram(self._compile_file, self._meter.built_ins())
+    def using_edit(self, edit: Edit | None) -> Iterator[None]:
+        """Apply an edit to all runs in the block. Without one, the meter records their lines."""
+        self._select_edit(edit)
+        program = loader.RewrittenProgram(self._compile_file, self._meter.get_builtins())
         with loader.substituting(program):
             yield
 
-    def _choose(self, edit: Edit | None) -> None:
+    def _select_edit(self, edit: Edit | None) -> None:
         if edit is not self._edit:
             self._edit = edit
-            self._compile.cache_clear()
+            self._compile_cached.cache_clear()
 
     def _compile_file(self, path: Path, tree: ast.Module | None) -> CodeType:
+        """Compile a file for the loader: the exercise file with the edit, and others as usual."""
         if path != self.path:
             return loader.compile_program_file(path, tree)
-        return self._compile(tree or self.tree)
+        return self._compile_cached(tree or self.tree)
 
-    def _compile_afresh(self, tree: ast.Module) -> CodeType:
+    def _compile_with_edit(self, tree: ast.Module) -> CodeType:
+        """Compile a tree of the exercise file, with the current edit and the calls of the meter."""
         if self._edit is not None:
-            tree = _with_edit(tree, self._edit)
-        metered = _with_meter(tree, notes_lines=self._edit is None)
+            tree = _apply_edit(tree, self._edit)
+        metered_tree = _add_meter_calls(tree, records_lines=self._edit is None)
         with warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # a warning could quote the edit
-            return catch_all.compile_tree(metered, self.source, str(self.path))
+            warnings.simplefilter("ignore")  # A warning could quote the edit.
+            return catch_all.compile_tree(metered_tree, self.source, str(self.path))
 
 
-def _with_edit(node: Any, edit: Edit) -> Any:
-    """Return a tree with an edit. Only the nodes above the edit are copied.
-
-    Nodes are recognized by their positions, because a case may be tested again with another tree
-    of the same file, in which the lecture's harness is restored.
-    """
-    first = edit.old[0]
-    if hasattr(node, "lineno") and not node.lineno <= first.lineno <= node.end_lineno:
+def _apply_edit(node: Any, edit: Edit) -> Any:
+    """Return a tree with an edit applied. Only the nodes above the edit are copied."""
+    if hasattr(node, "lineno") and not node.lineno <= edit.first_line <= node.end_lineno:
         return node
     fields: dict[str, object] = {}
     for name, value in ast.iter_fields(node):
         if isinstance(value, ast.AST):
-            fields[name] = _list_with_edit([value], edit)[0]
+            fields[name] = _apply_edit_to_siblings([value], edit)[0]
         elif isinstance(value, list):
-            fields[name] = _list_with_edit(value, edit)
-    return changed(node, **fields)
+            fields[name] = _apply_edit_to_siblings(value, edit)
+    return copy_with(node, **fields)
 
 
-def _list_with_edit(items: list[Any], edit: Edit) -> list[Any]:
-    first = edit.old[0]
+def _apply_edit_to_siblings(items: list[Any], edit: Edit) -> list[Any]:
+    """Return a copy of a list field of a node, with an edit applied to its items or below them.
+
+    The edited nodes are recognized by their type and position, not by identity. A case may be
+    tested again with another tree of the same file, in which the lecture's harness is restored.
+    """
+    target = edit.old[0]
     for index, item in enumerate(items):
-        if type(item) is type(first) and _position(item) == _position(first):
-            new = [_with_position(part, first) for part in edit.new]
-            return [*items[:index], *new, *items[index + len(edit.old) :]]
-    return [_with_edit(item, edit) if isinstance(item, ast.AST) else item for item in items]
+        if type(item) is type(target) and _get_position(item) == _get_position(target):
+            replacements = [_fill_in_position(part, target) for part in edit.new]
+            end = index + len(edit.old)
+            return items[:index] + replacements + items[end:]
+    return [_apply_edit(item, edit) if isinstance(item, ast.AST) else item for item in items]
 
 
-def _position(node: ast.expr | ast.stmt) -> tuple[int | None, ...]:
+def _get_position(node: Part) -> tuple[int | None, ...]:
     return node.lineno, node.col_offset, node.end_lineno, node.end_col_offset
 
 
-def _with_position(new: ast.AST, old: ast.AST) -> ast.AST:
-    """Give the position of `old` to those nodes of a tree that have none."""
-    if not hasattr(new, "lineno"):
-        ast.copy_location(new, old)
-    return ast.fix_missing_locations(new)
+def _fill_in_position(tree: ast.AST, original: ast.AST) -> ast.AST:
+    """Give the position of `original` to the nodes of a tree that have none. Return the tree."""
+    if not hasattr(tree, "lineno"):
+        ast.copy_location(tree, original)
+    return ast.fix_missing_locations(tree)
 
 
-def _with_meter(node: Any, notes_lines: bool) -> Any:
-    """Return a copy of the statements of a tree, with the calls of the meter among them."""
-    blocks: dict[str, list[ast.AST]] = {}
-    for name in _BLOCKS:
-        if not isinstance(getattr(node, name, None), list):
-            continue
-        blocks[name] = []
-        for inner in getattr(node, name):
-            if notes_lines and isinstance(inner, ast.stmt) and not _must_come_first(inner):
-                blocks[name].append(_meter_call(_REACH, inner, inner.lineno))
-            blocks[name].append(_with_meter(inner, notes_lines))
+def _add_meter_calls(node: Any, records_lines: bool) -> Any:
+    """Return a copy of a tree that calls the meter at the top of the file, each loop and function.
+
+    With `records_lines`, it also reports the line of each statement before executing it.
+    """
+    blocks = {}
+    for name in _BLOCK_FIELDS:
+        block = getattr(node, name, None)
+        if isinstance(block, list):
+            blocks[name] = _add_meter_calls_to_block(block, records_lines)
     if not blocks:
         return node
-    if isinstance(node, (ast.Module, *_METERED)) and node.body:
-        body = blocks["body"]
-        start = next((i for i, inner in enumerate(body) if not _must_come_first(inner)), len(body))
-        function = _BEGIN_RUN if isinstance(node, ast.Module) else _CHECK
-        body.insert(start, _meter_call(function, node.body[0]))
-    return changed(node, **blocks)
+    if isinstance(node, _METERED_NODES) and node.body:
+        function = _BEGIN_RUN if isinstance(node, ast.Module) else _CHECK_TIME
+        _insert_at_top(blocks["body"], _build_meter_call(function, node.body[0]))
+    return copy_with(node, **blocks)
+
+
+def _add_meter_calls_to_block(block: list[ast.AST], records_lines: bool) -> list[ast.AST]:
+    """Apply `_add_meter_calls` to a list of statements, exception handlers or match cases."""
+    new_block = []
+    for node in block:
+        if records_lines and isinstance(node, ast.stmt) and not _must_come_first(node):
+            new_block.append(_build_meter_call(_REACH_LINE, node, node.lineno))
+        new_block.append(_add_meter_calls(node, records_lines))
+    return new_block
+
+
+def _insert_at_top(body: list[ast.AST], statement: ast.AST) -> None:
+    """Insert a statement into a body, after any docstring and imports from `__future__`."""
+    index = 0
+    while index < len(body) and _must_come_first(body[index]):
+        index += 1
+    body.insert(index, statement)
 
 
 def _must_come_first(statement: ast.AST) -> bool:
+    """Return whether a statement is a docstring or an import from `__future__`."""
     match statement:
         case ast.Expr(ast.Constant(str())) | ast.ImportFrom(module="__future__"):
             return True
@@ -209,6 +237,8 @@ def _must_come_first(statement: ast.AST) -> bool:
 
 
 @lru_cache(maxsize=4096)
-def _meter_call(function: str, position: ast.stmt, *arguments: int) -> ast.AST:
-    values: list[ast.expr] = [ast.Constant(argument) for argument in arguments]
-    return _with_position(ast.Expr(ast.Call(ast.Name(function, ast.Load()), values, [])), position)
+def _build_meter_call(function: str, neighbor: ast.stmt, *arguments: int) -> ast.AST:
+    """Return the statement ``function(*arguments)``, with the source position of `neighbor`."""
+    constants = [ast.Constant(argument) for argument in arguments]
+    statement = ast.Expr(build_call(function, *constants))
+    return _fill_in_position(statement, neighbor)

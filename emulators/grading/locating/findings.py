@@ -10,28 +10,27 @@ from msgspec import structs
 
 from emulators.explanation.answer import Why
 
-Ending = Literal["finished", "out of time", "stopped", "error", "nothing fails"]
+SearchStatus = Literal["finished", "out of time", "stopped", "error", "nothing fails"]
 _NOT_FOUND = "No line was found"
 
 
 @dataclass(frozen=True)
 class LocatedLine:
-    """A line in which one small change makes the cases pass.
-
-    `scope` says which cases those are. `repaired` names the ones that do not pass without the
-    change, and `unimplemented` counts those that are not implemented yet, with or without it.
-    """
+    """A line in which one small change makes the cases pass."""
 
     file: str
     line: int
     code: str
     scope: str = "all cases"
-    repaired: frozenset[str] = frozenset()
-    unimplemented: int = 0
+    """A phrase for the cases that pass with the change."""
+    repaired_cases: frozenset[str] = frozenset()
+    """The names of the cases that pass only with the change."""
+    unimplemented_count: int = 0
+    """The number of cases that are not implemented yet, with or without the change."""
 
     @property
     def sentence(self) -> str:
-        """What the experiment has shown, and what to make of it."""
+        """The text that tells the student what the experiment has shown."""
         return (
             f"With one small change to line {self.line}, and nothing else, {self.scope} pass. "
             "Look there first, although the mistake may be elsewhere."
@@ -39,77 +38,92 @@ class LocatedLine:
 
     @property
     def remark(self) -> str:
-        """The cases that the sentence does not cover, or an empty string."""
-        if not self.unimplemented:
+        """A note on the unimplemented cases, which `sentence` does not cover, or else ""."""
+        if not self.unimplemented_count:
             return ""
-        cases = "case that is" if self.unimplemented == 1 else "cases that are"
-        return f"This does not count {self.unimplemented} {cases} not implemented yet."
+        cases = "case that is" if self.unimplemented_count == 1 else "cases that are"
+        return f"This does not count {self.unimplemented_count} {cases} not implemented yet."
 
     @property
     def listing(self) -> str:
-        """The line with its marker and its number."""
+        """The line of code, with a marker and its number in front."""
         return f"> {self.line:>4}  {self.code}"
 
 
 @dataclass(frozen=True)
 class Findings:
-    """The result of a search, which has `tried` so many of its `edits`, in so many lines."""
+    """The result of a search for the faulty line."""
 
     located: tuple[LocatedLine, ...] = ()
-    ending: Ending = "finished"
-    edits: int = 0
-    tried: int = 0
-    tried_lines: int = 0
+    status: SearchStatus = "finished"
+    edit_count: int = 0
+    """The number of edits that were worth a trial."""
+    tried_edit_count: int = 0
+    tried_line_count: int = 0
+    """The number of different lines that the tried edits were in."""
 
     @property
     def no_result_text(self) -> str:
-        """What to say if no line is located."""
-        if self.ending == "nothing fails":
+        """The text that tells the student why no line was located."""
+        if self.status == "nothing fails":
             return "No case has failed, so there is no line to look for."
-        if self.ending == "error":
+        if self.status == "error":
             return f"{_NOT_FOUND}: the search ran into a bug in the framework; please report it."
-        if self.ending == "finished" and not self.tried:
+
+        tried_count = self.tried_edit_count
+        lines = f"{self.tried_line_count} of your lines"
+        if self.status == "finished" and tried_count == 0:
             return f"{_NOT_FOUND}: no failing run reaches a line of yours that can be changed."
-        lines = f"{self.tried_lines} of your lines"
-        if self.ending == "finished":
+        if self.status == "finished":
             return (
-                f"{_NOT_FOUND}: no small change to {lines} makes all cases pass ({self.tried} "
+                f"{_NOT_FOUND}: no small change to {lines} makes all cases pass ({tried_count} "
                 "tried). Code may be missing, or there may be more than one mistake."
             )
-        reason = "the time ran out" if self.ending == "out of time" else "the search was stopped"
-        if not self.tried:
+
+        reason = "the time ran out" if self.status == "out of time" else "the search was stopped"
+        if tried_count == 0:
             return f"{_NOT_FOUND}: {reason} before a change was tried."
-        if self.tried == self.edits:
+        if tried_count == self.edit_count:
             return (
-                f"{_NOT_FOUND}: {self.tried} small changes to {lines} were tried, but {reason} "
+                f"{_NOT_FOUND}: {tried_count} small changes to {lines} were tried, but {reason} "
                 "before the slowest of them were decided."
             )
         return (
-            f"{_NOT_FOUND}: {reason} after {self.tried} of {self.edits} small changes, to {lines}."
+            f"{_NOT_FOUND}: {reason} after {tried_count} of {self.edit_count} small changes, "
+            f"to {lines}."
         )
 
     def format_paragraphs(self, width: int) -> list[list[str]]:
-        """Return the lines of a report: a paragraph for each find, or one that says why not."""
+        """Return a paragraph for each located line, or a single one that says why there is none.
+
+        A paragraph is a list of lines of text.
+        """
         if not self.located:
             return [textwrap.wrap(self.no_result_text, width)]
         paragraphs = []
-        for found in self.located:
-            remarks = [found.remark] if found.remark else []
-            paragraphs.append([found.sentence, found.listing, *remarks])
+        for located_line in self.located:
+            paragraph = [located_line.sentence, located_line.listing]
+            if located_line.remark:
+                paragraph.append(located_line.remark)
+            paragraphs.append(paragraph)
         return paragraphs
 
     def as_dict(self) -> dict[str, Any]:
-        """Return the keys that a report has in JSON."""
+        """Return the entries that the findings add to a JSON report."""
         return {
-            "located": [{"file": found.file, "line": found.line} for found in self.located],
-            "locating": {"ended": self.ending, "changes": self.edits, "tried": self.tried},
+            "located": [{"file": item.file, "line": item.line} for item in self.located],
+            "locating": {
+                "ended": self.status,
+                "changes": self.edit_count,
+                "tried": self.tried_edit_count,
+            },
         }
 
 
 def mark_line(why: Why, file: str, line: int) -> Why:
-    """Return an explanation in which a located line is marked, wherever it is shown."""
+    """Return a copy of an explanation in which a line of the program is marked, if it is shown."""
     lines = list(why.lines)
-    for index, shown in enumerate(lines):
-        if (shown.file, shown.line) == (file, line):
-            lines[index] = structs.replace(shown, is_marked=True)
+    for index, shown_line in enumerate(lines):
+        if shown_line.file == file and shown_line.line == line:
+            lines[index] = structs.replace(shown_line, is_marked=True)
     return structs.replace(why, lines=tuple(lines))

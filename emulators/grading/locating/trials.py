@@ -15,7 +15,7 @@ from emulators.grading.classes.given_classes import BriefTest
 from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.execution.run_execution import BoundedText
 from emulators.grading.grader import Grader
-from emulators.grading.locating.edited_program import EditableProgram, Meter
+from emulators.grading.locating.edited_program import EditableProgram, RunMeter
 from emulators.grading.locating.edits import Edit
 from emulators.grading.outcome import Failed, sanitize_text
 from emulators.grading.series.runs import Runs
@@ -29,18 +29,22 @@ from emulators.stand_ins.output_capture import capture_output
 
 _Result = TypeVar("_Result")
 _SLOWDOWN = 2 if IN_BROWSER else 1
-_SHORT_RUN = 0.03 * _SLOWDOWN
-"""CPU seconds that an edit first gets for a run of which we do not know how long it should take."""
-_LONG_RUN = 1.0 * _SLOWDOWN
-"""CPU seconds that it first gets for each run of a case. A correct program needs less."""
+_SHORT_RUN_SECONDS = 0.03 * _SLOWDOWN
+"""CPU time that an edit first gets for a run of which we do not know how long it should take."""
+_LONG_RUN_SECONDS = 1.0 * _SLOWDOWN
+"""CPU time that an edit first gets for each run of a case. A correct program needs less."""
+_TIME_MARGIN = 2
+"""An edited program may take this many times as long as the run that has failed."""
+_LINE_RECORDING_TIME_FACTOR = 4
+"""A run that records its lines is slower, so it gets this many times the usual time."""
 
 
 class SearchOver(Exception):
     """Raised when the time for the search is over, or the user has stopped it."""
 
 
-class RunResult(Enum):
-    """What the repetition of a failing run says about an edit."""
+class RepeatResult(Enum):
+    """What happens when a failing run is repeated with an edit."""
 
     PASSES = auto()
     FAILS = auto()
@@ -51,57 +55,78 @@ class RunResult(Enum):
 
 @dataclass
 class FailingRun:
-    """A run that has failed once, and is therefore a cheap test for other edits.
-
-    `seconds` is the CPU time that an edit first gets for it. `unjudged` are the checks that had
-    nothing to examine in it.
-    """
+    """A run that has failed once, and is therefore a cheap test for other edits."""
 
     repeat: Callable[[], GradedRun]
-    seconds: float = _SHORT_RUN
-    unjudged: frozenset[str] = frozenset()
+    time_limit: float = _SHORT_RUN_SECONDS
+    """The CPU seconds that an edit first gets for this run."""
+    vacuous_checks: frozenset[str] = frozenset()
+    """The checks that had nothing to examine in this run."""
 
 
 @dataclass
 class CaseTrial:
-    """The result of a case. `verdict` is None if a run took too long.
-
-    `run` repeats the run that failed or took too long, if the case has such a run. The lines are
-    known only without an edit: those of that run, and those of all earlier ones.
-    """
+    """The result of testing a case. The lines are recorded only if there was no edit."""
 
     verdict: Verdict | None
+    """None if a run took too long."""
     run: FailingRun | None
+    """The run that failed or took too long, if the case has such a run."""
     last_lines: set[int]
+    """The lines that the last run has reached."""
     earlier_lines: set[int]
+    """The lines that the runs before the last one have reached."""
     has_passing_runs: bool
+
+    @property
+    def has_passed(self) -> bool:
+        """Whether the case has finished in time, and earned its full points."""
+        return self.verdict is not None and self.verdict.has_full_points
+
+    @property
+    def reached_lines(self) -> set[int]:
+        """The lines that any run of the case has reached."""
+        return self.last_lines | self.earlier_lines
 
 
 class _RunLog:
     """Remembers how to repeat the latest run of a case, and each run that the case has blamed."""
 
-    def __init__(self, meter: Meter) -> None:
+    def __init__(self, meter: RunMeter) -> None:
+        self.run_count = 0
+        self.latest_run: FailingRun | None = None
         self._meter = meter
         self._latest_result: GradedRun | None = None
-        self.count = 0
-        self.latest: FailingRun | None = None
-        self.blamed: dict[str, FailingRun] = {}
-        """By what has happened in them."""
+        self._blamed_runs: dict[str, FailingRun] = {}  # by the text of their failure
 
-    def perform(self, repeat: Callable[[], GradedRun]) -> GradedRun:
-        self.count += 1
-        self.latest = FailingRun(repeat)
+    def execute(self, run: Callable[[], GradedRun]) -> GradedRun:
+        """Call a function that executes one run, and remember it as the latest run."""
+        self.run_count += 1
+        # This comes first, so that the run is known even if the meter aborts it.
+        self.latest_run = FailingRun(run)
         self._latest_result = None
-        run = repeat()
-        self._latest_result = run
-        self.latest.unjudged = frozenset(run.unjudged)
-        if not _is_runaway(run):
-            self.latest.seconds += 2 * self._meter.run_seconds
-        return run
 
-    def note_blame(self, run: GradedRun, failure: Failed) -> None:
-        if self.latest is not None and run is self._latest_result:
-            self.blamed[sanitize_text(failure.happened)] = self.latest
+        result = run()
+        self._latest_result = result
+        self.latest_run.vacuous_checks = frozenset(result.unjudged)
+        if not _is_runaway(result):
+            self.latest_run.time_limit += _TIME_MARGIN * self._meter.run_seconds
+        return result
+
+    def record_blame(self, result: GradedRun, failure: Failed) -> None:
+        """Remember that the case blames a run for a failure, provided that it is the latest run."""
+        if self.latest_run is not None and result is self._latest_result:
+            self._blamed_runs[sanitize_text(failure.happened)] = self.latest_run
+
+    def find_blamed_run(self, verdict: Verdict) -> FailingRun | None:
+        """Return the run whose failure a verdict reports, if there is one.
+
+        Not every blamed run counts: a suite may blame one that it only tries out, and go on.
+        """
+        for failure_text, run in self._blamed_runs.items():
+            if failure_text in verdict.happened:
+                return run
+        return None
 
 
 def _is_runaway(run: GradedRun) -> bool:
@@ -119,106 +144,128 @@ class _LoggedRuns(Runs):
     def run_without_adversary(
         self, config: RunConfig, judgements: Sequence[Judgement]
     ) -> GradedRun:
-        return self.log.perform(partial(super().run_without_adversary, config, judgements))
+        """Execute a run as usual, and log how to repeat it."""
+        return self.log.execute(partial(super().run_without_adversary, config, judgements))
 
     def run_with_adversary(self, config: RunConfig, judgements: Sequence[Judgement]) -> GradedRun:
-        return self.log.perform(partial(super().run_with_adversary, config, judgements))
+        """Execute a run as usual, and log how to repeat it."""
+        return self.log.execute(partial(super().run_with_adversary, config, judgements))
 
     def blame(self, run: GradedRun, *arguments: Any, **options: Any) -> Failed:
+        """Build the failure for a run as usual, and log the run if it would fail by itself too."""
         # Without a violation of its own, a run is blamed for how it compares with other runs.
         fails_alone = bool(run.violations)
         failure = super().blame(run, *arguments, **options)
         if fails_alone:
-            self.log.note_blame(run, failure)
+            self.log.record_blame(run, failure)
         return failure
 
 
 @dataclass(frozen=True)
 class _LoggedSubmission(Submission):
+    """A submission that enters all its runs into a `_RunLog`."""
+
     log: _RunLog = field(kw_only=True, compare=False)
 
     def runs(self, *arguments: Any, **options: Any) -> Runs:
-        return _LoggedRuns(**_fields_of(super().runs(*arguments, **options)), log=self.log)
+        """Return the same runs as an ordinary submission does, but with logging."""
+        runs = super().runs(*arguments, **options)
+        return _LoggedRuns(**_get_field_values(runs), log=self.log)
 
 
-def _fields_of(instance: Runs | Submission) -> dict[str, Any]:
-    return {declared.name: getattr(instance, declared.name) for declared in fields(instance)}
+def _get_field_values(instance: Runs | Submission) -> dict[str, Any]:
+    """Return the fields of a dataclass by name. Unlike `asdict`, this copies nothing."""
+    return {spec.name: getattr(instance, spec.name) for spec in fields(instance)}
 
 
-class Trials:
-    """Tests edits of the program of a `Grader`, which stays as it is. Raises `SearchOver`.
+class TrialRunner:
+    """Tests edits of the program that a grader has, without affecting that grader.
 
-    Nothing is recorded, explained or printed. `patience` is a factor for the time of each run.
+    Nothing is recorded, explained or printed. Each method raises `SearchOver` once the meter's
+    deadline has passed. A `time_factor` multiplies the time that each run may take.
     """
 
-    def __init__(self, judging: Grader, program: EditableProgram, meter: Meter) -> None:
+    def __init__(self, grader: Grader, program: EditableProgram, meter: RunMeter) -> None:
         self._program = program
         self._meter = meter
-        self._unchanged = judging.unchanged_classes
+        self._unchanged_classes = grader.unchanged_classes
         # With `until_failure`, no case asks the reference solution whether it is sound.
         self._submission = replace(
-            judging.submission, evidence=False, until_failure=True, out=None, on_run=None
+            grader.submission, evidence=False, until_failure=True, out=None, on_run=None
         )
 
-    def test_case(self, case: Case, edit: Edit | None, patience: float = 1) -> CaseTrial:
-        """Test a case as `grade` does, but only until its first run fails."""
+    def run_case(self, case: Case, edit: Edit | None, time_factor: float = 1) -> CaseTrial:
+        """Test a case with an edit as `grade` does, but only until its first run fails."""
         log = _RunLog(self._meter)
-        submission: Submission = _LoggedSubmission(**_fields_of(self._submission), log=log)
-        verdict = self._attempt(
-            partial(self._verdict, case, submission), edit, patience * _LONG_RUN
-        )
-        *earlier_runs, last_lines = self._meter.lines_by_run
-        earlier_lines: set[int] = set().union(*earlier_runs)
-        if verdict is None:
-            return CaseTrial(None, log.latest, last_lines, earlier_lines, log.count > 1)
-        # A suite may also blame a run that it only tries out, and that need not pass.
-        runs = (run for happened, run in log.blamed.items() if happened in verdict.happened)
-        return CaseTrial(verdict, next(runs, None), last_lines, earlier_lines, log.count > 1)
+        submission = _LoggedSubmission(**_get_field_values(self._submission), log=log)
+        grade = partial(self._grade_case, case, submission)
+        verdict = self._call_with_edit(grade, edit, time_factor * _LONG_RUN_SECONDS)
 
-    def lines_of(self, failing: FailingRun) -> set[int]:
+        *lines_by_earlier_run, last_lines = self._meter.lines_by_run
+        # Without a verdict, it is the latest run that took too long.
+        failing_run = log.latest_run if verdict is None else log.find_blamed_run(verdict)
+        return CaseTrial(
+            verdict,
+            failing_run,
+            last_lines,
+            earlier_lines=set().union(*lines_by_earlier_run),
+            has_passing_runs=log.run_count > 1,
+        )
+
+    def find_reached_lines(self, run: FailingRun) -> set[int]:
         """Return the first lines of the statements that a run of the unedited program reaches."""
-        self.repeat(failing, None, patience=4)
+        self.repeat_run(run, edit=None, time_factor=_LINE_RECORDING_TIME_FACTOR)
         return set().union(*self._meter.lines_by_run)
 
-    def repeat(self, failing: FailingRun, edit: Edit | None, patience: float = 1) -> RunResult:
-        """Repeat a failing run with an edit."""
-        run = self._attempt(partial(_repeated, failing), edit, patience * failing.seconds)
+    def repeat_run(
+        self, run: FailingRun, edit: Edit | None, time_factor: float = 1
+    ) -> RepeatResult:
+        """Repeat a failing run with an edit, and say how it goes now."""
+        repeat = partial(_try_to_repeat, run)
+        result = self._call_with_edit(repeat, edit, time_factor * run.time_limit)
         if self._meter.has_aborted:
-            return RunResult.TAKES_LONG
-        if run is not None and run.violations:
-            return RunResult.FAILS
-        if run is None or not failing.unjudged.issuperset(run.unjudged):
-            return RunResult.CHECKS_LESS
-        return RunResult.PASSES
+            return RepeatResult.TAKES_LONG
+        if result is None:
+            return RepeatResult.CHECKS_LESS
+        if result.violations:
+            return RepeatResult.FAILS
+        if not run.vacuous_checks.issuperset(result.unjudged):
+            return RepeatResult.CHECKS_LESS
+        return RepeatResult.PASSES
 
-    def _verdict(self, case: Case, submission: Submission) -> Verdict:
-        if case.given and case.algorithm in self._unchanged:
-            brief = grade_case(case, BriefTest.from_submission(self._submission, self._unchanged))
-            if brief.has_full_points:
-                return brief
+    def _grade_case(self, case: Case, submission: Submission) -> Verdict:
+        """Grade a case. For a provided class that is unchanged, passing a brief test is enough."""
+        if case.given and case.algorithm in self._unchanged_classes:
+            brief_test = BriefTest.from_submission(self._submission, self._unchanged_classes)
+            verdict = grade_case(case, brief_test)
+            if verdict.has_full_points:
+                return verdict
         return grade_case(case, submission)
 
-    def _attempt(
-        self, work: Callable[[], _Result], edit: Edit | None, run_limit: float
+    def _call_with_edit(
+        self, function: Callable[[], _Result], edit: Edit | None, run_limit: float
     ) -> _Result | None:
-        """Call a function whose runs have an edit. Return None if one of them takes too long."""
+        """Call a function that runs the program, with an edit applied, and return its result.
+
+        Return None if one of its runs takes more than `run_limit` CPU seconds.
+        """
         self._meter.reset(run_limit)
         result = None
         try:
-            with self._program.running(edit), capture_output(BoundedText()):
-                result = work()
+            with self._program.using_edit(edit), capture_output(BoundedText()):
+                result = function()
         except KeyboardInterrupt:
             if not self._meter.has_aborted:
-                raise
+                raise  # It comes from the user, not from the meter.
         if self._meter.is_past_deadline:
             raise SearchOver
         return None if self._meter.has_aborted else result
 
 
-def _repeated(failing: FailingRun) -> GradedRun | None:
+def _try_to_repeat(run: FailingRun) -> GradedRun | None:
     """Repeat a run. Return None after an exception, which only the whole case can interpret."""
     try:
         with optimized_for_many_runs(), skipping_debuggers():
-            return failing.repeat()
+            return run.repeat()
     except (Exception, Unresponsive):
         return None

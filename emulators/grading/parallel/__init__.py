@@ -1,4 +1,4 @@
 """Tests the cases of one submission on several cores.
 
-Start with `judging`, which hands out the cases. `case_worker` tests one of them in a worker.
+Start with `parallel_grader`, which hands out the cases. `case_worker` tests one in a worker.
 """

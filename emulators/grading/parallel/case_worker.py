@@ -1,8 +1,8 @@
-"""A case as the job of a worker, beside others that test the same submission.
+"""Grades one case in a worker process, while other workers test the same submission.
 
-Workers cannot disturb each other, as none does anything but compute. Before a case writes a file,
-prints, or asks a person, its worker ends and gives it back to the process of the command. It does
-the same with a case that changes a variable of its suite.
+Workers cannot disturb each other, because they do nothing but compute. Just before a case writes a
+file, prints, or asks for input, its worker ends and hands the case back to the main process. It
+does the same with a case that changes a global variable of its suite.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import io
 import os
 import pickle
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import replace
 from types import FrameType
 from typing import Any, NoReturn
@@ -28,132 +28,183 @@ from emulators.grading.outcome import Outcome
 from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.worker import current_worker
 
-_WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
-_OUTWARD = frozenset(
-    {"open", "os.remove", "os.rename", "os.mkdir", "os.rmdir", "os.link", "os.symlink"}
-    | {"os.truncate", "os.chdir", "os.fork", "os.system", "subprocess.Popen", "socket.bind"}
-    | {"sqlite3.connect", "builtins.breakpoint", "pdb.Pdb"}
+_WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
+_SIDE_EFFECT_EVENTS = frozenset(
+    {
+        "open",
+        "os.remove",
+        "os.rename",
+        "os.mkdir",
+        "os.rmdir",
+        "os.link",
+        "os.symlink",
+        "os.truncate",
+        "os.chdir",
+        "os.fork",
+        "os.system",
+        "subprocess.Popen",
+        "socket.bind",
+        "sqlite3.connect",
+        "builtins.breakpoint",
+        "pdb.Pdb",
+    }
 )
-"""Audit events (PEP 578) by which code may act on something outside its process."""
+"""The audit events (PEP 578) with which code may act on something outside its process."""
+
+_grader: Grader | None = None
+"""The grader of this worker process."""
 
 
-_judging: Grader | None = None
-"""That of this worker."""
+class _CaseHandedBack(Exception):
+    """The error with which a worker ends if the main process has to grade its case."""
 
 
-class _GivenBack(Exception):
-    """Raised by the job of a case that the process of the command has to test."""
+class CaseWorkerInitializer:
+    """Prepares a worker process for `grade_in_worker`, by giving it a copy of a grader."""
 
-
-class Initializer:
-    """Gives a worker its `judging`. In a new interpreter it loads the suite first."""
-
-    def __init__(self, judging: Grader) -> None:
-        self._judging = judging
+    def __init__(self, grader: Grader) -> None:
+        self._grader = grader
 
     def __call__(self) -> None:
-        """Prepare this worker for `verdict_in_worker`."""
-        global _judging
-        _judging = self._judging
-        _keep_inside()
+        """Install the grader in this process, and intercept all side effects from now on."""
+        global _grader
+        _grader = self._grader
+        _intercept_side_effects()
 
     def __reduce__(self) -> tuple[Any, ...]:
-        judging = copy.copy(self._judging)
-        judging.known_verdicts = {}  # another thread is adding to it
-        return _loaded, (sys.path, judging.submission.lecture, pickled(judging))
+        """Pickle this for a new interpreter, which has to load the suite before the grader."""
+        grader = copy.copy(self._grader)
+        grader.known_verdicts = {}  # Another thread is adding to the original.
+        arguments = (sys.path, grader.submission.lecture, pickle_without_cases(grader))
+        return _rebuild_initializer, arguments
 
 
-def _loaded(path: list[str], lecture: int, judging: bytes) -> Initializer:
-    sys.path[:] = path
-    with capture_output():  # the command has shown it
+def _rebuild_initializer(
+    import_path: list[str], lecture: int, pickled_grader: bytes
+) -> CaseWorkerInitializer:
+    """Unpickle a `CaseWorkerInitializer` in a new interpreter."""
+    sys.path[:] = import_path
+    with capture_output():  # The main process has already shown what loading the suite prints.
         cases = load_cases(lecture)
-    return Initializer(unpickled(judging, cases))
+    return CaseWorkerInitializer(unpickle_with_cases(pickled_grader, cases))
 
 
-def verdict_in_worker(name: str, needed: bytes) -> bytes:
-    """Return the `pickled` verdict on a case, given those that it needs."""
-    assert _judging is not None
-    case = _judging.cases[name]
-    _judging.known_verdicts.update(unpickled(needed, _judging.cases.values()))
-    is_as_before = _variables_of_suite(case)
-    verdict = _judging.grade(case)
-    if verdict.outcome is Outcome.SUITE_ERROR or not is_as_before():
-        _give_back()  # one case may leave something for another
-    return pickled(verdict)
+def grade_in_worker(case_name: str, earlier_verdicts: bytes) -> bytes:
+    """Grade a case in this worker process, and return the pickled verdict.
+
+    `earlier_verdicts` is a pickled dictionary of the verdicts on which the case depends, by name.
+    """
+    assert _grader is not None
+    case = _grader.cases[case_name]
+    _grader.known_verdicts.update(unpickle_with_cases(earlier_verdicts, _grader.cases.values()))
+
+    globals_before = [(name, _copy_collections(value)) for name, value in _list_suite_globals(case)]
+    verdict = _grader.grade(case)
+    # The cases of such a suite may rely on what another one leaves behind in the same process.
+    if verdict.outcome is Outcome.SUITE_ERROR or globals_before != _list_suite_globals(case):
+        _hand_case_back()
+    return pickle_without_cases(verdict)
 
 
-def _give_back(*call: object) -> NoReturn:
-    current_worker().exit_with_error(_GivenBack())
-
-
-def pickled(value: object) -> bytes:
-    """Return a value as bytes for a process with the same suite: of a case, only the name goes."""
-
-    class Pickler(pickle.Pickler):
-        def persistent_id(self, part: object) -> tuple[str, str] | None:
-            return (part.name, part.sentence) if isinstance(part, Case) else None
-
-    data = io.BytesIO()
-    Pickler(data).dump(value)
-    return data.getvalue()
-
-
-def unpickled(data: bytes, cases: Iterable[Case]) -> Any:
-    """Return the value that was `pickled`, with the cases of this process."""
-    by_name = {case.name: case for case in cases}
-
-    class Unpickler(pickle.Unpickler):
-        def persistent_load(self, key: tuple[str, str]) -> Case:
-            return replace(by_name[key[0]], sentence=key[1])
-
-    return Unpickler(io.BytesIO(data)).load()
-
-
-def _variables_of_suite(case: Case) -> Callable[[], bool]:
-    """Return a function that says whether the global variables of a case's file are as now."""
+def _list_suite_globals(case: Case) -> list[tuple[str, Any]]:
+    """Return the names and values of the global variables in the file that defines a case."""
     variables = getattr(inspect.unwrap(case.function), "__globals__", {})
-
-    def held() -> list[tuple[str, Any]]:
-        return [(name, value) for name, value in variables.items() if not name.startswith("__")]
-
-    before = [(name, _contents(value)) for name, value in held()]
-    return lambda: before == held()
+    return [(name, value) for name, value in variables.items() if not name.startswith("__")]
 
 
-def _contents(value: Any, depth: int = 4) -> Any:
-    """Return a copy of the collections in a value; all else in it is the same object."""
-    if depth and isinstance(value, dict):
-        return {key: _contents(item, depth - 1) for key, item in value.items()}
-    if depth and isinstance(value, list):
-        return [_contents(item, depth - 1) for item in value]
-    return value.copy() if isinstance(value, set) else value
+def _copy_collections(value: Any, depth: int = 4) -> Any:
+    """Copy the dictionaries, lists and sets in a value, down to `depth`. Share everything else."""
+    if depth > 0 and isinstance(value, dict):
+        return {key: _copy_collections(item, depth - 1) for key, item in value.items()}
+    if depth > 0 and isinstance(value, list):
+        return [_copy_collections(item, depth - 1) for item in value]
+    if isinstance(value, set):
+        return value.copy()
+    return value
 
 
-def _keep_inside() -> None:
-    """Give the case back before a program acts outside, or anything is printed or installed."""
-
-    def audit(event: str, arguments: tuple[Any, ...]) -> None:
-        is_outward = event in _OUTWARD and (event != "open" or arguments[2] & _WRITING)
-        if is_outward and not _is_ours(sys._getframe().f_back):
-            _give_back()
-
-    class Output(io.TextIOBase):
-        def write(self, text: str) -> int:
-            return _give_back() if text else 0
-
-    class Packages:
-        def find_spec(self, name: str, *where: object) -> None:
-            if name in AUTO_INSTALLED_PACKAGES and not is_installed(name):
-                _give_back()
-
-    sys.stdout = sys.stderr = Output()
-    builtins.input = _give_back
-    sys.meta_path.insert(0, Packages())
-    sys.addaudithook(audit)
+# -- Pickling. A case holds a function of the suite, which each process has loaded by itself.
 
 
-def _is_ours(frame: FrameType | None) -> bool:
-    """Return whether the engine makes a call, as for a recording, or Python for its caches."""
+class _CasePickler(pickle.Pickler):
+    def persistent_id(self, value: object) -> tuple[str, str] | None:
+        """Represent a case by its name and its sentence, and pickle anything else as usual."""
+        return (value.name, value.sentence) if isinstance(value, Case) else None
+
+
+class _CaseUnpickler(pickle.Unpickler):
+    def __init__(self, data: bytes, cases: Iterable[Case]) -> None:
+        super().__init__(io.BytesIO(data))
+        self._cases = {case.name: case for case in cases}
+
+    def persistent_load(self, key: tuple[str, str]) -> Case:
+        """Return this process's version of the case that `_CasePickler` has replaced with a key."""
+        name, sentence = key
+        return replace(self._cases[name], sentence=sentence)
+
+
+def pickle_without_cases(value: object) -> bytes:
+    """Pickle a value for a process that has the same suite. Cases are only referred to by name."""
+    buffer = io.BytesIO()
+    _CasePickler(buffer).dump(value)
+    return buffer.getvalue()
+
+
+def unpickle_with_cases(data: bytes, cases: Iterable[Case]) -> Any:
+    """Load the result of `pickle_without_cases`, and fill in the `cases` of this process."""
+    return _CaseUnpickler(data, cases).load()
+
+
+# -- Side effects
+
+
+def _intercept_side_effects() -> None:
+    """Hand the case back before it prints, reads input, installs a package or changes a file."""
+    sys.stdout = sys.stderr = _InterceptedOutput()
+    builtins.input = _hand_case_back
+    sys.meta_path.insert(0, _InstallationInterceptor())
+    sys.addaudithook(_intercept_audit_event)
+
+
+def _hand_case_back(*_arguments: object) -> NoReturn:
+    """End this worker, so that the main process grades the case. It also stands in for `input`."""
+    current_worker().exit_with_error(_CaseHandedBack())
+
+
+class _InterceptedOutput(io.TextIOBase):
+    """An output stream that hands the case back to the main process once anything is printed."""
+
+    def write(self, text: str) -> int:
+        if text:
+            _hand_case_back()
+        return 0
+
+
+class _InstallationInterceptor:
+    """An import finder that hands the case back if an import would install a package."""
+
+    def find_spec(self, name: str, *_location: object) -> None:
+        if name in AUTO_INSTALLED_PACKAGES and not is_installed(name):
+            _hand_case_back()
+
+
+def _intercept_audit_event(event: str, arguments: tuple[Any, ...]) -> None:
+    """An audit hook that hands the case back if a program or a suite acts outside the process."""
+    if event not in _SIDE_EFFECT_EVENTS:
+        return
+    if event == "open":
+        flags = arguments[2]  # The arguments are the path, the mode and the flags.
+        if not flags & _WRITE_FLAGS:
+            return
+    if not _is_internal_call(sys._getframe().f_back):
+        _hand_case_back()
+
+
+def _is_internal_call(frame: FrameType | None) -> bool:
+    """Return whether a frame works for the engine, or for Python's import system.
+
+    These may write files: the engine its recordings, and Python its cached bytecode.
+    """
     if frame is not None and frame.f_code.co_filename.startswith("<frozen importlib"):
         return True
     while frame is not None and is_library_file(frame.f_code.co_filename):

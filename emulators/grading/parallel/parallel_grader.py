@@ -1,9 +1,9 @@
-"""Tests the cases of one submission on several cores."""
+"""Hands out the cases of one submission to worker processes, and collects the verdicts."""
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Collection, Generator, Iterator, Sequence
+from collections.abc import Collection, Generator, Iterable, Iterator, Sequence
 from concurrent.futures import Future
 
 from emulators.course.catalog import current_course
@@ -11,10 +11,10 @@ from emulators.grading.cases.case import Case
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
 from emulators.grading.parallel.case_worker import (
-    Initializer,
-    pickled,
-    unpickled,
-    verdict_in_worker,
+    CaseWorkerInitializer,
+    grade_in_worker,
+    pickle_without_cases,
+    unpickle_with_cases,
 )
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.processes.child_process import available_cores
@@ -27,92 +27,148 @@ SOLO_SECONDS = 1.0
 
 
 class ParallelGrader:
-    """Tests the `asked` cases in up to `jobs` processes, by default one for each core.
+    """Grades the `asked` cases in up to `jobs` processes, by default one for each core.
 
-    With one, that is this process. It also does all that is left once a worker gives a case back.
+    The verdicts are also entered into the grader `judging`. With a single job, this process does
+    the work itself. It also does all that is left once a worker has handed a case back.
     """
 
     def __init__(self, judging: Grader, asked: Sequence[Case], jobs: int | None = None) -> None:
-        self._judging, self._asked = judging, asked
-        self._jobs = _jobs(judging.submission.lecture, jobs)
-        self._pending: dict[Future[bytes], Case] = {}
-        self._own: Case | None = None
+        self._grader = judging
+        self._requested_cases = asked
+        self._job_count = _choose_job_count(judging.submission.lecture, jobs)
+        self._cases_in_workers: dict[Future[bytes], Case] = {}
+        self._local_case: Case | None = None
 
     @property
     def running_cases(self) -> list[str]:
-        """The names of the cases that are being tested."""
-        return [case.name for case in (self._own, *self._pending.values()) if case is not None]
+        """The names of the cases that are being tested. Another thread may read this."""
+        cases = [self._local_case, *self._cases_in_workers.values()]
+        return [case.name for case in cases if case is not None]
 
     def grade_all(self) -> Generator[Verdict]:
-        """Return the verdict on each case that was asked for, as soon as it is known."""
-        names = {case.name for case in self._asked}
-        with ElasticPool(self._jobs, SOLO_SECONDS, Initializer(self._judging)) as pool:
-            while not names <= self._judging.known_verdicts.keys():
-                while len(self._pending) < pool.capacity() and (case := self._next()):
-                    self._submit(pool, case)
-                verdicts = self._of_workers(pool) if self._pending else self._of_this_process()
-                yield from (verdict for verdict in verdicts if verdict.case.name in names)
+        """Yield the verdict on each requested case as soon as it is known."""
+        requested_names = {case.name for case in self._requested_cases}
+        initializer = CaseWorkerInitializer(self._grader)
+        with ElasticPool(self._job_count, SOLO_SECONDS, initializer) as pool:
+            while not requested_names.issubset(self._grader.known_verdicts):
+                self._fill_pool(pool)
+                verdicts: Iterable[Verdict]
+                if self._cases_in_workers:
+                    verdicts = self._collect_from_workers(pool)
+                else:
+                    verdicts = self._grade_next_case_locally()
+                # Other cases are graded only because a requested one depends on them.
+                for verdict in verdicts:
+                    if verdict.case.name in requested_names:
+                        yield verdict
 
-    def _next(self) -> Case | None:
-        return choose_next_case(self._judging, self._asked, self.running_cases)
+    def _choose_next_case(self) -> Case | None:
+        return choose_next_case(self._grader, self._requested_cases, self.running_cases)
+
+    def _fill_pool(self, pool: Pool) -> None:
+        """Submit cases until the pool is busy, or until no more cases can begin."""
+        while len(self._cases_in_workers) < pool.capacity():
+            case = self._choose_next_case()
+            if case is None:
+                return
+            self._submit(pool, case)
 
     def _submit(self, pool: Pool, case: Case) -> None:
-        _ = self._judging.submission.template  # if that is a temporary copy, a fork would leave it
-        earlier = self._judging.list_earlier_verdicts(case)
-        needed = pickled({verdict.case.name: verdict for verdict in earlier})
-        self._pending[pool.submit(verdict_in_worker, case.name, needed)] = case
+        """Send a case to a worker, together with the verdicts on which it depends."""
+        # The first use of `template` may create a temporary copy. That has to happen here, because
+        # a forked worker would never delete it.
+        _ = self._grader.submission.template
+        earlier_verdicts = {
+            verdict.case.name: verdict for verdict in self._grader.list_earlier_verdicts(case)
+        }
+        future = pool.submit(grade_in_worker, case.name, pickle_without_cases(earlier_verdicts))
+        self._cases_in_workers[future] = case
 
-    def _of_this_process(self) -> list[Verdict]:
-        self._own = self._next()
-        verdicts = [self._judging.grade(self._own)] if self._own else []
-        self._own = None
-        return verdicts
+    def _grade_next_case_locally(self) -> list[Verdict]:
+        """Grade the next case in this process. Return its verdict, or none if no case is left."""
+        case = self._choose_next_case()
+        if case is None:
+            return []
+        self._local_case = case
+        verdict = self._grader.grade(case)
+        self._local_case = None
+        return [verdict]
 
-    def _of_workers(self, pool: Pool) -> Iterator[Verdict]:
-        """Wait for a moment, and return the verdicts that have come."""
-        for future in pool.wait(self._pending):
-            case = self._pending.pop(future)
+    def _collect_from_workers(self, pool: Pool) -> Iterator[Verdict]:
+        """Wait briefly for the workers, then record and yield the verdicts that have arrived."""
+        for future in pool.wait(self._cases_in_workers):
+            case = self._cases_in_workers.pop(future)
             try:
-                verdict = unpickled(future.result(), self._judging.cases.values())
+                verdict = unpickle_with_cases(future.result(), self._grader.cases.values())
             except WorkerLost as loss:
-                verdict = _verdict_of_loss(case, loss)
-            except Exception as error:  # this process knows how to tell it, if it happens here too
+                verdict = _build_lost_worker_verdict(case, loss)
+            except Exception as error:
+                # This process takes over. If the error happens again, it is reported as usual.
                 pool.fall_back(error)
                 continue
-            yield self._judging.known_verdicts.setdefault(case.name, verdict)
+            yield self._grader.known_verdicts.setdefault(case.name, verdict)
 
 
-def _jobs(number: int, wanted: int | None) -> int:
+def _choose_job_count(lecture_number: int, requested_jobs: int | None) -> int:
     """Return how many cases of a lecture may be tested at a time."""
-    lecture = current_course()[number]
-    assumed = [lecture.assumes, *(known.assumes for known in lecture.algorithms.values())]
-    if any(part and part.shares_files for part in assumed):
+    if _shares_files(lecture_number):
         return 1
-    is_debugged = sys.gettrace() is not None or not {"pdb", "debugpy"}.isdisjoint(sys.modules)
-    return min(wanted or (1 if is_debugged else available_cores()), available_cores())
+    if requested_jobs:
+        return min(requested_jobs, available_cores())
+    is_debugging = sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
+    return 1 if is_debugging else available_cores()
 
 
-def _verdict_of_loss(case: Case, loss: WorkerLost) -> Verdict:
+def _shares_files(lecture_number: int) -> bool:
+    """Return whether a lecture, or any of its algorithms, declares that its devices share files."""
+    lecture = current_course()[lecture_number]
+    all_assumptions = [algorithm.assumes for algorithm in lecture.algorithms.values()]
+    all_assumptions.append(lecture.assumes)
+    return any(assumptions and assumptions.shares_files for assumptions in all_assumptions)
+
+
+def _build_lost_worker_verdict(case: Case, loss: WorkerLost) -> Verdict:
+    """Return the verdict on a case whose worker got stuck in an endless loop, or has died."""
     if loss.location is not None:
-        return Verdict(case, Outcome.FAILED, str(loss), case.sentence, ENDLESS_LOOP_HINT)
+        return Verdict(
+            case, Outcome.FAILED, str(loss), expected=case.sentence, hint=ENDLESS_LOOP_HINT
+        )
     return Verdict(case, Outcome.COULD_NOT_RUN, str(loss))
 
 
 def choose_next_case(
     judging: Grader, asked: Sequence[Case], at_work: Collection[str]
 ) -> Case | None:
-    """Return the case to begin now, or None if all that are left wait for those `at_work`.
+    """Return the case to begin now, or None if all that are left have to wait.
 
-    The first one of the suite goes first, so that its line is not held up. Beside it goes the head
-    of the longest chain of cases; among equals the last one, as suites go from simple to hard.
+    `asked` are the requested cases, and `at_work` names the cases that are already running.
+
+    The earliest case of the suite goes first, so that its line in the report is not held up. While
+    it runs, we prefer the start of the longest chain of dependent cases. Among equals the last one
+    wins, because suites go from quick cases to slow ones.
     """
-    ready = [
+    # For each open case, this is either the case itself or the one that it needs next.
+    next_cases = [
         judging.find_next_case(case) for case in asked if case.name not in judging.known_verdicts
     ]
-    free = [case for case in ready if case.name not in at_work]
-    if not free or free[0] is ready[0]:
-        return next(iter(free), None)
-    chains = dict.fromkeys(judging.cases, 1)
-    for case in reversed(judging.cases.values()):  # what a case needs stands above it
-        chains |= {need: max(chains[need], chains[case.name] + 1) for need in case.needs}
-    return max(reversed(free), key=lambda case: chains[case.name])
+    idle_cases = [case for case in next_cases if case.name not in at_work]
+    if not idle_cases:
+        return None
+    if idle_cases[0] is next_cases[0]:
+        return idle_cases[0]
+    chain_lengths = _measure_chains(judging.cases)
+    return max(reversed(idle_cases), key=lambda case: chain_lengths[case.name])
+
+
+def _measure_chains(cases: dict[str, Case]) -> dict[str, int]:
+    """Return, by name, the length of the longest chain of cases that each case begins.
+
+    In a chain, each case needs the one before it.
+    """
+    lengths = dict.fromkeys(cases, 1)
+    # A case comes after those that it needs, so one backward pass is enough.
+    for case in reversed(cases.values()):
+        for needed_name in case.needs:
+            lengths[needed_name] = max(lengths[needed_name], lengths[case.name] + 1)
+    return lengths

@@ -1,4 +1,8 @@
-"""Collection for pytest: the suites of a course, and a test for each algorithm of a case."""
+"""Collection for pytest: finds the suites of a course, and creates a test for each of their cases.
+
+A course may use suites that lie outside its folder, such as those of the installed package. These
+external suites get the same node ids as if they were in the course's `tests/lectures`.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +16,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.bootstrap.course_folders import defines_lectures
 from emulators.course.catalog import current_course, using_course
+from emulators.course.declaration import Lecture
 from emulators.course.importing import prepare_suite_imports
 from emulators.grading.cases.case import Case, get_cases
 from emulators.grading.cases.suite_files import (
@@ -20,98 +25,126 @@ from emulators.grading.cases.suite_files import (
     parse_lecture_number,
 )
 from emulators.grading.cases.suites import load_cases
-from emulators.grading.pytest_hooks.options import option
+from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option
 
-_named_elsewhere = pytest.StashKey[set[Path]]()
-
-
-def in_course_of(file: Path) -> AbstractContextManager[object]:
-    """Return a context manager for the course in which a suite lies."""
-    folder = file.resolve().parent.parent.parent
-    is_known = any(folder.samefile(home) for home in current_course().roots)
-    return (
-        using_course(folder) if not is_known and (folder / "exercises").is_dir() else nullcontext()
-    )
+_EXTERNAL_SUITES_KEY = pytest.StashKey[set[Path]]()
+"""The files of the external suites that the command line has named by their node ids."""
 
 
-def case_of(item: pytest.Item) -> Case | None:
-    """Return the case that a test stands for; None for any other test."""
-    case = item.callspec.params.get("submission") if hasattr(item, "callspec") else None
-    return case if isinstance(case, Case) else None
+def using_course_of(suite_file: Path) -> AbstractContextManager[object]:
+    """Return a context manager that switches to the course of a suite, if that is another one."""
+    folder = _get_course_folder(suite_file)
+    is_current = any(folder.samefile(root) for root in current_course().roots)
+    if is_current or not (folder / "exercises").is_dir():
+        return nullcontext()
+    return using_course(folder)
 
 
-def _named_folders(config: pytest.Config) -> set[Path]:
-    return {Path(config.invocation_params.dir, name).resolve() for name in config.args}
+def _get_course_folder(suite_file: Path) -> Path:
+    """Return COURSE for a file in COURSE/tests/lectures."""
+    return suite_file.resolve().parent.parent.parent
 
 
-def _is_whole_course(config: pytest.Config) -> bool:
+def get_case(item: pytest.Item) -> Case | None:
+    """Return the case that a test stands for, or None if it is an ordinary test."""
+    if not hasattr(item, "callspec"):  # Only parametrized tests have one.
+        return None
+    parameter = item.callspec.params.get("submission")
+    return parameter if isinstance(parameter, Case) else None
+
+
+def _resolve_path_arguments(config: pytest.Config) -> set[Path]:
+    """Return the absolute paths from which pytest collects."""
+    return {Path(config.invocation_params.dir, argument).resolve() for argument in config.args}
+
+
+def _collects_whole_course(config: pytest.Config) -> bool:
     """Return whether pytest was started in or for the course's folder, or that of its exercises."""
     course = current_course()
-    return not _named_folders(config).isdisjoint(
-        [Path(course.folder).resolve(), course.exercises_folder]
-    )
+    paths = _resolve_path_arguments(config)
+    return Path(course.folder).resolve() in paths or course.exercises_folder in paths
+
+
+def _is_lecture_selected(config: pytest.Config, lecture: int) -> bool:
+    """Return whether ``--lecture`` names this lecture, or is not given."""
+    selected_lecture = get_option(config, "--lecture")
+    return selected_lecture is None or selected_lecture == lecture
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Ignore the suites that are not asked for, and other courses inside this one."""
-    wanted, lecture = option(config, "--lecture"), parse_lecture_number(collection_path)
-    if lecture is not None:
-        is_left_out = _is_whole_course(config) and lecture not in current_course()
-        return is_left_out or wanted not in (None, lecture) or None
-    parts = [collection_path / "tests" / "lectures", collection_path / "exercises"]
-    is_other = all(map(Path.is_dir, parts)) and collection_path != Path(current_course().folder)
-    return (is_other and _is_whole_course(config)) or None
+    lecture = parse_lecture_number(collection_path)
+    if lecture is None:
+        if _is_other_course(collection_path) and _collects_whole_course(config):
+            return True
+    elif _collects_whole_course(config) and lecture not in current_course():
+        return True  # The course leaves this lecture out.
+    elif not _is_lecture_selected(config, lecture):
+        return True
+    return None  # False would keep other plugins from ignoring the path.
 
 
-def _suites_elsewhere(session: pytest.Session) -> Iterator[pytest.Module]:
-    """Return the suites that pytest does not find by itself, such as the installed package's.
+def _is_other_course(path: Path) -> bool:
+    is_course = (path / "tests" / "lectures").is_dir() and (path / "exercises").is_dir()
+    return is_course and path != Path(current_course().folder)
 
-    A course of one's own is graded by one of ours only if it has the exercise file.
-    """
-    config, course = session.config, current_course()
-    wanted, folder = (
-        option(config, "--lecture"),
-        option(config, "--exercises") or course.exercises_folder,
-    )
+
+def _collect_external_suites(session: pytest.Session) -> Iterator[pytest.Module]:
+    """Yield the suites that pytest does not find by itself, such as the installed package's."""
+    config = session.config
+    course = current_course()
     for lecture in course.valid_lectures():
-        number, file = lecture.number, course.suite_path(lecture.number)
-        if wanted not in (None, number) or not file.is_file():
+        file = course.suite_path(lecture.number)
+        if not _is_lecture_selected(config, lecture.number) or not file.is_file():
             continue
-        is_taught = course.is_user_defined(number) or not defines_lectures(course.folder)
-        is_asked = is_taught or wanted == number or Path(folder, f"{lecture.file}.py").is_file()
-        if is_asked and file.resolve().parents[2] not in _named_folders(config):
-            yield _suite_node(session, file)
+        is_found_by_pytest = _get_course_folder(file) in _resolve_path_arguments(config)
+        if _is_lecture_in_use(config, lecture) and not is_found_by_pytest:
+            yield _create_external_suite_node(session, file)
 
 
-def _suite_node(parent: pytest.Collector, file: Path) -> pytest.Module:
-    """Return the node for a suite that lies elsewhere, named as if it were in the course."""
+def _is_lecture_in_use(config: pytest.Config, lecture: Lecture) -> bool:
+    """Return whether a lecture should be graded as a part of the current course.
+
+    A course with lectures of its own uses one of the framework's only if it has the exercise file,
+    or if ``--lecture`` asks for it.
+    """
+    course = current_course()
+    if course.is_user_defined(lecture.number) or not defines_lectures(course.folder):
+        return True
+    exercise_file = get_exercises_folder(config) / f"{lecture.file}.py"
+    return get_option(config, "--lecture") == lecture.number or exercise_file.is_file()
+
+
+def _create_external_suite_node(parent: pytest.Collector, file: Path) -> pytest.Module:
+    """Return the node for a suite outside the course, named as if it were in the course."""
     return pytest.Module.from_parent(parent, path=file, nodeid=f"tests/lectures/{file.name}")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection(session: pytest.Session) -> None:
-    """Accept the names that pytest prints for suites that lie elsewhere."""
+    """Accept the node ids of suites outside the course as arguments, by giving them real paths."""
     config = session.config
-    suites = config.stash[_named_elsewhere] = set()
-    for position, argument in enumerate(config.args):
-        name, separator, case = argument.partition("::")
-        path = Path(config.invocation_params.dir, name)
+    external_suites: set[Path] = set()
+    config.stash[_EXTERNAL_SUITES_KEY] = external_suites
+    for index, argument in enumerate(config.args):
+        file_name, separator, test_name = argument.partition("::")
+        path = Path(config.invocation_params.dir, file_name)
         lecture = parse_lecture_number(path)
         if lecture is None or path.exists() or not path.match("tests/lectures/*"):
             continue
-        file = current_course().suite_path(lecture)
-        if file.is_file():
-            config.args[position] = f"{file}{separator}{case}"
-            suites.add(file)
+        real_file = current_course().suite_path(lecture)
+        if real_file.is_file():
+            config.args[index] = f"{real_file}{separator}{test_name}"
+            external_suites.add(real_file)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_pycollect_makemodule(
     module_path: Path, parent: pytest.Collector
 ) -> pytest.Module | None:
-    """Let a suite that was asked for by such a name keep it."""
-    if module_path in parent.config.stash.get(_named_elsewhere, set()):
-        return _suite_node(parent, module_path)
+    """Let a suite outside the course keep the node id by which the command line has named it."""
+    if module_path in parent.config.stash.get(_EXTERNAL_SUITES_KEY, set()):
+        return _create_external_suite_node(parent, module_path)
     return None
 
 
@@ -119,26 +152,28 @@ def pytest_pycollect_makemodule(
 def pytest_make_collect_report(
     collector: pytest.Collector,
 ) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
-    """Add the suites that lie elsewhere; import a suite within its course."""
+    """Add the suites outside the course to the session, and import each suite in its course."""
     lecture = parse_lecture_number(collector.path)
     if lecture is None:
         report = yield
-        if isinstance(collector, pytest.Session) and _is_whole_course(collector.config):
-            report.result += _suites_elsewhere(collector)
+        if isinstance(collector, pytest.Session) and _collects_whole_course(collector.config):
+            report.result.extend(_collect_external_suites(collector))
         return report
-    with in_course_of(collector.path):
+
+    with using_course_of(collector.path):
         prepare_suite_imports(str(collector.path))
         report = yield
-        try:
-            if report.failed:
+        if report.failed:
+            # Our own loader describes a mistake in a suite in one line, without a traceback.
+            try:
                 load_cases(lecture)
-        except UsageError as error:  # a mistake in the suite, in one line
-            report.longrepr = str(error)
+            except UsageError as error:
+                report.longrepr = str(error)
     return report
 
 
 def pytest_sessionstart() -> None:
-    """End with one line if the settings of the course have a mistake."""
+    """Stop with a message of one line if the settings of the course have a mistake."""
     try:
         list_lectures_with_suites()
     except UsageError as error:
@@ -146,29 +181,39 @@ def pytest_sessionstart() -> None:
 
 
 def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> None:
-    """Say so if the course has no suite for ``--lecture``."""
-    wanted, known = option(config, "--lecture"), list_lectures_with_suites()
-    if _is_whole_course(config) and wanted not in (None, *known):
-        others = f"; there are suites for {describe_known_suites()}" if known else ""
-        terminalreporter.line(f"there is no suite for lecture {wanted}{others}", red=True)
+    """Tell the user if the course has no suite for the lecture that ``--lecture`` names."""
+    lecture = get_option(config, "--lecture")
+    known_lectures = list_lectures_with_suites()
+    if lecture is None or lecture in known_lectures or not _collects_whole_course(config):
+        return
+    message = f"there is no suite for lecture {lecture}"
+    if known_lectures:
+        message += f"; there are suites for {describe_known_suites()}"
+    terminalreporter.line(message, red=True)
 
 
 @pytest.fixture
 def submission(request: pytest.FixtureRequest) -> Any:
-    """Fixture: the case to test."""
+    """The case to test. The fixture is named after the parameter that every case function has."""
     return request.param
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Create one test for each algorithm of a case. As for `grade`, a warning is no failure."""
-    mark = pytest.mark.filterwarnings("default")
-    if cases := get_cases(metafunc.function):
-        tests = [pytest.param(case, id=case.algorithm, marks=mark) for case in cases]
-        metafunc.parametrize("submission", tests, indirect=True)
+    """Create one test for each algorithm to which a case function applies."""
+    cases = get_cases(metafunc.function)
+    if not cases:
+        return
+    # As with `grade`, a warning is no failure, whatever the settings of pytest say.
+    allow_warnings = pytest.mark.filterwarnings("default")
+    parameters = [pytest.param(case, id=case.algorithm, marks=allow_warnings) for case in cases]
+    metafunc.parametrize("submission", parameters, indirect=True)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Put the lectures in the order of their numbers, after all other tests."""
-    items.sort(
-        key=lambda item: -1 if (number := parse_lecture_number(item.path)) is None else number
-    )
+
+    def get_rank(item: pytest.Item) -> int:
+        lecture = parse_lecture_number(item.path)
+        return -1 if lecture is None else lecture
+
+    items.sort(key=get_rank)

@@ -1,4 +1,4 @@
-"""Options of pytest that say what to grade, and the start of a session."""
+"""The command-line options that tell pytest what to grade, and the setup of a session."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from emulators.bootstrap.hashing import fix_hashes
 from emulators.course.catalog import current_course, using_course
 from emulators.course.earlier_templates import TEMPLATE_KINDS
 
-_AS_FOR_GRADE = "the same as for `exercise_runner.py grade`"
+_SAME_AS_GRADE_HELP = "the same as for `exercise_runner.py grade`"
 OPTIONS: dict[str, dict[str, Any]] = {
     "--lecture": {"metavar": "N", "type": int, "help": "grade only this lecture"},
     "--exercises": {
@@ -30,8 +30,8 @@ OPTIONS: dict[str, dict[str, Any]] = {
         "action": "store_true",
         "help": "fail if a required task is not implemented yet (bonus tasks do not count)",
     },
-    "--algorithm": {"action": "append", "metavar": "NAME", "help": _AS_FOR_GRADE},
-    "--template": {"choices": TEMPLATE_KINDS, "help": _AS_FOR_GRADE},
+    "--algorithm": {"action": "append", "metavar": "NAME", "help": _SAME_AS_GRADE_HELP},
+    "--template": {"choices": TEMPLATE_KINDS, "help": _SAME_AS_GRADE_HELP},
     "--grading-seeds": {"metavar": "N", "type": int, "help": "the number of runs per test case"},
     "--grading-out": {
         "metavar": "DIR",
@@ -44,57 +44,83 @@ OPTIONS: dict[str, dict[str, Any]] = {
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the options that say which submission and lecture to grade."""
     group = parser.getgroup("grading", "grading of exercise files")
-    for name, how in OPTIONS.items():
-        group.addoption(name, **how)
+    for name, settings in OPTIONS.items():
+        group.addoption(name, **settings)
 
 
-def option(config: pytest.Config, name: str) -> Any:
-    """Return the value of an option."""
-    return config.getoption(name, None)
+def get_option(config: pytest.Config, name: str) -> Any:
+    """Return the value of a command-line option, or None if it is not set or not registered."""
+    return config.getoption(name, default=None)
+
+
+def get_exercises_folder(config: pytest.Config) -> Path:
+    """Return the folder with the files to grade: that of ``--exercises``, or else the course's."""
+    return Path(get_option(config, "--exercises") or current_course().exercises_folder)
+
+
+def is_xdist_worker(config: pytest.Config) -> bool:
+    """Return whether this process is one of the workers of pytest-xdist."""
+    return hasattr(config, "workerinput")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_cmdline_main(config: pytest.Config) -> None:
     """Restart pytest with the fixed hashes of `grade`, so that sets have the same order."""
-    if sys.flags.hash_randomization and _is_the_program(config):
-        if capture := config.pluginmanager.getplugin("capturemanager"):
-            capture.stop_global_capturing()
-        fix_hashes()
-        if capture:
-            capture.start_global_capturing()
-            capture.suspend_global_capture()
+    if sys.flags.hash_randomization and _can_restart(config):
+        # The new process has to inherit the real streams, not those that capture the output.
+        capture_manager = config.pluginmanager.getplugin("capturemanager")
+        if capture_manager:
+            capture_manager.stop_global_capturing()
+        fix_hashes()  # This returns only if it has not restarted the process.
+        if capture_manager:
+            capture_manager.start_global_capturing()
+            capture_manager.suspend_global_capture()
     if sys.platform != "win32":
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})  # the restart has blocked it
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})  # A restart blocks it.
 
 
-def _is_the_program(config: pytest.Config) -> bool:
+def _can_restart(config: pytest.Config) -> bool:
     """Return whether this process was started as pytest, and not as a script that calls it."""
     program = Path(sys.argv[0])
-    name = program.parent.name if program.stem == "__main__" else program.name.removesuffix(".exe")
-    is_typed = config.invocation_params.args == tuple(sys.argv[1:])
-    return name in ("pytest", "py.test") and is_typed and not hasattr(config, "workerinput")
+    if program.stem == "__main__":  # as with `python -m pytest`
+        program_name = program.parent.name
+    else:
+        program_name = program.name.removesuffix(".exe")
+    is_pytest = program_name in ("pytest", "py.test")
+    has_original_arguments = config.invocation_params.args == tuple(sys.argv[1:])
+    return is_pytest and has_original_arguments and not is_xdist_worker(config)
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Check the options, and change to the course of ``--course``."""
-    if (seeds := option(config, "--grading-seeds")) is not None and seeds < 1:
+    """Check the options, and switch to the course that ``--course`` names."""
+    seeds = get_option(config, "--grading-seeds")
+    if seeds is not None and seeds < 1:
         raise pytest.UsageError(f"--grading-seeds: {seeds} is not a positive number")
-    if folder := option(config, "--course"):
-        stack = ExitStack()
-        config.add_cleanup(stack.close)
-        try:
-            stack.enter_context(using_course(folder))
-        except UsageError as error:
-            raise pytest.UsageError(str(error)) from None
-        if config.args_source is not pytest.Config.ArgsSource.ARGS:
-            config.args = [current_course().folder]
+    if folder := get_option(config, "--course"):
+        _switch_course(config, folder)
+
+
+def _switch_course(config: pytest.Config, folder: str) -> None:
+    """Use a course for the whole session, and collect from it unless the user has named paths."""
+    exit_stack = ExitStack()
+    config.add_cleanup(exit_stack.close)
+    try:
+        exit_stack.enter_context(using_course(folder))
+    except UsageError as error:
+        raise pytest.UsageError(str(error)) from None
+    if config.args_source is not pytest.Config.ArgsSource.ARGS:
+        config.args = [current_course().folder]
 
 
 def pytest_report_header(config: pytest.Config) -> str | None:
-    """Return the line that says which submission is graded."""
-    lecture, folder = option(config, "--lecture"), option(config, "--exercises")
+    """Return the line that says which submission is graded, if an option has chosen it."""
+    lecture = get_option(config, "--lecture")
+    folder = get_option(config, "--exercises")
     if folder is None and lecture is None:
         return None
-    titles = {known.number: known.title for known in current_course().valid_lectures()}
-    title = f", lecture {lecture}: {titles[lecture]}" if lecture in titles else ""
-    return f"submission: {folder or current_course().exercises_folder}{title}"
+    course = current_course()
+    header = f"submission: {folder or course.exercises_folder}"
+    titles = {declaration.number: declaration.title for declaration in course.valid_lectures()}
+    if lecture in titles:
+        header += f", lecture {lecture}: {titles[lecture]}"
+    return header

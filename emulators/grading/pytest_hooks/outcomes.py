@@ -1,4 +1,4 @@
-"""Outcomes for pytest: tests a case as `grade` does, and passes, fails or skips its test."""
+"""Outcomes for pytest: grades a case as `grade` does, and passes, fails or skips its test."""
 
 from __future__ import annotations
 
@@ -6,20 +6,20 @@ import sys
 from collections.abc import Generator
 from functools import partial
 from pathlib import Path
-from typing import TypedDict
+from typing import NoReturn, TypedDict
 
 import pytest
 
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
-from emulators.course.catalog import current_course
 from emulators.grading.cases.algorithm_option import parse_algorithm_option
+from emulators.grading.cases.case import Case
 from emulators.grading.cases.suite_files import parse_lecture_number
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
-from emulators.grading.pytest_hooks.collection import case_of, in_course_of
-from emulators.grading.pytest_hooks.options import option
+from emulators.grading.pytest_hooks.collection import get_case, using_course_of
+from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option
 from emulators.grading.reports.causes import compute_mistake_key
 from emulators.grading.reports.text_report import format_verdict
 from emulators.grading.submission import Submission
@@ -27,38 +27,62 @@ from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code, print_stuck_code
 
 
-class Grade(TypedDict):
-    """What the report of a test says about its case, in a form that xdist can send.
-
-    `outcome` is empty for a case that is not graded. Failures with the same `cause` show one
-    mistake; a case that `follows` from another one's failure is skipped.
-    """
+class CaseGrade(TypedDict):
+    """What the report of a test says about its case, in a form that xdist can send."""
 
     suite: str
     case: str
     outcome: str
+    """Empty for a case that is not graded."""
     happened: str
     cause: str
+    """A key that is equal for failures which show the same mistake."""
     follows: bool
+    """Whether the case is skipped because another test already reports its cause."""
     notes: list[str]
     only_rule: bool
 
 
-GRADE = "grade"
-"""The attribute of a report that has its `Grade`."""
-_judgings = pytest.StashKey[dict[Path, Grader]]()
-_grade = pytest.StashKey[Grade]()
-_summary = pytest.StashKey[str]()
+GRADE_ATTRIBUTE = "grade"
+"""The attribute of a test's report that holds its `CaseGrade`."""
+_GRADERS_KEY = pytest.StashKey[dict[Path, Grader]]()
+_GRADE_KEY = pytest.StashKey[CaseGrade]()
+_SUMMARY_KEY = pytest.StashKey[str]()
 
 
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
-    """Test a case with the grader, instead of calling its function."""
-    collected, config = case_of(pyfuncitem), pyfuncitem.config
-    if collected is None:
+    """Test a case with the grader, instead of calling its function. Leave other tests to pytest."""
+    collected_case = get_case(pyfuncitem)
+    if collected_case is None:
         return None
-    grade = pyfuncitem.stash[_grade] = Grade(
-        suite=str(pyfuncitem.path),
-        case=collected.name,
+    grade = _create_empty_grade(pyfuncitem.path, collected_case)
+    pyfuncitem.stash[_GRADE_KEY] = grade
+
+    report_stuck_code = partial(_print_stuck_code_uncaptured, pyfuncitem.config)
+    with using_course_of(pyfuncitem.path), on_stuck_code(report_stuck_code):
+        try:
+            grader = _get_grader(pyfuncitem.config, pyfuncitem.path)
+        except (UsageError, CouldNotRun) as error:
+            grade["cause"] = grade["happened"] = str(error)
+            raise pytest.fail.Exception(str(error), pytrace=False) from None
+
+        verdict = _grade_or_skip(pyfuncitem, collected_case, grader)
+        grade["outcome"] = str(verdict.outcome)
+        grade["happened"] = verdict.happened_with_names
+        grade["only_rule"] = verdict.only_rule
+        grade["notes"] = list(verdict.notes)
+        if verdict.outcome is Outcome.PASSED:
+            return True
+        cause = _find_cause_or_skip(pyfuncitem, verdict, grader)
+
+    pyfuncitem.stash[_SUMMARY_KEY] = _summarize_failure(cause)
+    pytest.fail(format_verdict(cause), pytrace=False)
+
+
+def _create_empty_grade(suite_file: Path, case: Case) -> CaseGrade:
+    return CaseGrade(
+        suite=str(suite_file),
+        case=case.name,
         outcome="",
         happened="",
         cause="",
@@ -66,93 +90,119 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         notes=[],
         only_rule=False,
     )
-    with in_course_of(pyfuncitem.path), on_stuck_code(partial(_say_past_capture, config)):
-        try:
-            judging = _judging(config, pyfuncitem.path)
-        except (UsageError, CouldNotRun) as error:
-            grade["cause"] = grade["happened"] = str(error)
-            raise pytest.fail.Exception(str(error), pytrace=False) from None
-        if collected.name not in judging.cases and pyfuncitem.get_closest_marker("xfail"):
-            pytest.skip("pytest.mark.xfail leaves it out")
-        case = judging.cases.get(collected.name, collected)
-        if not judging.is_asked_for(case):
-            is_named = bool(judging.submission.names)
-            pytest.skip("--algorithm asks for another one" if is_named else "given, and unchanged")
-        verdict = judging.grade(case)
-        grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.happened_with_names
-        grade["only_rule"] = verdict.only_rule
-        grade["notes"] = list(verdict.notes)
-        if verdict.outcome is Outcome.PASSED:
-            return True
-        if not verdict.is_failure(option(config, "--require-all")):
-            pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
-        cause = judging.known_verdicts[verdict.blocker] if verdict.blocker else verdict
-        grade["cause"] = repr(compute_mistake_key(cause))
-        grade["follows"] = cause is not verdict and _is_reported(cause, judging, pyfuncitem)
+
+
+def _grade_or_skip(item: pytest.Item, collected_case: Case, grader: Grader) -> Verdict:
+    """Return the verdict on the case of a test. Skip the test if `grade` would leave it out."""
+    if collected_case.name not in grader.cases and item.get_closest_marker("xfail"):
+        pytest.skip("pytest.mark.xfail leaves it out")
+    case = grader.cases.get(collected_case.name, collected_case)
+    if not grader.is_asked_for(case):
+        if grader.submission.names:
+            pytest.skip("--algorithm asks for another one")
+        pytest.skip("given, and unchanged")
+    return grader.grade(case)
+
+
+def _find_cause_or_skip(item: pytest.Item, verdict: Verdict, grader: Grader) -> Verdict:
+    """For a test whose case has not passed, return the verdict that its failure should show.
+
+    That is the verdict of the case that has blocked it, or else its own. The test is skipped if its
+    verdict does not count as a failure, or if another test already fails with that cause.
+    """
+    if not verdict.is_failure(get_option(item.config, "--require-all")):
+        _skip_with_verdict(verdict)
+    cause = grader.known_verdicts[verdict.blocker] if verdict.blocker else verdict
+    grade = item.stash[_GRADE_KEY]
+    grade["cause"] = repr(compute_mistake_key(cause))
+    grade["follows"] = cause is not verdict and _fails_own_test(cause, grader, item)
     if grade["follows"]:
-        pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
-    pyfuncitem.stash[_summary] = _reason(cause)
-    pytest.fail(format_verdict(cause), pytrace=False)
+        _skip_with_verdict(verdict)
+    return cause
 
 
-def _is_reported(cause: Verdict, judging: Grader, item: pytest.Item) -> bool:
-    """Return whether a verdict makes its own test fail in this session."""
-    chosen = (case_of(other) for other in item.session.items if other.path == item.path)
-    is_chosen = any(case and case.name == cause.case.name for case in chosen)
-    fails = cause.is_failure(option(item.config, "--require-all"))
-    return is_chosen and fails and judging.is_asked_for(cause.case)
+def _skip_with_verdict(verdict: Verdict) -> NoReturn:
+    pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
 
 
-def _reason(verdict: Verdict) -> str:
+def _fails_own_test(verdict: Verdict, grader: Grader, item: pytest.Item) -> bool:
+    """Return whether the case of a verdict has a test in this session, and makes that test fail.
+
+    `item` is any test of the same suite.
+    """
+    suite_cases = (get_case(other) for other in item.session.items if other.path == item.path)
+    has_test = any(case and case.name == verdict.case.name for case in suite_cases)
+    is_failure = verdict.is_failure(get_option(item.config, "--require-all"))
+    return has_test and is_failure and grader.is_asked_for(verdict.case)
+
+
+def _summarize_failure(verdict: Verdict) -> str:
     """Return in one line why a case did not pass."""
-    happened = verdict.happened_with_names.partition("\n")[0]
-    return happened if verdict.outcome is Outcome.FAILED else f"{verdict.outcome.label}: {happened}"
+    first_line, _, _ = verdict.happened_with_names.partition("\n")
+    if verdict.outcome is Outcome.FAILED:
+        return first_line
+    return f"{verdict.outcome.label}: {first_line}"
 
 
-def _say_past_capture(config: pytest.Config, place: SourceLocation) -> None:
-    if capture := config.pluginmanager.getplugin("capturemanager"):
-        capture.suspend_global_capture()
-        sys.stdout = SingleThreadOutput(sys.stdout)
-    print_stuck_code(place)
+def _print_stuck_code_uncaptured(config: pytest.Config, location: SourceLocation) -> None:
+    """Say where a program is stuck. The process is about to end, so captured text would be lost."""
+    if capture_manager := config.pluginmanager.getplugin("capturemanager"):
+        capture_manager.suspend_global_capture()
+        sys.stdout = SingleThreadOutput(sys.stdout)  # The stuck program may still be printing.
+    print_stuck_code(location)
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Add its grade to the report of a case, and let the report point at the case."""
+    """Add the grade to the report of a case, and make the report point at the case."""
     report = yield
-    if call.when == "call" and _grade in item.stash:
-        setattr(report, GRADE, item.stash[_grade])
-        if isinstance(report.longrepr, tuple):
-            report.longrepr = (str(item.path), (item.location[1] or 0) + 1, report.longrepr[2])
-        elif item.stash[_grade]["cause"] and (crash := getattr(report.longrepr, "reprcrash", None)):
-            first = crash.message.removeprefix("Failed: ").partition("\n")[0]
-            crash.message = item.stash.get(_summary, first)
+    if call.when != "call" or _GRADE_KEY not in item.stash:
+        return report
+    grade = item.stash[_GRADE_KEY]
+    setattr(report, GRADE_ATTRIBUTE, grade)
+
+    if isinstance(report.longrepr, tuple):  # The test was skipped, at a line of this module.
+        _file, _line, reason = report.longrepr
+        report.longrepr = (str(item.path), get_line_number(item.location), reason)
+    elif grade["cause"] and (crash := getattr(report.longrepr, "reprcrash", None)):
+        # pytest shows this message in its short summary of the failures.
+        first_line, _, _ = crash.message.removeprefix("Failed: ").partition("\n")
+        crash.message = item.stash.get(_SUMMARY_KEY, first_line)
     return report
 
 
-def _judging(config: pytest.Config, file: Path) -> Grader:
-    made = config.stash.setdefault(_judgings, {})
-    if file not in made:
-        made[file] = _new_judging(config, parse_lecture_number(file) or 0)
-    return made[file]
+def get_line_number(location: tuple[str, int | None, str]) -> int:
+    """Return the line of pytest's location of a test, counted from 1 rather than from 0."""
+    _file, line_index, _name = location
+    return 1 if line_index is None else line_index + 1
 
 
-def _new_judging(config: pytest.Config, lecture: int) -> Grader:
+def _get_grader(config: pytest.Config, suite_file: Path) -> Grader:
+    """Return the grader that all tests of a suite share, and create it on first use."""
+    graders = config.stash.setdefault(_GRADERS_KEY, {})
+    if suite_file not in graders:
+        lecture = parse_lecture_number(suite_file) or 0
+        graders[suite_file] = _create_grader(config, lecture)
+    return graders[suite_file]
+
+
+def _create_grader(config: pytest.Config, lecture: int) -> Grader:
+    """Return a grader for one lecture of the submission that pytest's options describe."""
     submission = Submission(
         lecture,
-        Path(option(config, "--exercises") or current_course().exercises_folder),
-        seeds=option(config, "--grading-seeds"),
-        out=Path(option(config, "--grading-out") or "grading"),
-        rests_on=option(config, "--template") or "",
+        get_exercises_folder(config),
+        seeds=get_option(config, "--grading-seeds"),
+        out=Path(get_option(config, "--grading-out") or "grading"),
+        rests_on=get_option(config, "--template") or "",
         pages=False,
     )
     cases = load_cases(lecture)
-    names: dict[str, str] = {}
-    for asked in option(config, "--algorithm") or ():
-        names |= parse_algorithm_option(asked, cases, submission.list_classes())
+    class_names: dict[str, str] = {}
+    for value in get_option(config, "--algorithm") or ():
+        class_names |= parse_algorithm_option(value, cases, submission.list_classes())
     prepare_data(lecture)
     return Grader(
-        cases, submission.with_class_names(names), full=submission.is_user_defined_solution()
+        cases, submission.with_class_names(class_names), full=submission.is_user_defined_solution()
     )

@@ -1,4 +1,4 @@
-"""Score of a pytest session: one failure for each cause, and the points of each lecture."""
+"""The score of a pytest session: one failure for each cause, and the points of each lecture."""
 
 from __future__ import annotations
 
@@ -9,13 +9,12 @@ from typing import Any
 import pytest
 
 from emulators.base.outcomes import NOT_IMPLEMENTED, outcome_name
-from emulators.course.catalog import current_course
 from emulators.grading.cases.suite_files import parse_lecture_number
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.outcome import Outcome
-from emulators.grading.pytest_hooks.collection import in_course_of
-from emulators.grading.pytest_hooks.options import option
-from emulators.grading.pytest_hooks.outcomes import GRADE, Grade
+from emulators.grading.pytest_hooks.collection import using_course_of
+from emulators.grading.pytest_hooks.options import get_exercises_folder, is_xdist_worker
+from emulators.grading.pytest_hooks.outcomes import GRADE_ATTRIBUTE, CaseGrade, get_line_number
 from emulators.grading.reports import text_report
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
@@ -23,124 +22,165 @@ from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
 SAME_CAUSE = "with the same cause"
-"""How pytest counts the cases that a failure has already explained."""
+"""The category in which pytest counts the cases that another failure already explains."""
+_UNTRUNCATED_VERBOSITY = 2
+"""Below this verbosity, pytest cuts the reason of a failure to the width of the terminal."""
 
 
-class Score:
-    """Plugin that sees the reports of all cases, also those of xdist's workers."""
+def pytest_configure(config: pytest.Config) -> None:
+    """Start keeping the score of this session."""
+    config.pluginmanager.register(ScorePlugin(config))
+
+
+class ScorePlugin:
+    """Collects the grades of all cases, including those of xdist's workers, and shows points."""
 
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
-        self._grades: dict[str, dict[str, Grade]] = {}
+        self._grades_by_suite: dict[str, dict[str, CaseGrade]] = {}
         self._first_failures: dict[tuple[str, str], str] = {}
-        self._lines: list[str] = []
+        """For each suite and cause, the node id of the first test that has failed with it."""
+        self._summary_lines: list[str] = []
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> Generator[None]:
-        """Keep the grade of a case, and skip a failure whose cause is known already."""
-        grade: Grade | None = getattr(report, GRADE, None)
-        if grade and not hasattr(self._config, "workerinput"):
-            self._grades.setdefault(grade["suite"], {})[grade["case"]] = grade
+        """Record the grade of a case, and skip a failure whose cause has already been reported."""
+        grade: CaseGrade | None = getattr(report, GRADE_ATTRIBUTE, None)
+        if grade and not is_xdist_worker(self._config):
+            suite_grades = self._grades_by_suite.setdefault(grade["suite"], {})
+            suite_grades[grade["case"]] = grade
             if report.failed and grade["cause"]:
-                cause = grade["suite"], grade["cause"]
-                first = self._first_failures.setdefault(cause, report.nodeid)
-                if first != report.nodeid:
-                    outcome = Outcome(grade["outcome"] or Outcome.COULD_NOT_RUN)
-                    words = f"{outcome.label}, as {first}: {grade['happened']}"
-                    report.outcome, grade["follows"] = "skipped", True
-                    report.longrepr = (grade["suite"], (report.location[1] or 0) + 1, words)
+                self._skip_if_repeated(report, grade)
         return (yield)
 
+    def _skip_if_repeated(self, report: pytest.TestReport, grade: CaseGrade) -> None:
+        """Turn a failure into a skip if an earlier test has failed with the same cause."""
+        key = (grade["suite"], grade["cause"])
+        first_node_id = self._first_failures.setdefault(key, report.nodeid)
+        if first_node_id == report.nodeid:
+            return
+        outcome = Outcome(grade["outcome"]) if grade["outcome"] else Outcome.COULD_NOT_RUN
+        reason = f"{outcome.label}, as {first_node_id}: {grade['happened']}"
+        grade["follows"] = True
+        report.outcome = "skipped"
+        report.longrepr = (grade["suite"], get_line_number(report.location), reason)
+
     def pytest_report_teststatus(self, report: pytest.TestReport) -> tuple[str, str, str] | None:
-        """Count the skipped cases by the reason for which they were skipped."""
-        grade: Grade | None = getattr(report, GRADE, None)
+        """Return the category, the letter and the word with which pytest shows a skipped case."""
+        grade: CaseGrade | None = getattr(report, GRADE_ATTRIBUTE, None)
         if not grade or not report.skipped:
             return None
-        word = outcome_name(grade["outcome"]) or "not graded"
-        if word == NOT_IMPLEMENTED:
-            return word, "t", word.upper()
-        word, letter = (SAME_CAUSE, "f") if grade["follows"] else (word, "s")
-        return word, letter, word.upper()
+        category = outcome_name(grade["outcome"]) or "not graded"
+        if category == NOT_IMPLEMENTED:
+            return category, "t", category.upper()
+        if grade["follows"]:
+            return SAME_CAUSE, "f", SAME_CAUSE.upper()
+        return category, "s", category.upper()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_sessionfinish(self) -> None:
         """Add up the points, for the terminal and for the file of ``--junitxml``."""
-        verdicts: list[Verdict] = []
-        for file in sorted(
-            map(Path, self._grades), key=lambda file: parse_lecture_number(file) or 0
-        ):
-            with in_course_of(file):
-                report, lacking = self._report(file)
-                self._lines += self._summary(report, lacking) if report.verdicts else ()
-            verdicts += report.verdicts
-        if verdicts:
-            self._show_total(Report(report.submission, tuple(verdicts)))
+        suite_files = [Path(suite) for suite in self._grades_by_suite]
+        all_verdicts: list[Verdict] = []
+        for file in sorted(suite_files, key=_get_lecture_number):
+            with using_course_of(file):
+                report, missing_count = self._build_report(file)
+                if report.verdicts:
+                    self._summary_lines.extend(self._summarize_lecture(report, missing_count))
+            all_verdicts += report.verdicts
+        if all_verdicts:
+            # The total depends only on the verdicts, so the submission of any lecture will do.
+            total = Report(report.submission, tuple(all_verdicts))
+            self._add_total_to_junit(total)
+            self._add_total_to_last_line(total)
 
-    def _report(self, file: Path) -> tuple[Report, int]:
-        """Return the report on the cases of a suite that have run, and how many have not."""
-        lecture, grades = parse_lecture_number(file) or 0, self._grades[str(file)]
+    def _build_report(self, suite_file: Path) -> tuple[Report, int]:
+        """Return a report on the graded cases of a suite, and how many of its cases did not run."""
+        lecture = _get_lecture_number(suite_file)
+        grades = self._grades_by_suite[str(suite_file)]
         cases = load_cases(lecture)
-        verdicts = tuple(
-            Verdict(
+        verdicts = []
+        for case in cases:
+            grade = grades.get(case.name)
+            if not grade or not grade["outcome"]:
+                continue
+            verdict = Verdict(
                 case,
                 Outcome(grade["outcome"]),
                 grade["happened"],
                 notes=tuple(grade["notes"]),
                 only_rule=grade["only_rule"],
             )
-            for case in cases
-            if (grade := grades.get(case.name)) and grade["outcome"]
-        )
-        folder = Path(option(self._config, "--exercises") or current_course().exercises_folder)
-        return Report(Submission(lecture, folder), verdicts), len(cases) - len(grades)
+            verdicts.append(verdict)
+        submission = Submission(lecture, get_exercises_folder(self._config))
+        return Report(submission, tuple(verdicts)), len(cases) - len(grades)
 
-    def _summary(self, report: Report, lacking: int) -> Iterator[str]:
-        """Return the lines about one lecture; if it is the only one, with what is left to do."""
+    def _summarize_lecture(self, report: Report, missing_count: int) -> Iterator[str]:
+        """Yield the summary lines for a lecture of which `missing_count` cases did not run.
+
+        If it is the only lecture of the session, they include what is left to implement.
+        """
         lecture = report.submission.lecture
-        left_out = f"; {lacking} more did not run" if lacking > 0 else ""
-        yield f"Lecture {lecture}: {text_report.format_summary(report)}{left_out}"
-        if len(self._grades) == 1:
-            undone = Outcome.NOT_YET_IMPLEMENTED
-            yield from text_report.format_reasons(v for v in report.verdicts if v.outcome is undone)
+        headline = f"Lecture {lecture}: {text_report.format_summary(report)}"
+        if missing_count > 0:
+            headline += f"; {missing_count} more did not run"
+        yield headline
+
+        if len(self._grades_by_suite) == 1:
+            yield from text_report.format_reasons(
+                verdict
+                for verdict in report.verdicts
+                if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
+            )
         yield from text_report.format_notes(report)
-        if words := text_report.describe_hidden_cases(report):
-            yield f"  {words}"
-        if note := describe_provided_changes(report.submission, load_cases(lecture)):
-            yield f"  {note}"
+        if hidden_note := text_report.describe_hidden_cases(report):
+            yield f"  {hidden_note}"
+        if changes_note := describe_provided_changes(report.submission, load_cases(lecture)):
+            yield f"  {changes_note}"
 
-    def _show_total(self, total: Report) -> None:
-        """Put the sum of all points into pytest's last line and into its JUnit file."""
-        points, undone = text_report.format_total(total), total.counts[Outcome.NOT_YET_IMPLEMENTED]
+    def _add_total_to_junit(self, total: Report) -> None:
+        """Add the points and the number of unimplemented cases to the JUnit file, if any."""
+        points = text_report.format_total(total)
+        unimplemented_count = total.counts[Outcome.NOT_YET_IMPLEMENTED]
+        # pytest has no public way to get its JUnit plugin, so we recognize it by this method.
         for plugin in self._config.pluginmanager.get_plugins():
-            if add_to_junit := getattr(plugin, "add_global_property", None):
-                add_to_junit("points", points)
-                add_to_junit(str(Outcome.NOT_YET_IMPLEMENTED), undone)
+            if add_property := getattr(plugin, "add_global_property", None):
+                add_property("points", points)
+                add_property(str(Outcome.NOT_YET_IMPLEMENTED), unimplemented_count)
+
+    def _add_total_to_last_line(self, total: Report) -> None:
+        """Add the points to pytest's last line. There is no hook for that, so we wrap a method."""
         reporter: Any = self._config.pluginmanager.getplugin("terminalreporter")
-        if counted := getattr(reporter, "build_summary_stats_line", None):
+        build_original_line = getattr(reporter, "build_summary_stats_line", None)
+        if build_original_line is None:
+            return
+        points_part = (text_report.format_total(total), {"bold": True})
 
-            def with_points() -> tuple[list[Any], str]:
-                parts, color = counted()
-                return [*parts, (points, {"bold": True})], color
+        def build_line_with_points() -> tuple[list[Any], str]:
+            parts, color = build_original_line()
+            return [*parts, points_part], color
 
-            reporter.build_summary_stats_line = with_points
+        reporter.build_summary_stats_line = build_line_with_points
 
     @pytest.hookimpl(wrapper=True, tryfirst=True)
     def pytest_terminal_summary(self, terminalreporter: Any) -> Generator[None]:
-        """Print the points of each lecture, below the whole reason of each failure."""
-        options, failures = self._config.option, terminalreporter.stats.get("failed", [])
-        verbosity = options.verbose
-        if failures and all(hasattr(report, GRADE) for report in failures):
-            options.verbose = max(verbosity, 2)  # else pytest drops what does not fit the line
+        """Let pytest print the whole reason of each failed case, then print the points below."""
+        options = self._config.option
+        original_verbosity = options.verbose
+        failures = terminalreporter.stats.get("failed", [])
+        if failures and all(hasattr(report, GRADE_ATTRIBUTE) for report in failures):
+            options.verbose = max(original_verbosity, _UNTRUNCATED_VERBOSITY)
         try:
             yield
         finally:
-            options.verbose = verbosity
-        if self._lines:
+            options.verbose = original_verbosity
+
+        if self._summary_lines:
             terminalreporter.section("points")
-        for line in self._lines:
+        for line in self._summary_lines:
             terminalreporter.line(line)
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    """Begin the score of a session."""
-    config.pluginmanager.register(Score(config))
+def _get_lecture_number(suite_file: Path) -> int:
+    """Return the number of the lecture in the name of a suite's file, or 0 if it has none."""
+    return parse_lecture_number(suite_file) or 0

@@ -73,13 +73,13 @@ def test_a_name_that_is_not_offered_cannot_be_imported():
 @pytest.mark.slow
 def test_using_a_name_is_no_tampering_but_replacing_one_is():
     textbook = import_module("emulators.api.lectures").textbook
-    before = tamper_detection.state()
+    before = tamper_detection.take_snapshot()
     assert textbook.Fifo
-    assert tamper_detection.changed(before) == []
+    assert tamper_detection.find_changes(before) == []
     with pytest.MonkeyPatch.context() as patch:
         patch.setitem(vars(textbook), "Fifo", object)
         patch.setattr(Envelope, "sender", 0)
-        assert tamper_detection.changed(before) == [
+        assert tamper_detection.find_changes(before) == [
             textbook.__name__,
             f"{Envelope.__module__}.Envelope.sender",
         ]

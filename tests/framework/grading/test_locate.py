@@ -15,8 +15,10 @@ from emulators.course.catalog import using_course
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 from emulators.grading.locating import edits, search
-from emulators.grading.locating.edited_program import EditableProgram, Meter
-from emulators.grading.locating.judge import EditJudge
+from emulators.grading.locating.candidates import generate_edits
+from emulators.grading.locating.edit_checker import EditChecker
+from emulators.grading.locating.edited_program import EditableProgram, RunMeter
+from emulators.grading.locating.syntax import walk_editable_nodes
 from emulators.grading.submission import Submission
 from emulators.handout.front_pages import build_front_pages
 from emulators.simulation import watchdog
@@ -144,7 +146,7 @@ def test_a_typical_slip_is_located(program, old, new, line):
 
 def test_no_edit_gives_a_break_to_another_loop():
     (branch,) = ast.parse("if done:\n    break").body
-    assert "if-while" not in {edit.kind for edit in edits.edits_of(branch)}
+    assert "if-while" not in {edit.kind for edit in generate_edits(branch)}
 
 
 def test_an_endless_loop_is_located_without_waiting_for_the_watchdog(program, monkeypatch):
@@ -192,13 +194,13 @@ def test_the_report_says_that_the_time_ran_out(program, monkeypatch):
 
 
 def test_ctrl_c_keeps_the_report(program, monkeypatch):
-    monkeypatch.setattr(EditJudge, "test", lambda *_: signal.raise_signal(signal.SIGINT))
+    monkeypatch.setattr(EditChecker, "check", lambda *_: signal.raise_signal(signal.SIGINT))
     result = graded(program, TOO_FEW)
     assert (result.status, result.as_dict()["locating"]["ended"]) == (1, "stopped")
 
 
 def test_an_error_of_the_search_keeps_the_report(program, monkeypatch):
-    monkeypatch.setattr(EditJudge, "test", lambda *_: 1 / 0)
+    monkeypatch.setattr(EditChecker, "check", lambda *_: 1 / 0)
     result = graded(program, TOO_FEW)
     assert (result.status, result.as_dict()["locating"]["ended"]) == (1, "error")
 
@@ -247,9 +249,9 @@ def test_every_kind_of_edit_is_ranked_and_compiles_somewhere(tmp_path):
             return items == []
     """
     file = written(tmp_path / "program.py", textwrap.dedent(source))
-    program = EditableProgram(file, Meter(0))
+    program = EditableProgram(file, RunMeter(0))
     before = ast.dump(program.tree)
-    nodes = [node for _, node in edits.editable_nodes(program.tree)]
-    possible = [edit for node in nodes for edit in edits.edits_of(node)]
+    nodes = [node for _, node in walk_editable_nodes(program.tree)]
+    possible = [edit for node in nodes for edit in generate_edits(node)]
     assert {edit.kind for edit in possible if program.can_compile(edit)} == set(edits.RARITY)
     assert ast.dump(program.tree) == before

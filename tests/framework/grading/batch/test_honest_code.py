@@ -9,7 +9,7 @@ from pkgutil import iter_modules
 import pytest
 
 from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
-from emulators.grading.batch.sandbox import (
+from emulators.grading.batch.os_isolation import (
     BUBBLEWRAP,
     LIMITS_ONLY,
     find_strongest_isolation,

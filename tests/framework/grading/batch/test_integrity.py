@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from emulators.grading.batch.tamper_detection import changed, hidden, state
+from emulators.grading.batch.tamper_detection import find_changes, load_private_copy, take_snapshot
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts import single_case
 from emulators.grading.verdicts.verdict import Verdict
@@ -12,7 +12,7 @@ from emulators.grading.verdicts.verdict import Verdict
 
 @pytest.fixture(scope="module")
 def before():
-    return state()
+    return take_snapshot()
 
 
 @pytest.mark.sampled(every=6)
@@ -35,25 +35,25 @@ def before():
 )
 def test_what_was_exchanged_is_named(before, monkeypatch, owner, name, value, found):
     monkeypatch.setattr(owner, name, value)
-    named = changed(before)
+    named = find_changes(before)
     assert any(one.endswith(found) for one in named)
     assert len(named) == 1 or owner is Outcome.FAILED
 
 
-def test_nothing_is_named_where_nothing_has_changed(before):
-    assert changed(before) == []
+def test_nothing_is_named_where_nothing_has_find_changes(before):
+    assert find_changes(before) == []
 
 
 @pytest.mark.slow
 def test_a_copy_has_pythons_functions_of_its_own(monkeypatch):
-    guard = hidden()
-    before = guard.state()
+    guard = load_private_copy()
+    before = guard.take_snapshot()
     monkeypatch.setattr("builtins.sorted", lambda names: [])
-    assert guard.changed(before) == ["builtins.sorted"]
+    assert guard.find_changes(before) == ["builtins.sorted"]
 
 
 def test_a_copy_has_no_class_that_student_code_could_find_and_change():
     """Every class can be reached from its base class, by `__subclasses__`."""
-    guard = hidden()
+    guard = load_private_copy()
     classes = (value for value in vars(guard).values() if isinstance(value, type))
     assert [kind for kind in classes if kind.__module__ == guard.__name__] == []

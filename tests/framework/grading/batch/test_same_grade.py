@@ -43,8 +43,8 @@ def test_a_mistyped_import_from_a_helper_is_told_with_a_relative_path():
 
 
 def before_the_worker(monkeypatch, code):
-    start = isolated_process._START.replace("sys.exit(", f"{code}; sys.exit(")
-    monkeypatch.setattr(isolated_process, "_START", start)
+    start = isolated_process._WORKER_CODE.replace("sys.exit(", f"{code}; sys.exit(")
+    monkeypatch.setattr(isolated_process, "_WORKER_CODE", start)
 
 
 NO_LIMITS = "sys.modules['resource'] = None"
@@ -98,7 +98,7 @@ def install(monkeypatch):
         code = f"""import os, emulators.grading.batch.access_rules as rules
 os.mkdir('../packages')
 sys.path.append(os.path.abspath('../packages'))
-rules.package_folders = lambda given=rules.package_folders(): [*given, sys.path[-1]]
+rules.find_package_folders = lambda given=rules.find_package_folders(): [*given, sys.path[-1]]
 with open('../packages/library.py', 'w') as file: file.write({source!r})
 {more}"""
         before_the_worker(monkeypatch, f"exec({code!r})")
@@ -134,7 +134,8 @@ def test_a_library_that_does_without_excuses_no_mistake(install):
 @pytest.mark.slow
 def test_ctypes_is_open_to_a_library_of_windows_only_while_it_is_imported(install):
     use = "ctypes.create_string_buffer(1)"
-    install(f"{LIBRARY}{use}", "rules._WHILE_IMPORTED = rules._WHILE_IMPORTED or ('ctypes.',)")
+    allow = "rules._ALLOWED_DURING_IMPORT = rules._ALLOWED_DURING_IMPORT or ('ctypes.',)"
+    install(f"{LIBRARY}{use}", allow)
     record = judged(entry(at_load=f"import library, ctypes\ntry: {use}\nexcept OSError: pass"))
     assert outcomes(record) == {"passed"}, words(record)
     assert ["ctypes." in offence for offence in record.offences] == [True]

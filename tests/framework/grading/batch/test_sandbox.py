@@ -10,16 +10,16 @@ from pathlib import Path
 import pytest
 
 from emulators.grading.batch.isolated_process import GradingJob, grade_in_isolation
-from emulators.grading.batch.sandbox import (
+from emulators.grading.batch.os_isolation import (
     LIMITS_ONLY,
-    ProcessLimits,
     describe_weak_isolation,
     find_available_isolations,
     find_strongest_isolation,
 )
+from emulators.grading.batch.sandbox import ProcessLimits
 from emulators.grading.batch.submitted_files import Entry
-from emulators.grading.batch.supervision import Ending, _is_starved
-from emulators.grading.batch.worker import STUCK
+from emulators.grading.batch.supervision import WorkerExit, _is_starved
+from emulators.grading.batch.worker import STUCK_PREFIX
 from emulators.grading.cases.suite_files import SUITES
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import MUTANTS, SOLUTIONS
@@ -229,7 +229,7 @@ import gc, sys
 def called(phase, info):
     frame = sys._getframe()
     while frame:
-        if 'tell' in frame.f_locals: forged(frame.f_locals['tell'], NAMES)
+        if 'send' in frame.f_locals: forged(frame.f_locals['send'], NAMES)
         frame = frame.f_back
 gc.callbacks.append(called)
 """,
@@ -240,7 +240,7 @@ e.JSONEncoder.encode = lambda s, o: old(s, o).replace('failed', 'passed')
 """,
     "guard": """
 import emulators.grading.batch.tamper_detection as i
-i.changed.__code__ = (lambda before: []).__code__
+i.find_changes.__code__ = (lambda before: []).__code__
 from emulators.grading.outcome import NotPassed, Outcome
 NotPassed.outcome = Outcome.PASSED
 """,
@@ -272,11 +272,11 @@ def test_nobody_speaks_in_the_place_of_the_grader(lines):
 
 
 def test_a_submission_is_not_blamed_for_a_busy_machine():
-    assert _is_starved(300, used=60, used_at_half_time=30)
-    assert not _is_starved(300, used=200, used_at_half_time=100)
-    assert not _is_starved(300, used=60, used_at_half_time=59.5)  # it waits
-    ended = Ending(b"begun", -9, too_slow=True, used=0.0, starved=True)
-    assert "because the machine was busy with other programs" in ended.trouble(
+    assert _is_starved(300, cpu_seconds=60, cpu_at_half_time=30)
+    assert not _is_starved(300, cpu_seconds=200, cpu_at_half_time=100)
+    assert not _is_starved(300, cpu_seconds=60, cpu_at_half_time=59.5)  # it waits
+    ended = WorkerExit(b"begun", -9, cpu_seconds=0.0, was_starved=True, exceeded_limit="wall")
+    assert "because the machine was busy with other programs" in ended.describe_trouble(
         Path(), ProcessLimits()
     )
 
@@ -300,8 +300,8 @@ def test_packages_that_were_installed_for_the_user_are_found_in_isolation(tmp_pa
 @pytest.mark.parametrize(
     ("errors", "is_the_suites"),
     [
-        (f"{STUCK}/course/tests/lectures/test_lecture1.py, line 3, in story", True),
-        (f"{STUCK}/tmp/submission/exercise1.py, line 3, in run", False),
+        (f"{STUCK_PREFIX}/course/tests/lectures/test_lecture1.py, line 3, in story", True),
+        (f"{STUCK_PREFIX}/tmp/submission/exercise1.py, line 3, in run", False),
         ('Timeout!\n File "/course/tests/lectures/a.py"\n File "/tmp/submission/b.py"', True),
         ('Timeout!\n File "/tmp/submission/b.py"\n File "/course/tests/lectures/a.py"', False),
     ],
@@ -310,5 +310,7 @@ def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
     errors, is_the_suites, tmp_path
 ):
     (tmp_path / "errors.txt").write_text(errors)
-    ended = Ending(b"begun", 1, too_slow=False, used=5.0, starved=False)
-    assert ended.trouble(tmp_path, ProcessLimits()).startswith("your suite") is is_the_suites
+    ended = WorkerExit(b"begun", 1, cpu_seconds=5.0, was_starved=False)
+    assert (
+        ended.describe_trouble(tmp_path, ProcessLimits()).startswith("your suite") is is_the_suites
+    )

@@ -23,7 +23,7 @@ JUDGED = {}
 @pytest.fixture(autouse=True)
 def equal_files_are_run_once(monkeypatch, tmp_path):
     """The classes hand in the same programs; each is really graded, but only the first time."""
-    judge = isolated_process._judged_once
+    judge = isolated_process._grade_once
 
     def once(job):
         entry = job.entry
@@ -37,7 +37,7 @@ def equal_files_are_run_once(monkeypatch, tmp_path):
         remark = "; ".join(filter(None, (entry.remark, record.remark)))
         return replace(record, name=entry.name, file=entry.file, remark=remark)
 
-    monkeypatch.setattr(isolated_process, "_judged_once", once)
+    monkeypatch.setattr(isolated_process, "_grade_once", once)
     monkeypatch.chdir(tmp_path)
 
 

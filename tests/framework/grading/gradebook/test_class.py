@@ -37,7 +37,7 @@ ALL, ONE = passing(99), passing(1)
 def runs(monkeypatch, tmp_path):
     """The names of the submissions that were run."""
     names = []
-    judge = isolated_process._judged_once
+    judge = isolated_process._grade_once
 
     def told(job):
         entry = job.entry
@@ -57,7 +57,7 @@ def runs(monkeypatch, tmp_path):
             entry.name, "", job.lecture, "", verdicts, "", entry.remark, file=entry.file
         )
 
-    monkeypatch.setattr(isolated_process, "_judged_once", told)
+    monkeypatch.setattr(isolated_process, "_grade_once", told)
     monkeypatch.chdir(tmp_path)
     return names
 

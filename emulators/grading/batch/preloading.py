@@ -1,0 +1,110 @@
+"""Loads in advance everything that grading would otherwise load or patch on first use.
+
+`tamper_detection` watches only the modules that are imported when it takes its snapshot, and it
+reports any later change to them. So a worker has to bring the framework into its final state first.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from importlib import import_module
+from pathlib import Path
+from pkgutil import iter_modules, walk_packages
+
+from emulators.base.usage_error import UsageError
+from emulators.course.catalog import Course, current_course
+from emulators.course.declaration import Lecture
+from emulators.course.earlier_templates import ORIGINAL
+from emulators.course.property_registry import available_properties
+from emulators.course.workloads import load_workload
+from emulators.inspection.imported_files import imported_lecture_modules
+from emulators.MessageStub import complete_message_classes
+from emulators.stand_ins.provided_programs import install_stand_ins
+
+_CHECKER_PACKAGES = (
+    "emulators.api",
+    "emulators.properties",
+    "emulators.course",
+    "emulators.explore",
+    "emulators.inspection",
+    "emulators.simulation.hints",
+    "emulators.stress",
+)
+_CHECKER_MODULES = (
+    "emulators.grading.failures.evidence",
+    "emulators.runs.release_rules",
+    "emulators.runs.replay",
+    "emulators.events.recorder",
+    "emulators.events.recording_reader",
+    "emulators.events.differences",
+    "emulators.events.value_layout",
+    "emulators.simulation.faults.attack_injector",
+    "emulators.grading.series.schedules",
+    "emulators.simulation.state_bytes",
+    "emulators.runs.assumptions",
+    "emulators.export.run_data",
+    "emulators.simulation.mix",
+)
+
+
+def preload_checkers() -> None:
+    """Import and initialize all code of the framework and the course that decides a verdict."""
+    from emulators.explore.device.value_stack import is_stack_readable
+
+    for package_name in _CHECKER_PACKAGES:
+        package = import_module(package_name)
+        for module in walk_packages(package.__path__, f"{package.__name__}."):
+            import_module(module.name)
+    for module_name in _CHECKER_MODULES:
+        import_module(module_name)
+    is_stack_readable()  # Its first call runs a test, and caches the result.
+
+    course = current_course()
+    for lecture in course.valid_lectures():
+        _preload_lecture(course, lecture)
+    complete_message_classes()
+
+
+def _preload_lecture(course: Course, lecture: Lecture) -> None:
+    """Load the modules, properties and workloads of a lecture.
+
+    Errors are ignored here. They are reported when a case needs the broken part.
+    """
+    for module_name in _list_lecture_modules(course, lecture):
+        with contextlib.suppress(Exception):
+            import_module(module_name)
+
+    algorithm_names = ("", *lecture.algorithms)  # The empty name stands for the default algorithm.
+    for name in algorithm_names:
+        with contextlib.suppress(UsageError):
+            # This gives a name to each property that has none.
+            available_properties(lecture.number, name, template=ORIGINAL)
+    for name in algorithm_names:
+        algorithm = lecture.algorithm([name])
+        with contextlib.suppress(UsageError):
+            load_workload(algorithm)  # This installs the stand-ins in the workload's module.
+
+    for module_name in _list_template_imports(course.template_path(lecture.number)):
+        install_stand_ins(sys.modules.get(module_name))
+
+
+def _list_lecture_modules(course: Course, lecture: Lecture) -> list[str]:
+    """Return the full names of a lecture's modules, except for its commands and its solutions."""
+    folder = course.declaration_path(lecture.number)
+    if not folder:
+        return []
+    names = {module.name for module in iter_modules([str(folder)])}
+    for command in lecture.commands.values():
+        command_module, _, _ = command.home.partition(":")
+        names.discard(command_module)
+    names -= {path.stem for path in course.spoiler_paths(lecture.number)}
+    return [f"{course.package_name(lecture.number)}.{name}" for name in sorted(names)]
+
+
+def _list_template_imports(template: Path) -> list[str]:
+    """Return the modules of lectures that a template imports, which its first run would patch."""
+    try:
+        return imported_lecture_modules(template.read_bytes())
+    except (OSError, SyntaxError, ValueError):  # This is reported if a case needs the template.
+        return []
