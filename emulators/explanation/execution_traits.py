@@ -68,12 +68,14 @@ def has_iterated(execution: Execution) -> bool:
 
 def find_iteration(execution: Execution) -> Execution | None:
     """Return the execution that began the ``for`` iteration in which this one lies, if any."""
-    loop = execution.statement.loop
-    if loop is None or execution.statement.kind is StatementKind.LOOP:
+    # The call does not list the conditions of comprehensions, so search for the whole statement.
+    outermost = execution.outermost
+    loop = outermost.statement.loop
+    if loop is None or outermost.statement.kind is StatementKind.LOOP:
         return None
 
     executions = execution.call.executions
-    end = bisect_left(executions, execution.number, key=lambda other: other.number) + 1
+    end = bisect_left(executions, outermost.number, key=lambda other: other.number) + 1
     start = max(0, end - _MAX_ITERATION_LENGTH)
     for candidate in reversed(executions[start:end]):
         statement = candidate.statement

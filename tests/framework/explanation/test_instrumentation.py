@@ -6,6 +6,7 @@ import pytest
 
 from emulators.course.catalog import current_course
 from emulators.events.recording import encode_lines, event_to_line
+from emulators.explanation.execution_traits import find_iteration
 from emulators.explanation.tracing.tracer import Tracer
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import prepare_data
@@ -269,3 +270,34 @@ def test_hooks_change_no_run_of_a_reference_solution(lecture):
     traced = events(config, tracer)[: len(tracer.traced_events)]
     assert traced == events(config)[: len(traced)]
     assert tracer.executions
+
+
+def trace_conditions_of_comprehensions(tmp_path, text):
+    """Return the executions of the conditions in a program's comprehensions, for device 0."""
+    tracer = Tracer(())
+    events(config_of(tmp_path, text), tracer)
+    conditions = [execution for execution in tracer.executions if execution.parent is not None]
+    return [condition for condition in conditions if condition.cause.device == 0]
+
+
+def test_a_comprehension_at_the_end_of_a_loop_body_belongs_to_its_own_iteration(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            for number in range(3):
+                self.larger = [other for other in [1] if other > number]
+    """
+    conditions = trace_conditions_of_comprehensions(tmp_path, text)
+    iterations = [find_iteration(condition) for condition in conditions]
+    assert [iteration.bound_values for iteration in iterations] == [(0,), (1,), (2,)]
+
+
+def test_a_comprehension_in_the_head_of_a_loop_belongs_to_none_of_its_iterations(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            for number in [other for other in range(2) if other >= 0]:
+                self.last = number
+    """
+    conditions = trace_conditions_of_comprehensions(tmp_path, text)
+    assert [find_iteration(condition) for condition in conditions] == [None, None]
