@@ -245,11 +245,11 @@ def answer_question(history: TraceHistory, subject: Subject, step: int | None) -
 def _find_answering_executions(criterion: SlicingCriterion) -> list[Execution]:
     """Return the executions that answer a question by themselves."""
     edges = criterion.edges
-    executions = [edge.execution for edge in edges if edge.link is DependenceKind.WAITS]
+    executions = [edge.execution for edge in edges if edge.kind is DependenceKind.WAITS]
     if criterion.decisive_execution is not None:
         executions.append(criterion.decisive_execution)
     # Fall back on the best starting point, unless that is merely something recent.
-    if not executions and edges and edges[0].link is not DependenceKind.LATELY:
+    if not executions and edges and edges[0].kind is not DependenceKind.LATELY:
         executions.append(edges[0].execution)
     return executions
 

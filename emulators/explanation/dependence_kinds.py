@@ -77,7 +77,7 @@ class Edge(NamedTuple):
     """A dependence on an execution."""
 
     execution: Execution
-    link: DependenceKind
+    kind: DependenceKind
     rank: int = 0
     """The number of nearer edges of the same kind."""
 

@@ -14,8 +14,9 @@ from collections.abc import Iterator, Sequence
 
 from emulators.events.snapshots import OPAQUE
 from emulators.explanation.dependence_kinds import DependenceKind, Edge, rank_edges
-from emulators.explanation.execution_traits import find_restart_write
+from emulators.explanation.execution_traits import find_restart_write, is_in_constructor
 from emulators.explanation.history_search import (
+    BEFORE_RUN,
     MAX_LOOK_BACK,
     STABLE,
     HistorySearch,
@@ -41,8 +42,6 @@ _MAX_NEIGHBORS = 8
 
 _MAX_WRITE_LOOK_BACK = 40
 _MAX_RETURN_LOOK_BACK = 20
-_BEFORE_RUN = -1
-"""A clock that is earlier than all executions."""
 
 
 class DependenceGraph(HistorySearch):
@@ -184,8 +183,8 @@ class DependenceGraph(HistorySearch):
             if name and attribute in FRAMEWORK_ATTRIBUTES:
                 continue
             yield from self._find_read_edges(name, write, device)
-            clock = _BEFORE_RUN if write is None else write.execution.number
-            last_write_clocks[attribute] = max(clock, last_write_clocks.get(attribute, _BEFORE_RUN))
+            clock = BEFORE_RUN if write is None else write.execution.number
+            last_write_clocks[attribute] = max(clock, last_write_clocks.get(attribute, BEFORE_RUN))
 
         for attribute, clock in last_write_clocks.items():
             conditions = self.find_skipping_conditions(
@@ -368,15 +367,11 @@ def _list_writer_edges(last_write: Write) -> list[Edge]:
 
 def _classify_write(write: Write) -> DependenceKind:
     """Return the kind of the edge that leads from a read to this write."""
-    if _is_in_constructor(write):
+    if is_in_constructor(write.execution):
         return DependenceKind.FIRST_VALUE
     if write.has_changed:
         return DependenceKind.ATTRIBUTE
     return DependenceKind.SAME_VALUE
-
-
-def _is_in_constructor(write: Write) -> bool:
-    return write.execution.statement.function.name == "__init__"
 
 
 def _iter_recent_and_rare_writes(last_write: Write) -> Iterator[Write]:
@@ -397,5 +392,5 @@ def _iter_recent_and_rare_writes(last_write: Write) -> Iterator[Write]:
     indexed_writes.sort(key=lambda other: other.execution.number, reverse=True)
     for other in indexed_writes:
         is_older = other.execution.number <= write.execution.number
-        if is_older and other.has_changed and not _is_in_constructor(other):
+        if is_older and other.has_changed and not is_in_constructor(other.execution):
             yield other

@@ -61,6 +61,11 @@ def may_have_effect(execution: Execution) -> bool:
     return any(effect.endswith("()") and effect != "print()" for effect in statement.effects)
 
 
+def is_in_constructor(execution: Execution) -> bool:
+    """Return whether an execution is of a statement in an ``__init__`` method."""
+    return execution.statement.function.name == "__init__"
+
+
 def has_iterated(execution: Execution) -> bool:
     """Return whether an execution is the head of a loop that has run its body at least once."""
     return execution.statement.kind is StatementKind.LOOP and bool(execution.outcome)

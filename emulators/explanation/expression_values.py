@@ -1,7 +1,7 @@
 """The values that the expressions of a statement had in one execution.
 
-`line_text` and `condition_text` put them into words. They share one `ExpressionValues` for each
-execution, so that no value is mentioned twice.
+`line_text`, `condition_text` and `facts` put them into words. The first two share one
+`ExpressionValues` for each execution, so that no value is mentioned twice.
 """
 
 from __future__ import annotations

@@ -15,7 +15,8 @@ from emulators.events.differences import format_pair
 from emulators.events.outlines import Collection, Record, Word
 from emulators.events.snapshots import OPAQUE
 from emulators.events.value_text import format_value
-from emulators.explanation.tracing.executions import MAX_RECORDED, Execution
+from emulators.explanation.expression_values import ExpressionValues
+from emulators.explanation.tracing.executions import Execution
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.inspection.syntax_trees import called_name
 
@@ -85,6 +86,7 @@ def find_deciding_operands(
         return
 
     operands = [operand for operand in test.values if not isinstance(operand, ast.Constant)]
+    has_literal = len(operands) < len(test.values)
     # A true `and` and a false `or` depend on all of their operands.
     needs_all_operands = outcome if isinstance(test.op, ast.And) else not outcome
     if needs_all_operands:
@@ -92,9 +94,7 @@ def find_deciding_operands(
             yield from find_deciding_operands(operand, outcome, is_evaluated)
     elif is_evaluated is None:
         yield test, outcome
-    elif len(operands) == len(
-        test.values
-    ):  # else a literal, which leaves no trace, may have decided
+    elif not has_literal:  # a literal leaves no trace, so it may have decided unnoticed
         evaluated_operands = [operand for operand in operands if is_evaluated(operand)]
         if evaluated_operands:
             yield from find_deciding_operands(evaluated_operands[-1], outcome, is_evaluated)
@@ -106,10 +106,10 @@ def find_facts(execution: Execution) -> list[Fact]:
     if execution.outcome is None or not isinstance(test, ast.expr):
         return []
 
-    condition = _EvaluatedCondition(execution)
+    values = ExpressionValues(execution)
+    condition = _EvaluatedCondition(values, execution.statement.function.variables)
     # After a long comprehension, the values of later operands are not recorded any more.
-    has_all_values = len(execution.values) < MAX_RECORDED
-    is_evaluated = condition.is_evaluated if has_all_values else None
+    is_evaluated = values.is_evaluated if values.is_complete else None
 
     facts_by_claim = {}
     for operand, is_true in find_deciding_operands(test, bool(execution.outcome), is_evaluated):
@@ -121,17 +121,9 @@ def find_facts(execution: Execution) -> list[Fact]:
 class _EvaluatedCondition:
     """One execution of a condition, with the values that its parts had."""
 
-    def __init__(self, execution: Execution) -> None:
-        parts = execution.statement.parts
-        self._local_variables = execution.statement.function.variables
-        self._values: dict[ast.expr, Any] = {}
-        for key, value in execution.values:
-            if isinstance(key, int) and key in parts:
-                self._values[parts[key]] = value
-
-    def is_evaluated(self, node: ast.expr) -> bool:
-        """Return whether an expression was evaluated, which shows in a value for a part of it."""
-        return any(part in self._values for part in ast.walk(node))
+    def __init__(self, values: ExpressionValues, local_variables: frozenset[str]) -> None:
+        self._values = values
+        self._local_variables = local_variables
 
     def make_fact(self, node: ast.expr, is_true: bool) -> Fact:
         """Return the fact that follows from an operand of the condition being true or false."""
@@ -142,9 +134,11 @@ class _EvaluatedCondition:
             return Fact(node, code if is_true else f"not ({code})")
 
         code = _format_operand(node)
-        value = is_true if called_name(node) in ("all", "any") else self._get_value(node)
+        value = is_true if called_name(node) in ("all", "any") else self._values.get(node)
         # A message that the tracer saw arrive is opaque, but an older message is a record.
-        is_object = node in self._values and (value is OPAQUE or isinstance(value, Record))
+        is_object = node in self._values.last_values and (
+            value is OPAQUE or isinstance(value, Record)
+        )
         if is_true and is_object:
             return Fact(node, f"{code} is not None", left=value, sign="is not", right=None)
         if value is OPAQUE:
@@ -155,8 +149,8 @@ class _EvaluatedCondition:
         """Return the fact that follows from a comparison of two operands being true or false."""
         left_node = node.left
         right_node = node.comparators[0]
-        left = self._get_value(left_node)
-        right = self._get_value(right_node)
+        left = self._values.get(left_node)
+        right = self._values.get(right_node)
         sign = SIGNS[type(node.ops[0])]
         if sign in _EQUALITY_SIGNS and self._is_symbol(right_node) and _is_simple(left):
             # "state is WANTED" says more than "state != State.HELD".
@@ -174,18 +168,12 @@ class _EvaluatedCondition:
             values = ""
         return Fact(node, claim, left, sign, right, values)
 
-    def _get_value(self, node: ast.expr) -> Any:
-        """Return the snapshot of an expression's value, or `OPAQUE` if none was recorded."""
-        if isinstance(node, ast.Constant):
-            return node.value
-        return self._values.get(node, OPAQUE)
-
     def _is_symbol(self, node: ast.expr) -> bool:
         """Return whether an expression is a constant other than a number, such as `State.HELD`."""
         names = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)}
         if not names.isdisjoint(self._local_variables):
             return False
-        value = self._get_value(node)
+        value = self._values.get(node)
         return _is_simple(value) and type(value) not in (int, float)
 
 

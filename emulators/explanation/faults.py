@@ -48,7 +48,8 @@ def draft_fault_steps(
     faults = _list_candidates(history, criteria, selection, clock)
     if not faults:
         return []
-    devices = {step.device for step in steps} | {other.subject.device for other in criteria}
+    devices = {step.device for step in steps}
+    devices.update(criterion.subject.device for criterion in criteria)
     devices.discard(None)
     losses = _choose_losses(history, faults, criteria, devices)
 

@@ -30,6 +30,8 @@ IsProvided = Callable[[Statement], bool]
 
 STABLE = "stable"
 """The class attribute that lists which attributes of a device survive a restart."""
+BEFORE_RUN = -1
+"""A clock that is earlier than all executions."""
 MAX_LOOK_BACK = 400
 """How many executions or events a search goes back."""
 _MAX_CONDITION_LOOK_BACK = 40

@@ -80,7 +80,7 @@ def _is_failed_message_test(execution: Execution) -> bool:
 
 
 def _classify_in_constructor(statement: Statement) -> LineRole:
-    """A constructor copies its parameters, passes them to a call, or sets an initial value."""
+    """Return COPY if a line of a constructor copies a parameter or makes a call, else SETUP."""
     node = statement.nodes[0]
     value = getattr(node, "value", None)
     is_parameter = isinstance(value, ast.Name) and value.id in statement.function.parameters

@@ -78,11 +78,10 @@ class _LineDescriber:
     def describe_result(self) -> str:
         """Describe what the execution has decided, assigned, returned, written and sent."""
         kind = self._statement.kind
+        is_condition = kind in (StatementKind.TEST, StatementKind.FILTER)
         if kind is StatementKind.LOOP:
             phrases = [self._describe_loop()]
-        elif kind in (StatementKind.TEST, StatementKind.FILTER) and isinstance(
-            self._node, ast.expr
-        ):
+        elif is_condition and isinstance(self._node, ast.expr):
             phrases = [self._describe_test(self._node)]
         else:
             phrases = [self._describe_assignment(), self._describe_return()]

@@ -8,8 +8,8 @@ from typing import NamedTuple
 from emulators.events.snapshots import ABSENT
 from emulators.explanation.change_text import describe_change
 from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.execution_traits import is_in_constructor
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
-from emulators.explanation.slicing_criteria.searches import is_in_constructor
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import prepare_describer, shorten_message
 from emulators.explanation.tracing.executions import OUTSIDE, Cause, Execution
@@ -40,17 +40,18 @@ def collect_step_effects(
     A subject is left out if its event is already one of the `other_steps`.
     """
     shown_positions = {step.position for step in other_steps if step.cause is None}
-    criteria = [
+    unshown_criteria = [
         criterion
         for criterion in criteria
         if criterion.traced_event is None
         or locate_event(criterion.traced_event) not in shown_positions
     ]
     all_values = graph.history.values
-    values = [all_values[other.subject] for other in criteria if other.subject in all_values]
+    unshown_subjects = [criterion.subject for criterion in unshown_criteria]
+    values = [all_values[subject] for subject in unshown_subjects if subject in all_values]
 
     effects_by_cause: dict[Cause, list[StepEffect]] = {}
-    for criterion in criteria:
+    for criterion in unshown_criteria:
         for cause, effects in _find_effects(graph, criterion, values):
             # A cause has the number 0 while its thread is waiting.
             if cause is not None and cause.kind != OUTSIDE and cause.number != 0:

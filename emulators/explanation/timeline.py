@@ -459,7 +459,8 @@ def _is_shown_by_line(effect: StepEffect, selection: Sequence[Execution]) -> boo
 
 def _is_action(effect: StepEffect) -> bool:
     """Return whether the text of an effect can follow the name of its device, as "sends …" can."""
-    return effect.traced_event is not None and not effect.text.startswith("its ")
+    has_own_subject = effect.text.startswith("its ")
+    return effect.traced_event is not None and not has_own_subject
 
 
 def _join_effects(effects: Sequence[StepEffect], separator: str = "; ") -> str:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from emulators.base.device_names import device_name
 from emulators.events.envelopes import DESTINATION, SENDER
 from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.history_search import BEFORE_RUN
 from emulators.explanation.omissions.return_reasons import find_return_reasons
 from emulators.explanation.omissions.unfinished_work import describe_unfinished_work
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
@@ -106,7 +107,8 @@ def _list_suspects(history: TraceHistory, criteria: Sequence[SlicingCriterion]) 
 
 def _collect_named_devices(criteria: Sequence[SlicingCriterion]) -> set[int | None]:
     """Return the devices that are subjects themselves."""
-    return {other.subject.device for other in criteria if other.subject.kind == subjects.DEVICE}
+    all_subjects = [criterion.subject for criterion in criteria]
+    return {subject.device for subject in all_subjects if subject.kind == subjects.DEVICE}
 
 
 def _list_stuck_devices(graph: DependenceGraph, criteria: Sequence[SlicingCriterion]) -> list[int]:
@@ -140,8 +142,10 @@ def _list_partners(graph: DependenceGraph, stuck_devices: Sequence[int]) -> list
         return any(send.envelope[SENDER] in stuck_devices for send in unread_sends)
 
     def has_skipped_send(device: int) -> bool:
-        clock = history.goal_clock
-        return bool(graph.find_skipping_conditions(["send()"], device, since=-1, before=clock))
+        conditions = graph.find_skipping_conditions(
+            ["send()"], device, since=BEFORE_RUN, before=history.goal_clock
+        )
+        return bool(conditions)
 
     partners = [device for device in ended_devices if has_ignored_stuck_device(device)]
     partners += [

@@ -40,7 +40,11 @@ def find_waiting_devices(
         for criterion in criteria
         if criterion.subject.kind == subjects.DEVICE and criterion.subject.device in history.waiting
     ]
-    devices = [other.subject.device for other in stuck_criteria if other.subject.device is not None]
+    devices = [
+        criterion.subject.device
+        for criterion in stuck_criteria
+        if criterion.subject.device is not None
+    ]
     if not devices and has_early_return and not is_stopped_early(history):
         devices = list(history.waiting)
     if not devices:

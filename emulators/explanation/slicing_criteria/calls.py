@@ -8,6 +8,7 @@ from emulators.events.snapshots import scalars_in, snapshot
 from emulators.explanation.dependence_kinds import DependenceKind, Edge, rank_edges
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import has_iterated
+from emulators.explanation.history_search import BEFORE_RUN
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.slicing_criteria.searches import (
     MAX_ALTERNATIVES,
@@ -140,7 +141,9 @@ def find_missing_call_criterion(graph: DependenceGraph, subject: Subject) -> Sli
     effects = [f"{subject.path[0]}()"]
     conditions: list[Execution] = []
     for device in devices:
-        conditions += graph.find_skipping_conditions(effects, device, since=-1, before=clock)
+        conditions += graph.find_skipping_conditions(
+            effects, device, since=BEFORE_RUN, before=clock
+        )
     # The latest come first, but loops that ran their bodies are the least likely.
     conditions.sort(key=lambda condition: (has_iterated(condition), -condition.number))
     conditions = drop_repeated_statements(conditions)

@@ -35,7 +35,7 @@ class SlicingCriterion:
     def decisive_execution(self) -> Execution | None:
         """The execution that made the subject what it is, or that kept it from changing."""
         for edge in self.edges:
-            if edge.link is DependenceKind.DECIDES:
+            if edge.kind is DependenceKind.DECIDES:
                 return edge.execution
         condition = self.blocking_condition
         # A loop that ran its body may or may not have left out an iteration.

@@ -7,14 +7,13 @@ from collections.abc import Iterator, Sequence
 from emulators.events.envelopes import CLASS, SERIAL
 from emulators.explanation.dependence_kinds import DependenceKind, Edge, rank_edges
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.execution_traits import is_idle
+from emulators.explanation.execution_traits import is_idle, is_in_constructor
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.slicing_criteria.searches import (
     find_blocking_conditions,
     find_handler_edges,
     find_recent_action_edges,
     follow_sent_messages,
-    is_in_constructor,
     rank_blocking_conditions,
 )
 from emulators.explanation.tracing.executions import Execution

@@ -42,5 +42,5 @@ def find_criterion(
 
 
 def _is_local_variable(subject: Subject) -> bool:
-    """The path of a local variable starts with its function, as in ``("run()", "votes")``."""
+    """Return whether a value's path starts with a function, as ``("run()", "votes")`` does."""
     return str(subject.path[0]).endswith("()")

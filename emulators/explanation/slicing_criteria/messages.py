@@ -128,14 +128,18 @@ def _find_deferred_handling(graph: DependenceGraph, receipt: Cause) -> list[Exec
     """
     for execution in graph.get_executions(receipt):
         for write in execution.writes:
-            if not write.is_attribute and (writer := _find_next_writer(graph.history, write)):
-                successors = [
-                    other for other in writer.call.executions if other.number >= writer.number
-                ]
-                return [
-                    other for other in successors[:MAX_ALTERNATIVES] if other.cause is writer.cause
-                ]
+            if write.is_attribute:
+                continue
+            writer = _find_next_writer(graph.history, write)
+            if writer is not None:
+                return _list_executions_from(writer)
     return []
+
+
+def _list_executions_from(first: Execution) -> list[Execution]:
+    """Return an execution and the next few of its call, as far as they have the same cause."""
+    successors = [other for other in first.call.executions if other.number >= first.number]
+    return [other for other in successors[:MAX_ALTERNATIVES] if other.cause is first.cause]
 
 
 def _find_next_writer(history: TraceHistory, write: Write) -> Execution | None:

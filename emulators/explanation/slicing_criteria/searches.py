@@ -28,11 +28,6 @@ def drop_repeated_statements(executions: Iterable[Execution]) -> list[Execution]
     return list(by_statement.values())
 
 
-def is_in_constructor(execution: Execution) -> bool:
-    """Return whether an execution is of a statement in an ``__init__`` method."""
-    return execution.statement.function.name == "__init__"
-
-
 def find_recent_action_edges(graph: DependenceGraph, device: int | None, clock: int) -> list[Edge]:
     """Return edges to the last statements before `clock` in which a device wrote or sent."""
     last_executions = graph.find_last_executions(device, clock)

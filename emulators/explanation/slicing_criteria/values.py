@@ -7,14 +7,14 @@ from collections.abc import Collection, Iterator, Sequence
 from emulators.events.snapshots import ABSENT, attribute_names_in
 from emulators.explanation.dependence_kinds import DependenceKind, Edge, rank_edges
 from emulators.explanation.dependences import DependenceGraph
-from emulators.explanation.history_search import STABLE
+from emulators.explanation.execution_traits import is_in_constructor
+from emulators.explanation.history_search import BEFORE_RUN, STABLE
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.slicing_criteria.searches import (
     MAX_ALTERNATIVES,
     drop_repeated_statements,
     find_handler_edges,
     find_recent_action_edges,
-    is_in_constructor,
     rank_blocking_conditions,
 )
 from emulators.explanation.tracing.executions import Execution
@@ -39,7 +39,7 @@ def find_value_criterion(
         criterion.edges += _find_last_step_edges(graph, subject, changes[-1])
 
     effects = collect_write_effects(watched_value)
-    since = changes[-1].clock if changes else -1
+    since = changes[-1].clock if changes else BEFORE_RUN
     conditions = graph.find_skipping_conditions(effects, subject.device, since, clock)
     criterion.edges += rank_blocking_conditions(conditions)
     if conditions and _is_never_updated(changes):

@@ -179,7 +179,10 @@ class _FileRewriter(ExpressionRewriter):
         code = tree.body[len(preamble) :]
         if not code:
             return copy_node(tree)
-        enter = self._make_call_assignment(code[0], 0, make_constant(None, code[0]))
+        anchor = code[0]
+        enter = self._make_call_assignment(
+            anchor, function_number=0, enclosing_call=make_constant(None, anchor)
+        )
         body = self._rewrite_block(code, _FlowContext())
         leave = self._make_hook_statement("leave_function", code[-1])
         return copy_node(tree, body=[*preamble, enter, *body, leave])

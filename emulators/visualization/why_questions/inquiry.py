@@ -77,9 +77,9 @@ class Inquiry:
             return None
         if step.event < 0:
             raise UsageError("this step has no message; ask about a value, as in: why 1 table[5]")
-        return self.ask_about_message(self._lookahead.rows[step.event].message)
+        return self.find_message_subject(self._lookahead.rows[step.event].message)
 
-    def ask_about_message(self, serial: int) -> Subject:
+    def find_message_subject(self, serial: int) -> Subject:
         """Return the subject for a message: why it was sent, or why it has changed nothing."""
         row_count = self._step.rows  # describing the step may add to the rows
         rows = self._lookahead.rows[:row_count]

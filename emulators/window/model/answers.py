@@ -39,7 +39,7 @@ def answer_question(
     if isinstance(question, str):
         subject = inquiry.parse_question(question)
     elif isinstance(question, int):
-        subject = inquiry.ask_about_message(question)
+        subject = inquiry.find_message_subject(question)
     else:
         subject = question
 
