@@ -2269,6 +2269,9 @@ RENAMED = {
         "OLDEST_SAMPLE": "MAX_SAMPLE_AGE",
         "PATIENCE": "REQUEST_TIMEOUT",
     },
+    "lectures.lecture04_mutual_exclusion.original": {
+        "brings_a_newcomer": "stages_late_join",
+    },
     "lectures.lecture04_mutual_exclusion.picture": {
         "OF_ELECTIONS": "ELECTION_SENTENCES",
         "election": "annotate_election",
@@ -2481,6 +2484,11 @@ RENAMED = {
     },
     "lectures.lecture15_game.stored_value": {
         "stored_value": "describe_stored_value",
+    },
+    "lectures.lecture16_coteries.properties": {
+        "Request": "StampedRequest",
+        "Voting": "VotingProperty",
+        "VotingProperty.of_program": "create_for_program",
     },
     "lectures.lecture17_rpc.memory": {
         "CHARACTERS": "CHARACTERS_PER_VALUE",

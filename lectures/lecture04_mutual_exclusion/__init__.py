@@ -1,4 +1,7 @@
-"""Declaration of lecture 4, mutual exclusion and election."""
+"""The declaration of lecture 4: algorithms for mutual exclusion, and two for electing a leader.
+
+Properties and workloads are imported late, since many commands need none of them.
+"""
 
 from __future__ import annotations
 
@@ -12,49 +15,58 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _properties() -> Sequence[Declared]:
+def _load_election_properties() -> Sequence[Declared]:
+    """Return the properties of an election, set up to read the leader from each device."""
     from emulators.api.lectures import configured, election
 
-    return [
-        configured(kind, election.leader_of, ())
-        for kind in (election.EveryoneKnows, election.OneLeader, election.RightLeader)
-    ]
+    property_classes = (election.EveryoneKnows, election.OneLeader, election.RightLeader)
+    failed_devices = ()  # So a device that ends silently does not count as failed.
+    return [configured(cls, election.leader_of, failed_devices) for cls in property_classes]
 
 
-def _of_ring() -> Sequence[Declared]:
+def _load_ring_properties() -> Sequence[Declared]:
     from lectures.lecture04_mutual_exclusion.properties import CarriesOn
 
     return (CarriesOn,)
 
 
-def _of_threads() -> Sequence[Declared]:
+def _load_thread_properties() -> Sequence[Declared]:
     from lectures.lecture04_mutual_exclusion.rules import KeptWhileInside
 
     return (KeptWhileInside,)
 
 
-def _of_elections() -> Workload:
+def _load_election_workload() -> Workload:
     from lectures.lecture04_mutual_exclusion.workload import ELECTION_WORKLOAD
 
     return ELECTION_WORKLOAD
 
 
-_ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
-_LEADER = ("leader_known", "one_leader", "largest_leads", "termination")
-_CAN_DEADLOCK = Algorithm(breaks=_ENTRY[1:], laws={"messages_per_entry": "about 3(2√n - 1)"})
-_ASKS_ALL = Algorithm((*_ENTRY, "entry_order"), laws={"messages_per_entry": "2(n - 1)"})
-_OF_LOCKS = Assumptions(devices=(2, 5), limits=Limits(rounds=100, time=8.0, messages=10_000))
-_IN_THREAD = Algorithm(
-    (*_ENTRY, "kept_while_inside"),
-    properties=_of_threads,
-    assumes=_OF_LOCKS._replace(corners={"low_load": Corner()}),
+_LIVENESS_PROMISES = ("deadlock", "everyone_enters", "fairness")
+_MUTEX_PROMISES = ("mutual_exclusion", *_LIVENESS_PROMISES)
+_ELECTION_PROMISES = ("leader_known", "one_leader", "largest_leads", "termination")
+
+_MUTEX_ASSUMPTIONS = Assumptions(
+    devices=(2, 5), limits=Limits(rounds=100, time=8.0, messages=10_000)
 )
-_ELECTION = Assumptions(devices=(2, 6), constants={"STARTER": (-1, 0), "RING_STEP": (1, -1)})
+_ELECTION_ASSUMPTIONS = Assumptions(
+    devices=(2, 6), constants={"STARTER": (-1, 0), "RING_STEP": (1, -1)}
+)
+
+_MAEKAWA = Algorithm(breaks=_LIVENESS_PROMISES, laws={"messages_per_entry": "about 3(2√n - 1)"})
+_RICART_AGRAWALA = Algorithm(
+    (*_MUTEX_PROMISES, "entry_order"), laws={"messages_per_entry": "2(n - 1)"}
+)
+_THREADED_MUTEX = Algorithm(
+    (*_MUTEX_PROMISES, "kept_while_inside"),
+    properties=_load_thread_properties,
+    assumes=_MUTEX_ASSUMPTIONS._replace(corners={"low_load": Corner()}),
+)
 
 LECTURE = Lecture(
     "Mutual exclusion and election",
     algorithms={
-        "Device": Algorithm(promises=(), survives=()),  # it has no critical section
+        "Device": Algorithm(promises=(), survives=()),  # It has no critical section.
         "WorkerDevice": Algorithm(),
         "Pinger": Algorithm(("termination",)),
         "Centralised": Algorithm(
@@ -64,34 +76,41 @@ LECTURE = Lecture(
         "HeartbeatTokenRing": Algorithm(
             ("mutual_exclusion", "deadlock", "carries_on"),
             survives=("crash",),
-            properties=_of_ring,
+            properties=_load_ring_properties,
             assumes=Assumptions(
                 most_crashes=lambda devices: devices // 2,
                 devices=(3, 5),
                 limits=Limits(rounds=320, time=32.0, messages=100_000),
             ),
         ),
-        "RicartAgrawala": _ASKS_ALL,
+        "RicartAgrawala": _RICART_AGRAWALA,
         "SuzukiKasami": Algorithm(laws={"messages_per_entry": "at most n"}),
-        "AsyncCentralised": _IN_THREAD,
-        "AsyncTokenRing": _IN_THREAD,
-        "AsyncRicartAgrawala": _IN_THREAD._replace(
-            promises=(*_ENTRY, "entry_order", "kept_while_inside"), laws=_ASKS_ALL.laws
+        "AsyncCentralised": _THREADED_MUTEX,
+        "AsyncTokenRing": _THREADED_MUTEX,
+        "AsyncRicartAgrawala": _THREADED_MUTEX._replace(
+            promises=(*_MUTEX_PROMISES, "entry_order", "kept_while_inside"),
+            laws=_RICART_AGRAWALA.laws,
         ),
-        "AsyncSuzukiKasami": _IN_THREAD,
-        "Maekawa": _CAN_DEADLOCK,
-        "AsyncMaekawa": _CAN_DEADLOCK,
-        "ChangRoberts": Algorithm(_LEADER, assumes=_ELECTION, workload=_of_elections),
+        "AsyncSuzukiKasami": _THREADED_MUTEX,
+        "Maekawa": _MAEKAWA,
+        "AsyncMaekawa": _MAEKAWA,
+        "ChangRoberts": Algorithm(
+            _ELECTION_PROMISES, assumes=_ELECTION_ASSUMPTIONS, workload=_load_election_workload
+        ),
         "Bully": Algorithm(
-            _LEADER, survives=(), in_rounds=True, assumes=_ELECTION, workload=_of_elections
+            _ELECTION_PROMISES,
+            survives=(),
+            in_rounds=True,
+            assumes=_ELECTION_ASSUMPTIONS,
+            workload=_load_election_workload,
         ),
     },
-    promises=_ENTRY,
+    promises=_MUTEX_PROMISES,
     survives=("delay",),
-    assumes=_OF_LOCKS,
+    assumes=_MUTEX_ASSUMPTIONS,
     devices=(2, 8),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
-    properties=_properties,
+    properties=_load_election_properties,
     editable=(
         "Centralised",
         "Coordinator",

@@ -1,4 +1,8 @@
-"""Key moments of lecture 4: why a device is the next to enter, and why one becomes the leader."""
+"""The key moments of lecture 4: why a device is the next to enter, and why one becomes the leader.
+
+A key moment is an event with a caption. The functions called `explain_…` return such a caption, or
+an empty string if the run does not bear it out, since a student may have changed the algorithm.
+"""
 
 from __future__ import annotations
 
@@ -9,147 +13,179 @@ from typing import Any, NamedTuple
 from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
 
 Moments = Iterator[tuple[Event, str]]
+"""Events with their captions."""
 
 
-class _State(NamedTuple):
+class _MutexState(NamedTuple):
+    """What is remembered of a device from one turn to the next."""
+
     waiting: list[int]
     """The devices whose requests this one has queued."""
     is_leader: bool
 
 
-def _indices(collection: object) -> list[int]:
-    """Return a list of device indices as a copy, and an empty list for anything else."""
-    if isinstance(collection, list) and all(isinstance(index, int) for index in collection):
-        return list(collection)
+def _copy_indices(value: object) -> list[int]:
+    """Return a copy of a list of device indices, or an empty list if the value is not one."""
+    if isinstance(value, list) and all(isinstance(index, int) for index in value):
+        return list(value)
     return []
 
 
-def _of_type(events: list[Event], type_name: str) -> list[Event]:
-    """Return the events whose message is a REQUEST, a GRANT or a RELEASE."""
-    types = (getattr(event.envelope.fields.get("_type"), "name", "") for event in events)
-    return [event for event, name in zip(events, types, strict=True) if name == type_name]
+def _has_type(event: Event, type_name: str) -> bool:
+    """Return whether the message of an event has a type such as "REQUEST" or "GRANT"."""
+    message_type = event.envelope.fields.get("_type")
+    return getattr(message_type, "name", "") == type_name
+
+
+def _filter_by_type(events: list[Event], type_name: str) -> list[Event]:
+    return [event for event in events if _has_type(event, type_name)]
 
 
 class MutexMoments(KeyMoments):
-    """Finds the key moments of all algorithms of the lecture, each known by its given class."""
+    """Finds the key moments of all algorithms of the lecture, each known by its provided class."""
 
     def __init__(self) -> None:
         self._describers: dict[type, Callable[[Turn], Moments]] = {}  # by class of device
-        self._askers: list[int] = []  # that wait for the token, in the order of their requests
-        self._token_queue: list[int] = []  # as the token was last sent
-        self._token_reasons: dict[int, str] = {}  # by the serial of a token in transit
-        self._has_heard_larger: set[int] = set()  # in a bully election
-        self._voting = _Voting()
+        self._suzuki_kasami = _SuzukiKasamiNarrator()
+        self._maekawa = _MaekawaNarrator()
+        self._bully = _BullyNarrator()
 
-    def read(self, device: Any) -> _State:
-        """Return a device's queue, and whether it leads."""
+    def read(self, device: Any) -> _MutexState:
+        """Return a device's queue, and whether it is the leader."""
+        waiting = _copy_indices(peek.attribute(device, "waiting"))
         is_leader = peek.attribute(device, "leader", int) == peek.index(device)
-        return _State(_indices(peek.attribute(device, "waiting")), is_leader)
+        return _MutexState(waiting, is_leader)
 
     def describe(self, turn: Turn) -> Moments:
-        """Yield the key moments of the algorithm that the device runs."""
+        """Yield the key moments of a turn, according to the algorithm that its device runs."""
         device_class = type(turn.device)
         if device_class not in self._describers:
             self._describers[device_class] = self._choose_describer(turn.device)
         return self._describers[device_class](turn)
 
     def _choose_describer(self, device: object) -> Callable[[Turn], Moments]:
+        """Return the function that finds the key moments of a device's algorithm."""
         if peek.is_a(device, "SuzukiKasami"):
-            return self._describe_token
+            return self._suzuki_kasami.describe
         if peek.is_a(device, "Maekawa"):
-            return self._voting.describe
+            return self._maekawa.describe
         if peek.is_a(device, "Coordinator"):
-            return _describe_grant
+            return _describe_grants
         if peek.is_a(device, "ChangRoberts"):
             return _describe_ring_election
         if peek.is_a(device, "Bully"):
-            return self._describe_bully_election
-        return _describe_entry
+            return self._bully.describe
+        return _describe_entries
 
-    def _describe_token(self, turn: Turn) -> Moments:
-        """Explain a token when it arrives: only its holder shows its queue and its vector."""
+
+# -- mutual exclusion
+
+
+class _SuzukiKasamiNarrator:
+    """Follows the requests and the token, to say why a device is the next to get the token."""
+
+    def __init__(self) -> None:
+        self._requesters: list[int] = []  # waiting for the token, in the order of their requests
+        self._previous_queue: list[int] = []  # the token's queue when it was last sent
+        self._captions: dict[int, str] = {}  # by the serial number of a token in transit
+
+    def describe(self, turn: Turn) -> Moments:
+        """Yield a caption if the token arrives, and prepare the next one if it is passed on.
+
+        A caption waits for the arrival, because the picture shows the queue only at the holder.
+        """
+        entries = turn.of_kind("enter")
         for receipt in turn.received("SKToken"):
-            if sentence := self._token_reasons.pop(receipt.envelope.serial, ""):
-                entries = turn.of_kind("enter")
-                yield (entries[0] if entries else receipt), sentence
+            if caption := self._captions.pop(receipt.envelope.serial, ""):
+                event = entries[0] if entries else receipt
+                yield event, caption
         for send in turn.sent():
             if send.envelope.is_a("SKToken"):
-                receiver = send.envelope.destination
-                queue = _indices(send.envelope.field("queue"))
-                reason = self._explain_token(turn, receiver, queue)
-                self._token_reasons[send.envelope.serial] = reason
-                self._token_queue = queue
-                self._askers = [asker for asker in self._askers if asker != receiver]
-            elif turn.actor not in self._askers and _of_type([send], "REQUEST"):
-                self._askers.append(turn.actor)
+                self._note_handover(turn.actor, send)
+            elif turn.actor not in self._requesters and _has_type(send, "REQUEST"):
+                self._requesters.append(turn.actor)
 
-    def _explain_token(self, turn: Turn, receiver: int, queue: list[int]) -> str:
-        """Say why the token of Suzuki and Kasami goes to a device, with this queue behind it."""
-        if receiver not in self._askers:
+    def _note_handover(self, sender: int, send: Event) -> None:
+        """Store the caption for a token that is sent, and count its receiver as served."""
+        receiver = send.envelope.destination
+        queue = _copy_indices(send.envelope.field("queue"))
+        self._captions[send.envelope.serial] = self._explain_handover(sender, receiver, queue)
+        self._previous_queue = queue
+        if receiver in self._requesters:
+            self._requesters.remove(receiver)
+
+    def _explain_handover(self, sender: int, receiver: int, queue: list[int]) -> str:
+        """Say why `receiver` gets the token before those in `queue`, or return an empty string."""
+        if receiver not in self._requesters:
             return ""
-        gets_token = f"device {receiver} gets the token"
-        if self._token_queue:
-            is_first = receiver == self._token_queue[0]
-            return f"{gets_token}: it was first in the token's queue" if is_first else ""
+        action = f"device {receiver} gets the token"
+        if self._previous_queue:
+            was_first = receiver == self._previous_queue[0]
+            return f"{action}: it was first in the token's queue" if was_first else ""
         if not queue:
-            return f"{gets_token}: it has asked, and device {turn.actor} was not using it"
+            return f"{action}: it has asked, and device {sender} was not using it"
         if receiver > min(queue):
             return ""
-        first_asker = next(asker for asker in self._askers if asker in (receiver, *queue))
-        if first_asker == receiver:
-            return f"{gets_token}: of those waiting, its index is lowest"
-        return f"device {first_asker} asked first, but {gets_token}: its index is lower"
-
-    def _describe_bully_election(self, turn: Turn) -> Moments:
-        actor = turn.actor
-        if any(receipt.envelope.sender > actor for receipt in turn.received()):
-            self._has_heard_larger.add(actor)
-        if not turn.after.is_leader or turn.before.is_leader:
-            return
-        if actor == len(turn.devices) - 1:
-            yield turn.last, f"device {actor} becomes the leader: it has the largest index"
-        elif actor not in self._has_heard_larger:
-            yield turn.last, f"device {actor} becomes the leader: no larger device has answered"
+        contenders = {receiver, *queue}
+        first_requester = next(device for device in self._requesters if device in contenders)
+        if first_requester == receiver:
+            return f"{action}: of those waiting, its index is lowest"
+        return f"device {first_requester} asked first, but {action}: its index is lower"
 
 
-class _Voting:
+class _MaekawaNarrator:
     """Follows the votes of Maekawa's algorithm, to find devices that wait for each other."""
 
     def __init__(self) -> None:
         self._holders: dict[int, int] = {}  # by voter: who has its vote, and has not entered yet
-        self._queues: dict[int, list[int]] = {}  # by voter
-        self._is_stuck = False  # as the last key moment says
+        self._queues: dict[int, list[int]] = {}  # by voter: who waits for its vote
+        self._has_reported_cycle = False  # since the last entry or crash
 
     def describe(self, turn: Turn) -> Moments:
-        voter = turn.actor
-        self._queues[voter] = turn.after.waiting
-        grants = _of_type(turn.sent(), "GRANT")
+        """Yield a caption for an entry, or for a message that closes a cycle of waiting devices."""
+        device = turn.actor
+        self._queues[device] = turn.after.waiting
+        grants = _filter_by_type(turn.sent(), "GRANT")
         if grants:
-            self._holders[voter] = grants[-1].envelope.destination
+            self._holders[device] = grants[-1].envelope.destination
+
         if turn.of_kind("enter") or turn.of_kind("crash"):
-            self._is_stuck = False
-            holders = self._holders.items()
-            self._holders = {other: holder for other, holder in holders if holder != turn.actor}
-            yield from _describe_entry(turn)
-            return
+            self._has_reported_cycle = False
+            self._forget_holder(device)
+            yield from _describe_entries(turn)
+        elif grants:
+            yield from self._describe_cycle(device, grants[-1])
+        elif requests := _filter_by_type(turn.received(), "REQUEST"):
+            yield from self._describe_cycle(device, requests[-1])
 
-        changes = grants or _of_type(turn.received(), "REQUEST")
-        if not changes or self._is_stuck or voter not in self._holders:
+    def _forget_holder(self, device: int) -> None:
+        """Forget the votes that a device holds, because it no longer waits for any others."""
+        self._holders = {
+            voter: holder for voter, holder in self._holders.items() if holder != device
+        }
+
+    def _describe_cycle(self, voter: int, event: Event) -> Moments:
+        """Yield a caption for `event` if the vote of `voter` is part of a new cycle of waiting."""
+        if self._has_reported_cycle or voter not in self._holders:
             return
-        if circle := self._circle_through(voter):
-            self._is_stuck = True
+        if cycle := self._find_cycle(voter):
+            self._has_reported_cycle = True
             # It is not called a deadlock, because a student's voters may ask for their votes back.
-            other = "the other" if len(circle) == 2 else "another of them"
-            yield changes[-1], f"{words.devices(circle)} each wait for a vote that {other} has"
+            holder = "the other" if len(cycle) == 2 else "another of them"
+            yield event, f"{words.devices(cycle)} each wait for a vote that {holder} has"
 
-    def _circle_through(self, voter: int) -> list[int]:
-        """Return devices that wait for each other, one of them for the vote of this voter."""
+    def _find_cycle(self, voter: int) -> list[int]:
+        """Return devices that wait for each other, one of them for the vote of `voter`.
+
+        The search is breadth-first, so the cycle is a shortest one. If there is none, it is empty.
+        """
         holder = self._holders[voter]
-        chains = deque([[waiter] for waiter in self._queues[voter] if waiter != holder])
+        # In a chain, each device waits for a vote that the one before it holds.
+        chains = deque([waiter] for waiter in self._queues[voter] if waiter != holder)
         visited = set(self._queues[voter])
         while chains:
             chain = chains.popleft()
-            for waiter in self._waiting_for(chain[-1]):
+            for waiter in self._iter_blocked_devices(chain[-1]):
                 if waiter == holder:
                     return sorted([*chain, holder])
                 if waiter not in visited:
@@ -157,25 +193,18 @@ class _Voting:
                     chains.append([*chain, waiter])
         return []
 
-    def _waiting_for(self, device: int) -> Iterator[int]:
+    def _iter_blocked_devices(self, device: int) -> Iterator[int]:
+        """Yield the devices that wait for a vote that `device` holds."""
         for voter, holder in self._holders.items():
             if holder == device:
                 yield from self._queues[voter]
 
 
-def _describe_ring_election(turn: Turn) -> Moments:
-    if not turn.after.is_leader or turn.before.is_leader:
-        return
-    for receipt in turn.received("Vote"):
-        if receipt.envelope.field("vote") == turn.actor:
-            yield receipt, f"device {turn.actor} becomes the leader: its own index has come back"
-
-
-def _describe_grant(turn: Turn) -> Moments:
-    """Say why the coordinator lets a device enter."""
-    requests = _of_type(turn.received(), "REQUEST")
+def _describe_grants(turn: Turn) -> Moments:
+    """Yield a caption that says why the coordinator lets a device enter."""
+    requests = _filter_by_type(turn.received(), "REQUEST")
     queue = turn.before.waiting + [request.envelope.sender for request in requests]
-    for grant in _of_type(turn.sent(), "GRANT"):
+    for grant in _filter_by_type(turn.sent(), "GRANT"):
         receiver = grant.envelope.destination
         if queue == [receiver]:
             yield grant, f"device {receiver} gets the grant: no other request is waiting"
@@ -183,43 +212,86 @@ def _describe_grant(turn: Turn) -> Moments:
             yield grant, f"device {receiver} gets the grant: its request arrived first"
 
 
-def _describe_entry(turn: Turn) -> Moments:
+def _describe_entries(turn: Turn) -> Moments:
+    """Yield each entry into the critical section whose reason is known, with that reason."""
     for entry in turn.of_kind("enter"):
-        if sentence := _explain_entry(turn):
-            yield entry, sentence
+        if caption := _explain_entry(turn):
+            yield entry, caption
 
 
 def _explain_entry(turn: Turn) -> str:
     """Say why a device enters the critical section, or return an empty string."""
     device = turn.device
-    enters = f"device {turn.actor} enters"
-    grants = peek.attribute(device, "grants", int)
+    action = f"device {turn.actor} enters"
+    grant_count = peek.attribute(device, "grants", int)
     if peek.is_a(device, "TokenRing") and peek.attribute(device, "has_token", bool):
-        return f"{enters}: it holds the token that goes around the ring"
+        return f"{action}: it holds the token that goes around the ring"
     if peek.is_a(device, "Maekawa"):
         voters = peek.attribute(device, "voting_set", peek.COLLECTIONS) or ()
-        if grants == len(voters):
-            return f"{enters}: it has all {grants} votes of its voting set"
-    if peek.is_a(device, "RicartAgrawala") and grants == len(turn.devices) - 1:
-        return _explain_order_of_stamps(turn) or f"{enters}: all others have granted its request"
+        if grant_count == len(voters):
+            return f"{action}: it has all {grant_count} votes of its voting set"
+    if peek.is_a(device, "RicartAgrawala") and grant_count == len(turn.devices) - 1:
+        if caption := _explain_stamp_order(turn):
+            return caption
+        return f"{action}: all others have granted its request"
     return ""
 
 
-def _explain_order_of_stamps(turn: Turn) -> str:
-    """Say why a device of Ricart and Agrawala enters before the next one that it has deferred."""
+def _explain_stamp_order(turn: Turn) -> str:
+    """Say why a `RicartAgrawala` device enters before the next one that it has deferred.
+
+    Returns an empty string if it has deferred none, or if the timestamps do not explain the order.
+    """
     requests = []
     for index in (turn.actor, *turn.after.waiting):
         stamp = peek.attribute(turn.devices[index], "request_time", int)
         if stamp is None:
             return ""
         requests.append((stamp, index))
-    requests.sort()
     if len(requests) < 2:
         return ""
-    (stamp, first), (next_stamp, second) = requests[:2]
-    if first != turn.actor or first == second:
+
+    requests.sort()
+    first_stamp, first_device = requests[0]
+    second_stamp, second_device = requests[1]
+    if first_device != turn.actor or first_device == second_device:
         return ""
-    enters = f"device {first} enters before device {second}"
-    if stamp == next_stamp:
-        return f"{enters}: same stamp, but a lower index"
-    return f"{enters}: stamp {stamp} is older than {next_stamp}"
+    action = f"device {first_device} enters before device {second_device}"
+    if first_stamp == second_stamp:
+        return f"{action}: same stamp, but a lower index"
+    return f"{action}: stamp {first_stamp} is older than {second_stamp}"
+
+
+# -- elections
+
+
+def _has_become_leader(turn: Turn) -> bool:
+    return bool(turn.after.is_leader and not turn.before.is_leader)
+
+
+def _describe_ring_election(turn: Turn) -> Moments:
+    """Yield a caption for the vote that makes a `ChangRoberts` device the leader."""
+    if not _has_become_leader(turn):
+        return
+    for receipt in turn.received("Vote"):
+        if receipt.envelope.field("vote") == turn.actor:
+            yield receipt, f"device {turn.actor} becomes the leader: its own index has come back"
+
+
+class _BullyNarrator:
+    """Follows the answers in a Bully election, to say why a device wins it."""
+
+    def __init__(self) -> None:
+        self._outranked_devices: set[int] = set()  # They have heard from a larger device.
+
+    def describe(self, turn: Turn) -> Moments:
+        """Yield a caption if a device becomes the leader, unless a larger one has answered it."""
+        device = turn.actor
+        if any(receipt.envelope.sender > device for receipt in turn.received()):
+            self._outranked_devices.add(device)
+        if not _has_become_leader(turn):
+            return
+        if device == len(turn.devices) - 1:
+            yield turn.last, f"device {device} becomes the leader: it has the largest index"
+        elif device not in self._outranked_devices:
+            yield turn.last, f"device {device} becomes the leader: no larger device has answered"

@@ -1,4 +1,8 @@
-"""What is special about files that rest on the original course or on an earlier release."""
+"""The allowances of lecture 4 for files that are based on the template of the original course.
+
+That course asks for only one type of network, and has no injected faults: a program has to stage
+the failure or the arrival of a device by itself. `EARLIER` also identifies earlier provided code.
+"""
 
 from __future__ import annotations
 
@@ -13,45 +17,56 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared
     from emulators.api.suites import GradedRun, Judgement, Runs
 
+_MIN_SILENT_SECONDS = 1
+"""A device that sends nothing for longer than this may be one that joins later."""
 
-def _properties() -> Sequence[Declared]:
-    """Return the properties of an election in which a device fails by ending without a word."""
+
+def _load_properties() -> Sequence[Declared]:
+    """Return the properties of an election in which a device fails by ending silently."""
     from emulators.api.lectures import election
 
     return election.EveryoneKnows, election.OneLeader, election.RightLeader
 
 
 def satisfy_in_one_type(runs: Callable[..., Runs], *judgements: Judgement) -> None:
-    """Judge runs in rounds, and where these fail without: the original course asks for one type."""
+    """Require the checks to hold in either type of network, and else report the synchronous run.
+
+    `runs` is a function that takes the keyword `types`, and returns the runs to check.
+    """
     from emulators.api.suites import Failed
 
     try:
         runs(types=("sync",)).satisfy(*judgements, each=True)
-    except Failed as in_rounds:
-        try:
-            replace(runs(types=("async",)), shown=False).satisfy(*judgements, each=True)
-        except Failed:
-            raise in_rounds from None
+    except Failed:
+        if not runs(types=("async",)).passes(*judgements, each=True):
+            raise
 
 
-def brings_a_newcomer(runs: Callable[..., Runs]) -> bool:
-    """Return whether the file lets a device join by itself: the original course had no faults."""
+def stages_late_join(runs: Callable[..., Runs]) -> bool:
+    """Return whether the program holds a device back by itself, and lets it join later.
+
+    `runs` is a function that takes the keyword `types`, and returns runs without any faults.
+    """
     from emulators.api.suites import Failed
 
-    for kind in ("async", "sync"):
-        with suppress(Failed):  # it need not work in both
-            if all(map(_has_newcomer, replace(runs(types=(kind,)), shown=False))):
+    for network_type in ("async", "sync"):
+        with suppress(Failed):  # The program need not work in both types.
+            quiet_runs = replace(runs(types=(network_type,)), shown=False)
+            if all(_has_late_joiner(run) for run in quiet_runs):
                 return True
     return False
 
 
-def _has_newcomer(run: GradedRun) -> bool:
-    """Return whether a device is silent for a second while others work, and works later."""
-    spoke: dict[int | None, float] = {}
-    for event in run.trace.of("send"):
-        spoke.setdefault(event.device, event.seconds)
+def _has_late_joiner(run: GradedRun) -> bool:
+    """Return whether a device is silent at first while others enter, and enters later itself."""
     entries = list(run.trace.of("enter"))
-    return any(spoke.get(event.device, 0) > max(1, entries[0].seconds) for event in entries)
+    if not entries:
+        return False
+    first_send_times: dict[int | None, float] = {}
+    for send in run.trace.of("send"):
+        first_send_times.setdefault(send.device, send.seconds)
+    cutoff = max(_MIN_SILENT_SECONDS, entries[0].seconds)
+    return any(first_send_times.get(entry.device, 0) > cutoff for entry in entries)
 
 
 EARLIER = EarlierTemplates(
@@ -82,5 +97,5 @@ EARLIER = EarlierTemplates(
         "a_new_device_joins_the_ring": "In one type of network, a device joins the ring and works: "
         "one that starts late, or one that the file keeps silent at first.",
     },
-    properties=_properties,
+    properties=_load_properties,
 )

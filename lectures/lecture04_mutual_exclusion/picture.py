@@ -1,4 +1,7 @@
-"""The picture of mutual exclusion and election: token, grants, queues and the leader."""
+"""How runs of mutual exclusion and election are drawn: tokens, grants, queues and the leader.
+
+The pictures of other lectures on these subjects use the public functions and sentences too.
+"""
 
 from __future__ import annotations
 
@@ -12,135 +15,189 @@ if TYPE_CHECKING:
     from emulators.api.students import Device
 
 Marks = dict[str, Any]
+"""The annotations of a device or a message, by their kind."""
+
+_RING_ALGORITHMS = ("Pinger", "TokenRing", "ChangRoberts")
 
 
-def _queue(owner: object, name: str = "waiting") -> Marks:
-    """Return the devices whose requests wait, as cells; nothing while there are none."""
-    waiting = peek.attribute(owner, name, peek.COLLECTIONS) or ()
-    return {"cells": {"queue": waiting}} if waiting and None not in map(peek.whole, waiting) else {}
+# -- annotations
 
 
-def _asks(device: object) -> bool:
-    return getattr(peek.attribute(device, "state"), "name", "") in ("WANTED", "HELD")
+def _annotate_queue(owner: object, attribute_name: str = "waiting") -> Marks:
+    """Show the queue of a device or a token as cells, if it is a non-empty one of indices."""
+    queue = peek.attribute(owner, attribute_name, peek.COLLECTIONS)
+    if queue and all(peek.whole(index) is not None for index in queue):
+        return {"cells": {"queue": queue}}
+    return {}
 
 
-def _pips(device: object, name: str, wanted: int) -> Marks:
-    """Return the grants that a device has, from its request until it leaves."""
-    grants = peek.whole(peek.attribute(device, "grants"))
-    return {"pips": {name: (grants, wanted)}} if _asks(device) and grants is not None else {}
+def _has_open_request(device: object) -> bool:
+    """Return whether a device has asked to enter, and has not left yet."""
+    state = peek.attribute(device, "state")
+    return getattr(state, "name", "") in ("WANTED", "HELD")
 
 
-def _pinger(device: object) -> Marks:
-    return {"cells": {"heard": peek.attribute(device, "heard", list) or []}}
+def _annotate_grants(device: object, label: str, needed_count: int) -> Marks:
+    """Show how many of the necessary grants a device has, from its request until it leaves."""
+    grant_count = peek.whole(peek.attribute(device, "grants"))
+    if _has_open_request(device) and grant_count is not None:
+        return {"pips": {label: (grant_count, needed_count)}}
+    return {}
 
 
-def _centralised(device: object) -> Marks:
-    granted = peek.attribute(device, "granted")
-    if peek.has(device, "waiting"):
-        return {**_queue(device), "points": {"granted": peek.whole(granted)}}
+def _annotate_pinger(device: object) -> Marks:
+    """Show how many pings each check of a device has found."""
+    ping_counts = peek.attribute(device, "heard", list) or []
+    return {"cells": {"heard": ping_counts}}
+
+
+def _annotate_centralised(device: object) -> Marks:
+    """Show a coordinator's queue and who has its grant, or whether a requester has the grant."""
+    granted = peek.attribute(device, "granted")  # an index at the coordinator, and else a Boolean
+    is_coordinator = peek.has(device, "waiting")
+    if is_coordinator:
+        return {**_annotate_queue(device), "points": {"granted": peek.whole(granted)}}
     marks: Marks = {"holds": ["grant"] if granted is True else []}
-    if peek.is_a(device, "Requester"):  # whatever its subclass is called
+    if peek.is_a(device, "Requester"):  # Its subclass may have any name.
         marks["name"] = f"requester {peek.index(device)}"
     return marks
 
 
-def _token_ring(device: object) -> Marks:
-    return {"holds": ["token"] if peek.attribute(device, "has_token", bool) else []}
+def _annotate_token_ring(device: object) -> Marks:
+    has_token = peek.attribute(device, "has_token", bool)
+    return {"holds": ["token"] if has_token else []}
 
 
-def _ricart_agrawala(device: object) -> Marks:
-    stamp = peek.whole(peek.attribute(device, "request_time")) if _asks(device) else None
-    values = {} if stamp is None else {"stamp": stamp}
+def _annotate_ricart_agrawala(device: object) -> Marks:
+    """Show the grants and the timestamp of a device's request, and the requests that it defers."""
+    other_device_count = max(0, peek.number_of_devices(device) - 1)
+    marks = _annotate_grants(device, "grants", other_device_count)
+    marks["values"] = {}
+    stamp = peek.whole(peek.attribute(device, "request_time"))
+    if _has_open_request(device) and stamp is not None:
+        marks["values"]["stamp"] = stamp
+    return marks | _annotate_queue(device)
+
+
+def _annotate_maekawa(device: object) -> Marks:
+    """Show the votes that a device has collected, its queue, and whether it has its own vote."""
+    voters = peek.attribute(device, "voting_set", peek.COLLECTIONS) or ()
+    has_own_vote = peek.attribute(device, "voted") is False
     return {
-        **_pips(device, "grants", max(0, peek.number_of_devices(device) - 1)),
-        "values": values,
-        **_queue(device),
+        **_annotate_grants(device, "votes", len(voters)),
+        **_annotate_queue(device),
+        "holds": ["vote"] if has_own_vote else [],
     }
 
 
-def _maekawa(device: object) -> Marks:
-    voters = len(peek.attribute(device, "voting_set", peek.COLLECTIONS) or ())
-    holds = ["vote"] if peek.attribute(device, "voted") is False else []
-    return {**_pips(device, "votes", voters), **_queue(device), "holds": holds}
-
-
-def _suzuki_kasami(device: object) -> Marks:
+def _annotate_suzuki_kasami(device: object) -> Marks:
+    """Show the request numbers of a device, and the token with its contents if it holds it."""
     token = peek.attribute(device, "token")
-    vectors = {"rn": peek.attribute(device, "rn", list), "ln": peek.attribute(token, "ln", list)}
-    values = {name: " ".join(map(str, vector)) for name, vector in vectors.items() if vector}
-    return {"holds": ["token"] if token else [], "values": values, **_queue(token, "queue")}
+    values = {}
+    for name, owner in (("rn", device), ("ln", token)):
+        if vector := peek.attribute(owner, name, list):
+            values[name] = " ".join(map(str, vector))
+    return {
+        "holds": ["token"] if token else [],
+        "values": values,
+        **_annotate_queue(token, "queue"),
+    }
 
 
 def annotate_election(device: object) -> Marks:
-    """Return the part of a device in an election, or the leader that it knows."""
+    """Show the role of a device in an election, or the leader that it knows."""
     leader = peek.whole(peek.attribute(device, "leader"))
-    if leader is not None and leader == peek.index(device):
-        return {"role": "leader", "bold": True}
     if leader is not None:
+        if leader == peek.index(device):
+            return {"role": "leader", "bold": True}
         return {"role": f"follows {leader}", "points": {"follows": leader}}
     if peek.attribute(device, "shut_up", bool):
         return {"role": "gave up"}
-    takes_part = peek.attribute(device, "participated", bool) or peek.attribute(
-        device, "election", bool
-    )
-    return {"role": "takes part" if takes_part else ""}
+    if peek.attribute(device, "participated", bool) or peek.attribute(device, "election", bool):
+        return {"role": "takes part"}
+    return {"role": ""}
 
 
-_BY_ATTRIBUTE = {
-    "output_ping": _pinger,
-    "voting_set": _maekawa,
-    "rn": _suzuki_kasami,
-    "has_token": _token_ring,
-    "granted": _centralised,
-    "grants": _ricart_agrawala,
+_ANNOTATORS = {
+    "output_ping": _annotate_pinger,
+    "voting_set": _annotate_maekawa,
+    "rn": _annotate_suzuki_kasami,
+    "has_token": _annotate_token_ring,
+    "granted": _annotate_centralised,
+    "grants": _annotate_ricart_agrawala,
     "leader": annotate_election,
 }
-"""The marks of each given algorithm, by an attribute that none of those after it has."""
+"""The function for each provided algorithm, by an attribute that none of those after it has."""
 
 
-def _marks(device: object) -> Marks:
-    return next(
-        (read(device) for name, read in _BY_ATTRIBUTE.items() if peek.has(device, name)), {}
-    )
+def _annotate_device(device: object) -> Marks:
+    """Return the annotations of a device, whose algorithm is recognized by its attributes."""
+    for attribute_name, annotate in _ANNOTATORS.items():
+        if peek.has(device, attribute_name):
+            return annotate(device)
+    return {}
 
 
-def _message_marks(message: object) -> Marks:
-    """Return the token, or the GRANT without a stamp, which stands for a token or a vote."""
-    if peek.has(message, "ln"):
+def _annotate_message(message: object) -> Marks:
+    """Show that a message carries the token, or a grant that only one device can have."""
+    if peek.has(message, "ln"):  # Only the token of Suzuki and Kasami has this vector.
         return {"holds": ["token"]}
-    is_grant = getattr(peek.attribute(message, "type"), "name", "") == "GRANT"
-    return {"holds": ["grant"] if is_grant and not peek.has(message, "stamp") else []}
+    message_type = peek.attribute(message, "type")
+    # A grant with a timestamp is from `RicartAgrawala`, in which a device may give many at once.
+    if getattr(message_type, "name", "") == "GRANT" and not peek.has(message, "stamp"):
+        return {"holds": ["grant"]}
+    return {"holds": []}
 
 
-def _voting_set(device: Device) -> Iterable[int] | None:
+# -- layout
+
+
+def _get_voting_set(device: Device) -> Iterable[int] | None:
     return peek.variables_of(device).get("_voting_set")
 
 
-def _partners(device: Device) -> Iterable[int] | None:
-    is_on_ring = type(device).__name__ in ("Pinger", "TokenRing", "ChangRoberts")
-    return peek.ring_neighbors(device) if is_on_ring else _voting_set(device)
+def _find_partners(device: Device) -> Iterable[int] | None:
+    """Return the neighbors or the voters of a device, or None if it may talk to all devices."""
+    if type(device).__name__ in _RING_ALGORITHMS:
+        return peek.ring_neighbors(device)
+    return _get_voting_set(device)
 
 
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+def _arrange_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    """Return positions on the grid of Maekawa's voting sets, which is filled row by row."""
     from emulators.api.lectures import layout
 
-    return [(x, y) for y, x in layout.matrix(devices, _voting_set)]
+    # `layout.matrix` fills its grid column by column, so the coordinates are swapped.
+    return [(x, y) for y, x in layout.matrix(devices, _get_voting_set)]
+
+
+# -- reasons: each gets the index of a device, and the two sides of a condition that it has tested
 
 
 def explain_request_order(device: int, left: object, right: object) -> str | None:
-    """Say which of two requests goes first, if a condition compares pairs of stamp and device."""
+    """Say which of two requests goes first, or return None unless they are different requests.
+
+    `left` and `right` are the (timestamp, index) pairs that `device` has compared.
+    """
     match (left, right):
-        case ((int(), int()) as one, (int(), int()) as other) if one != other:
-            (stamp, first), (later_stamp, _) = sorted([tuple(one), tuple(other)])
+        case ((int(), int()) as left_pair, (int(), int()) as right_pair) if left != right:
+            earlier_request, later_request = sorted([tuple(left_pair), tuple(right_pair)])
         case _:
             return None
-    if stamp == later_stamp:
-        return f"same stamp, so {first} goes first"
-    return "its own request is older" if first == device else f"device {first}'s request is older"
+    earlier_stamp, winner = earlier_request
+    later_stamp, _ = later_request
+    if earlier_stamp == later_stamp:
+        return f"same stamp, so {winner} goes first"
+    if winner == device:
+        return "its own request is older"
+    return f"device {winner}'s request is older"
 
 
-def _holder_of_grant(device: int, granted: object, _: object) -> str | None:
-    """Say to whom the coordinator has given its grant, or whether a requester has it."""
+def _describe_grant_holder(device: int, granted: object, _: object) -> str | None:
+    """Say whether a requester has the grant, or to whom the coordinator has given it.
+
+    `granted` is a Boolean at a requester, and an index or None at the coordinator.
+    """
     if isinstance(granted, bool):
         return "it has the grant" if granted else "it does not have the grant"
     if granted is None:
@@ -149,49 +206,55 @@ def _holder_of_grant(device: int, granted: object, _: object) -> str | None:
 
 
 def describe_known_leader(device: int, leader: object, _: object) -> str | None:
-    """Say which leader a device knows."""
+    """Say which leader a device knows, or return None if `leader` is neither an index nor None."""
     if leader is None:
         return "it knows no leader"
     if type(leader) is not int:
         return None
-    return (
-        "it is the leader" if leader == device else f"it knows that device {leader} is the leader"
-    )
+    if leader == device:
+        return "it is the leader"
+    return f"it knows that device {leader} is the leader"
 
 
-REQUEST_SENTENCE = "{device} asks {to} to let it enter: {message}"
-_TOO_FEW_GRANTS = "it has only {left} of {right} grants"
-ELECTION_SENTENCES = {
-    "leader": "{device} becomes the leader",
-    "follows": "{device} learns that {value} is the leader",
-    "gave up": "{device} gives up: a larger device has answered",
-}
-
-# -- labels
+# -- labels of messages
 
 
 def format_queue(queue: Any) -> str:
     """Return the queue of a token in words, because a bare number would read as its length."""
     noun = "device" if len(queue) == 1 else "devices"
-    return f"next: {noun} {', '.join(map(str, queue))}"
+    indices = ", ".join(map(str, queue))
+    return f"next: {noun} {indices}"
 
 
 def _label_token(token: Any) -> str:
     return f"Token ({format_queue(token.queue)})" if token.queue else "Token"
 
 
-def _key_moments() -> KeyMoments:
+def _label_vote(vote: Any) -> str:
+    role = "Leader" if vote.decided else "Candidate"
+    return f"{role} {vote.vote}"
+
+
+def _create_key_moments() -> KeyMoments:
     from lectures.lecture04_mutual_exclusion.key_moments import MutexMoments
 
     return MutexMoments()
 
 
+REQUEST_SENTENCE = "{device} asks {to} to let it enter: {message}"
+ELECTION_SENTENCES = {
+    "leader": "{device} becomes the leader",
+    "follows": "{device} learns that {value} is the leader",
+    "gave up": "{device} gives up: a larger device has answered",
+}
+_TOO_FEW_GRANTS = "it has only {left} of {right} grants"
+
 PICTURE = Picture(
-    key_moments=_key_moments,
-    places=_places,
-    partners=_partners,
-    marks=_marks,
-    message_marks=_message_marks,
+    key_moments=_create_key_moments,
+    places=_arrange_devices,
+    partners=_find_partners,
+    marks=_annotate_device,
+    message_marks=_annotate_message,
     sentences={
         "send:REQUEST*": REQUEST_SENTENCE,
         "token": "{device} has the token",
@@ -209,7 +272,7 @@ PICTURE = Picture(
         "SKToken": _label_token,
         "NumberedToken": "Token {stamp}",
         "Heartbeat": "Heartbeat (token {newest})",
-        "Vote": lambda vote: f"{'Leader' if vote.decided else 'Candidate'} {vote.vote}",
+        "Vote": _label_vote,
     },
     reasons={
         "state is HELD": "it holds the lock",
@@ -221,7 +284,7 @@ PICTURE = Picture(
         "grants < number_of_devices - 1": _TOO_FEW_GRANTS,
         "grants != len(voting_set)": _TOO_FEW_GRANTS,
         "grants < len(voting_set)": _TOO_FEW_GRANTS,
-        "granted is *": _holder_of_grant,
+        "granted is *": _describe_grant_holder,
         "waiting is []": "no request is waiting",
         "waiting is [*": "",
         "voted is True": "it has already voted",

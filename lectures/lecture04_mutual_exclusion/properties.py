@@ -1,4 +1,4 @@
-"""Property of a token ring that survives failures: the devices that live carry on."""
+"""The property of a token ring that survives failures: the remaining devices keep entering."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
 REPAIR = 30
-"""Virtual seconds that it may take to repair the ring."""
+"""The virtual seconds that it may take to repair the ring."""
 
 
 class CarriesOn(Property):
@@ -28,45 +28,55 @@ class CarriesOn(Property):
 
     def __init__(self) -> None:
         super().__init__()
-        self._entries: dict[int, Event] = {}
-        self._change: tuple[Event, ...] = ()
-        self._asked: dict[int, Event] | None = None  # only in a live run
+        self._last_entries: dict[int, Event] = {}  # by device
+        self._last_ring_change: Event | None = None
+        self._is_live = False
+        self._open_requests: dict[int, Event] = {}  # by device, and only in a live run
 
     def on_live(self, event: Event) -> None:
-        """Judge from now on only who asks."""
-        self._asked = self._asked or {}
+        """Note that the user drives the run, so that a device enters only on request."""
+        self._is_live = True
 
     def on_request(self, event: Event) -> None:
-        """Note that a device of a live run wants to enter."""
-        if self._asked is not None:
-            self._asked[event.device] = event
+        """Note that the user has told a device to enter."""
+        if self._is_live:
+            self._open_requests[event.device] = event
 
     def on_enter(self, event: Event) -> None:
-        """Note the last entry of a device."""
-        self._entries[event.device] = event
-        if self._asked:
-            self._asked.pop(event.device, None)
+        """Note the latest entry of a device."""
+        self._last_entries[event.device] = event
+        self._open_requests.pop(event.device, None)
 
     def on_crash(self, event: Event) -> None:
-        """Note that a device leaves the ring or joins it: the time for a repair begins anew."""
-        self._change = (event,)
-        if self._asked:
-            self._asked.pop(event.device, None)
+        """Note that a device leaves the ring or joins it, which restarts the time for a repair."""
+        self._last_ring_change = event
+        self._open_requests.pop(event.device, None)
 
     on_end = on_restart = on_crash
 
     def end(self, run: RunView) -> None:
-        """Report a living device that has not entered for too long."""
-        since = self._entries if self._asked is None else self._asked
-        for device in self._asked if self._asked is not None else run.standing:
-            last = [*self._change, *filter(None, [since.get(device)])]
-            if run.time - max((event.time for event in last), default=0) > ticks(REPAIR):
-                self.violated(
-                    f"device {device} does not enter again for more than {REPAIR} s",
-                    *sorted(last, key=lambda event: event.time),
-                    about=about.device(device),
-                )
+        """Report a running device that has not entered for too long."""
+        if self._is_live:
+            for device, request in self._open_requests.items():
+                self._check_deadline(run, device, request)
+        else:
+            for device in run.standing:
+                self._check_deadline(run, device, self._last_entries.get(device))
+
+    def _check_deadline(self, run: RunView, device: int, waits_since: Event | None) -> None:
+        """Report a device if the run has gone on too long after its wait began.
+
+        The wait begins at the event `waits_since` or at the ring's last change, whichever is later.
+        """
+        events = [event for event in (self._last_ring_change, waits_since) if event is not None]
+        start_time = max((event.time for event in events), default=0)
+        if run.time - start_time > ticks(REPAIR):
+            self.violated(
+                f"device {device} does not enter again for more than {REPAIR} s",
+                *sorted(events, key=lambda event: event.time),
+                about=about.device(device),
+            )
 
     def looked_at(self) -> str:
         """Return how many devices have entered."""
-        return f"{len(self._entries)} of {self.number_of_devices} devices have entered"
+        return f"{len(self._last_entries)} of {self.number_of_devices} devices have entered"

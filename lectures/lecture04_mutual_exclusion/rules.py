@@ -1,17 +1,19 @@
-"""The rule of work in a thread, judged at the step that breaks it."""
+"""The rule for a device that works in a thread, checked at the step that breaks it."""
 
 from __future__ import annotations
 
-from emulators.api.lectures import Event, Property, about
+from emulators.api.lectures import Envelope, Event, Property, about
 
 
-def _gives_up(event: Event) -> str:
-    """Return in words what a message of the template gives away, or an empty text."""
-    sent = event.envelope
-    if sent.is_a("SKToken"):
+def _describe_permission(envelope: Envelope) -> str:
+    """Name the permission to enter that a message gives away, or return an empty string."""
+    if envelope.is_a("SKToken"):
         return "the token"
-    kind = getattr(sent.fields.get("_type"), "name", "") if sent.is_a("MutexMessage") else ""
-    return f"a {kind}" if kind in ("GRANT", "RELEASE") else ""
+    if envelope.is_a("MutexMessage"):
+        type_name = getattr(envelope.fields.get("_type"), "name", "")
+        if type_name in ("GRANT", "RELEASE"):
+            return f"a {type_name}"
+    return ""
 
 
 class KeptWhileInside(Property):
@@ -19,32 +21,34 @@ class KeptWhileInside(Property):
 
     name = "kept_while_inside"
     sentence = "A device that is inside sends no GRANT, no RELEASE and no token."
-    vacuous = ("_entries", "no device entered the critical section")
+    vacuous = ("_last_entries", "no device entered the critical section")
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.inside: set[int] = set()
-        self._entries: dict[int, Event] = {}
+        self.devices_inside: set[int] = set()
+        self._last_entries: dict[int, Event] = {}  # by device
 
     def on_enter(self, event: Event) -> None:
         """Note that a device is inside."""
-        self.inside.add(event.device)
-        self._entries[event.device] = event
+        self.devices_inside.add(event.device)
+        self._last_entries[event.device] = event
 
     def on_leave(self, event: Event) -> None:
-        """Note that a device is not inside any more."""
-        self.inside.discard(event.device)
+        """Note that a device is no longer inside."""
+        self.devices_inside.discard(event.device)
 
     on_crash = on_leave
 
     def on_send(self, event: Event) -> None:
-        """Report a device that gives away the right to enter while it uses it."""
-        if event.device in self.inside and (given := _gives_up(event)):
+        """Report a device that gives away its permission to enter while it is still inside."""
+        if event.device not in self.devices_inside:
+            return
+        if permission := _describe_permission(event.envelope):
             self.violated(
-                f"device {event.device} sends {given} to device {event.envelope.destination} "
+                f"device {event.device} sends {permission} to device {event.envelope.destination} "
                 "while it is inside (task 6: the thread calls release() after its work)",
-                self._entries[event.device],
+                self._last_entries[event.device],
                 event,
                 hint="`run` continues while the thread works: does it know that it is inside?",
                 about=about.message(event),
@@ -52,4 +56,4 @@ class KeptWhileInside(Property):
 
     def looked_at(self) -> str:
         """Return how many devices have entered."""
-        return f"{len(self._entries)} of {self.number_of_devices} devices have entered"
+        return f"{len(self._last_entries)} of {self.number_of_devices} devices have entered"

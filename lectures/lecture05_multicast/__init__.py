@@ -1,4 +1,7 @@
-"""Declaration of lecture 5, multicast."""
+"""The declaration of lecture 5: reliable multicast, in FIFO, causal or total order.
+
+Properties and workloads are imported late, since many commands need none of them.
+"""
 
 from __future__ import annotations
 
@@ -20,60 +23,66 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _properties() -> Sequence[Declared]:
+def _load_properties() -> Sequence[Declared]:
+    """Return the properties of reliability and of order, which apply to the payloads."""
     from emulators.api.lectures import configured, multicast, textbook
 
-    orders = (
-        configured(order, multicast.CONTENTS)
-        for order in (textbook.Fifo, textbook.Causal, textbook.TotalOrder)
-    )
     return (
         configured(multicast.Integrity, multicast.Contents(is_exact=True)),
         multicast.Validity,
         multicast.Agreement,
-        *orders,
+        configured(textbook.Fifo, multicast.CONTENTS),
+        configured(textbook.Causal, multicast.CONTENTS),
+        configured(textbook.TotalOrder, multicast.CONTENTS),
     )
 
 
-def _in_groups() -> Sequence[Declared]:
+def _load_group_properties() -> Sequence[Declared]:
+    """Return the form of agreement in which only the group of a payload has to deliver it."""
     from emulators.api.lectures import configured, multicast
     from lectures.lecture05_multicast.groups import AgreementInGroups
 
     return (configured(AgreementInGroups, multicast.CONTENTS, multicast.ADDRESSED),)
 
 
-def _of_isis() -> Sequence[Declared]:
+def _load_isis_properties() -> Sequence[Declared]:
     from lectures.lecture05_multicast.rules import RisingProposals
 
     return (RisingProposals,)
 
 
-def _workload() -> Workload:
-    from lectures.lecture05_multicast.workload import OF_MULTICAST
+def _load_workload() -> Workload:
+    from lectures.lecture05_multicast.workload import MULTICAST_WORKLOAD
 
-    return OF_MULTICAST
-
-
-def _workload_over_ip() -> Workload:
-    from lectures.lecture05_multicast.workload import OVER_IP
-
-    return OVER_IP
+    return MULTICAST_WORKLOAD
 
 
-def _messages_per_content(run: MeasuredRun) -> float | None:
+def _load_ip_workload() -> Workload:
+    from lectures.lecture05_multicast.workload import IP_MULTICAST_WORKLOAD
+
+    return IP_MULTICAST_WORKLOAD
+
+
+def _measure_messages_per_content(run: MeasuredRun) -> float | None:
+    """Return the average number of messages per payload, or None if no payload was multicast."""
     from emulators.api.lectures import multicast
 
-    contents = run.judge.times.total() if isinstance(run.judge, multicast.Multicast) else 0
-    return run.statistics.sent / contents if contents else None
+    if not isinstance(run.judge, multicast.Multicast):
+        return None
+    payload_count = run.judge.times.total()
+    return run.statistics.sent / payload_count if payload_count else None
 
 
-def _costs(messages: str) -> dict[str, str]:
-    """Return the law for a payload. Those still on their way at the end have cost less."""
-    return {"messages_per_content": f"about {messages}"}
+def _declare_cost(formula: str) -> dict[str, str]:
+    """Return the growth rate of the messages per payload, given a formula in n such as "2n".
+
+    It is only approximate, because payloads that are still in transit at the end have cost less.
+    """
+    return {"messages_per_content": f"about {formula}"}
 
 
-_ONCE = ("integrity", "validity", "agreement")
-_FEW_CONTENTS = Assumptions(
+_RELIABILITY = ("integrity", "validity", "agreement")
+_ASSUMPTIONS = Assumptions(
     devices=(2, 4),
     constants={"CONTENTS": (2, 5), "PAUSE": (0.05, 0.2)},
     limits=Limits(rounds=50, time=5.0, messages=10_000),
@@ -82,7 +91,9 @@ _FEW_CONTENTS = Assumptions(
         "equal_times": Corner(constants={"CONTENTS": 3, "PAUSE": 0.0}, share=0.15),
     },
 )
-_IN_GROUPS = Algorithm(properties=_in_groups, assumes=_FEW_CONTENTS._replace(devices=(3, 6)))
+_GROUP_MULTICAST = Algorithm(
+    properties=_load_group_properties, assumes=_ASSUMPTIONS._replace(devices=(3, 6))
+)
 
 LECTURE = Lecture(
     "Multicast",
@@ -91,38 +102,41 @@ LECTURE = Lecture(
         "IPMulticast": Algorithm(("integrity",)),
         "ReliableMulticast": Algorithm(
             survives=("delay", "crash"),
-            assumes=_FEW_CONTENTS._replace(most_crashes=lambda devices: devices - 1),
-            laws=_costs("n²"),
+            assumes=_ASSUMPTIONS._replace(most_crashes=lambda devices: devices - 1),
+            laws=_declare_cost("n²"),
         ),
-        "ReliableIPMulticast": Algorithm(  # only a later payload shows that one is lost
-            (*_ONCE, "fifo"),
-            assumes=_FEW_CONTENTS._replace(constants={"PAUSE": (0.2,)}, corners={}),
-            workload=_workload_over_ip,
+        # Only a later payload shows that one is lost, so here the applications never stop sending.
+        "ReliableIPMulticast": Algorithm(
+            (*_RELIABILITY, "fifo"),
+            assumes=_ASSUMPTIONS._replace(constants={"PAUSE": (0.2,)}, corners={}),
+            workload=_load_ip_workload,
         ),
-        "TOSEQMulticast": Algorithm((*_ONCE, "total_order"), laws=_costs("2n")),
-        "FifoTOSEQMulticast": Algorithm((*_ONCE, "fifo", "causal", "total_order")),
-        "ReliableFifoTOSEQMulticast": Algorithm((*_ONCE, "fifo", "total_order")),
+        "TOSEQMulticast": Algorithm((*_RELIABILITY, "total_order"), laws=_declare_cost("2n")),
+        "FifoTOSEQMulticast": Algorithm((*_RELIABILITY, "fifo", "causal", "total_order")),
+        "ReliableFifoTOSEQMulticast": Algorithm((*_RELIABILITY, "fifo", "total_order")),
         "ISISMulticast": Algorithm(
-            (*_ONCE, "total_order", "rising_proposals"), properties=_of_isis, laws=_costs("3n")
+            (*_RELIABILITY, "total_order", "rising_proposals"),
+            properties=_load_isis_properties,
+            laws=_declare_cost("3n"),
         ),
-        "COMulticast": Algorithm((*_ONCE, "fifo", "causal"), laws=_costs("n")),
-        "FifoGroupMulticast": _IN_GROUPS,
-        "FifoOverlapMulticast": _IN_GROUPS._replace(promises=(*_ONCE, "fifo")),
+        "COMulticast": Algorithm((*_RELIABILITY, "fifo", "causal"), laws=_declare_cost("n")),
+        "FifoGroupMulticast": _GROUP_MULTICAST,
+        "FifoOverlapMulticast": _GROUP_MULTICAST._replace(promises=(*_RELIABILITY, "fifo")),
     },
-    promises=_ONCE,
+    promises=_RELIABILITY,
     survives=("delay",),
-    assumes=_FEW_CONTENTS,
+    assumes=_ASSUMPTIONS,
     devices=(2, 6),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
-    properties=_properties,
+    properties=_load_properties,
     harness=("Multicaster",),
     editable=("TOSEQMulticast",),
     reads=("send", "deliver", "CONTENTS"),
-    workload=_workload,
+    workload=_load_workload,
     picture=PICTURE,
     measures={
         "messages_per_content": Measure(
-            _messages_per_content, "messages per payload", checks="integrity"
+            _measure_messages_per_content, "messages per payload", checks="integrity"
         )
     },
 )

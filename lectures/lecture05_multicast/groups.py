@@ -1,4 +1,4 @@
-"""Which devices have to deliver a payload in a multicast with groups."""
+"""Decides which devices have to deliver a payload in a multicast with groups."""
 
 from __future__ import annotations
 
@@ -11,13 +11,15 @@ if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
 
-def provided_groups(number_of_devices: int) -> list[set[int]]:
-    """Return the two groups of `FifoGroupMulticast`."""
-    size = (2 * number_of_devices + 2) // 3
-    return [set(range(size)), set(range(number_of_devices - size, number_of_devices))]
+def list_provided_groups(number_of_devices: int) -> list[set[int]]:
+    """Return the groups of `FifoGroupMulticast`: the first and last two thirds of the devices."""
+    size = (2 * number_of_devices + 2) // 3  # rounded up
+    first_group = set(range(size))
+    last_group = set(range(number_of_devices - size, number_of_devices))
+    return [first_group, last_group]
 
 
-class InGroups(multicast.Multicast):
+class GroupProperty(multicast.Multicast):
     """Base class for properties of a multicast in which a payload is meant for one group.
 
     A payload that exactly one of the provided groups has delivered is complete, no matter which
@@ -27,13 +29,13 @@ class InGroups(multicast.Multicast):
 
     def members(self, run: RunView, content: Hashable) -> Collection[int]:
         """Return the devices that have to deliver a payload."""
-        delivered_by = set(self.given.get(content, ()))
-        if delivered_by in provided_groups(self.number_of_devices):
-            return delivered_by
+        deliverers = set(self.given.get(content, ()))
+        if deliverers in list_provided_groups(self.number_of_devices):
+            return deliverers
         return super().members(run, content)
 
 
-class AgreementInGroups(InGroups, multicast.Agreement):
+class AgreementInGroups(GroupProperty, multicast.Agreement):
     """Property that if one correct device delivers a payload, its whole group delivers it."""
 
     name = multicast.Agreement.name

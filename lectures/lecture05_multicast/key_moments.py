@@ -1,7 +1,7 @@
-"""Key moments of lecture 5: why a payload is held back, and why it is delivered when it is.
+"""The key moments of lecture 5: why a payload is held back, and why it is delivered when it is.
 
-What causes what is taken from the histories of the applications, and not from the stamps that an
-algorithm sends, so the same sentences serve every kind of multicast.
+Causes are taken from the histories of the applications, and not from the timestamps that an
+algorithm sends, so the same captions serve every kind of multicast.
 """
 
 from __future__ import annotations
@@ -12,134 +12,173 @@ from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
+HoldBackQueue = list[Any] | dict[Any, Any]
 
-class _Progress(NamedTuple):
+
+class _DeliveryProgress(NamedTuple):
+    """What is remembered of a device from one turn to the next."""
+
     history_length: int
     held_back: tuple[str, ...]
-    """In the order of arrival."""
+    """The payloads that wait for delivery, in the order of their arrival."""
 
 
-def history_of(device: object) -> list[Any] | None:
+def peek_history(device: object) -> list[Any] | None:
     """Return the sends and deliveries of a device's application, or None if it keeps no list."""
-    history: list[Any] | None = peek.attribute(
-        peek.attribute(device, "application"), "history", list
-    )
+    application = peek.attribute(device, "application")
+    history: list[Any] | None = peek.attribute(application, "history", list)
     return history
 
 
-def contents_in(queue: list[Any] | dict[Any, Any]) -> list[str] | None:
-    """Return the payloads in a hold-back queue, or None if it holds something else."""
-    messages = queue.values() if isinstance(queue, dict) else queue
-    contents = [
-        message[-1] if type(message) is tuple and message else message for message in messages
-    ]
-    return contents if all(isinstance(content, str) for content in contents) else None
-
-
-def hold_back_queue(device: object) -> list[Any] | dict[Any, Any] | None:
-    """Return the hold-back queue of a provided multicast that has one."""
-    queue: list[Any] | dict[Any, Any] | None = peek.attribute(device, "hb_q", (list, dict))
-    if queue is None and peek.has(device, "g_seq"):
+def peek_hold_back_queue(device: object) -> HoldBackQueue | None:
+    """Return the hold-back queue of a provided multicast, or None if it has none."""
+    queue: HoldBackQueue | None = peek.attribute(device, "hb_q", (list, dict))
+    if queue is None and _has_total_order(device):
         queue = peek.attribute(device, "received", dict)
     return queue
 
 
+def extract_payloads(queue: HoldBackQueue) -> list[str] | None:
+    """Return the payloads in a hold-back queue, or None if it holds something else.
+
+    Each item must be a payload, or a tuple that ends with one.
+    """
+    items = queue.values() if isinstance(queue, dict) else queue
+    payloads = []
+    for item in items:
+        payload = item[-1] if type(item) is tuple and item else item
+        if not isinstance(payload, str):
+            return None
+        payloads.append(payload)
+    return payloads
+
+
+def has_sequencer(device: object) -> bool:
+    """Return whether a device runs `TOSEQMulticast`, as its attributes show."""
+    return peek.has(device, "s_seq")
+
+
+def _has_total_order(device: object) -> bool:
+    """Return whether a device runs `TOSEQMulticast` or `ISISMulticast`, as its attributes show."""
+    return peek.has(device, "g_seq")
+
+
+def _has_causal_order(device: object) -> bool:
+    """Return whether a device runs `COMulticast`, as its attributes show."""
+    return peek.has(device, "n_vect")
+
+
 class MulticastMoments(KeyMoments):
-    """Compares the order in which payloads arrive, are delivered, and have caused each other."""
+    """Compares the order in which payloads arrive, are delivered, and have caused each other.
+
+    The direct causes of a payload are the previous payload of its sender, and those that the sender
+    has delivered since then.
+    """
 
     def __init__(self) -> None:
-        self._senders: dict[str, int] = {}
-        self._causes: dict[str, list[str]] = {}
-        """For each payload: its sender's previous one, and what the sender has delivered since."""
+        self._senders: dict[str, int] = {}  # by payload
+        self._causes: dict[str, list[str]] = {}  # by payload
+        # By device: the causes of the next payload that it sends, and all that it has delivered.
         self._next_causes: defaultdict[int, list[str]] = defaultdict(list)
-        self._delivered: defaultdict[int, set[str]] = defaultdict(set)
+        self._delivered_payloads: defaultdict[int, set[str]] = defaultdict(set)
 
-    def read(self, device: Any) -> _Progress:
+    def read(self, device: Any) -> _DeliveryProgress:
         """Return how long the history of a device is, and what it holds back."""
-        held_back = contents_in(hold_back_queue(device) or []) or []
-        return _Progress(len(history_of(device) or ()), tuple(held_back))
+        history = peek_history(device) or []
+        queue = peek_hold_back_queue(device) or []
+        held_back = extract_payloads(queue) or []
+        return _DeliveryProgress(len(history), tuple(held_back))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report the most remarkable delivery of a turn, or else a payload that has to wait."""
-        sentences = []
-        for entry in (history_of(turn.device) or [])[turn.before.history_length :]:
+        """Yield a caption for a turn's first notable delivery, or else for a payload that waits."""
+        history = peek_history(turn.device) or []
+        captions = []
+        for entry in history[turn.before.history_length :]:
             match entry:
-                case ("send", str() as content):
-                    self._note_send(turn.actor, content)
-                case ("deliver", str() as content):
-                    sentences.append(self._explain_delivery(turn, content))
-                    self._delivered[turn.actor].add(content)
-                    self._next_causes[turn.actor].append(content)
-        sentences.append(self._explain_waiting(turn))
+                case ("send", str() as payload):
+                    self._note_send(turn.actor, payload)
+                case ("deliver", str() as payload):
+                    if caption := self._explain_delivery(turn, payload):
+                        captions.append(caption)
+                    self._note_delivery(turn.actor, payload)
+        if caption := self._explain_waiting(turn):
+            captions.append(caption)
 
         receipts = turn.received()
-        sentence = next(filter(None, sentences), "")
-        if receipts and sentence:
-            yield receipts[-1], sentence
+        if receipts and captions:
+            yield receipts[-1], captions[0]
 
-    def _note_send(self, device: int, content: str) -> None:
-        self._senders[content] = device
-        self._causes[content] = self._next_causes[device]
-        self._next_causes[device] = [content]
+    def _note_send(self, device: int, payload: str) -> None:
+        """Record the sender and the causes of a payload, which is a cause of the sender's next."""
+        self._senders[payload] = device
+        self._causes[payload] = self._next_causes[device]
+        self._next_causes[device] = [payload]
 
-    def _missing_cause(self, device: int, content: str) -> str:
+    def _note_delivery(self, device: int, payload: str) -> None:
+        self._delivered_payloads[device].add(payload)
+        self._next_causes[device].append(payload)
+
+    def _find_missing_cause(self, device: int, payload: str) -> str:
         """Return a direct cause of a payload that a device has not delivered, if there is one."""
-        delivered = self._delivered[device]
-        causes = self._causes.get(content, ())
-        return next((cause for cause in causes if cause not in delivered), "")
-
-    def _explain_delivery(self, turn: Turn, content: str) -> str:
-        delivers = f"device {turn.actor} delivers {content}"
-        cause = self._missing_cause(turn.actor, content)
-        # With groups, a cause need not be addressed to this device.
-        if cause and not peek.has(turn.device, "groups"):
-            if self._senders.get(cause) == self._senders[content]:
-                return f"{delivers} before {cause}, although that was sent first"
-            return f"{delivers} before its cause, {cause}"
-
-        if overtaken := self._overtaken(turn, content):
-            if content in self._causes.get(overtaken, ()):
-                return f"{delivers} first: it is the cause of {overtaken}, which has waited"
-            overtakes = f"{delivers} before {overtaken}, which came first"
-            if peek.has(turn.device, "s_seq"):
-                return f"{overtakes}: the sequencer decides"
-            if peek.has(turn.device, "g_seq"):
-                return f"{overtakes}: the votes decide"
-            return f"{overtakes} and had to wait"
-        return self._explain_detour(turn, content)
-
-    def _overtaken(self, turn: Turn, content: str) -> str:
-        """Return a payload that has arrived before this one, and is still held back."""
-        for earlier in turn.before.held_back:
-            if earlier == content:
-                break
-            if earlier not in self._delivered[turn.actor]:
-                return str(earlier)
+        for cause in self._causes.get(payload, ()):
+            if cause not in self._delivered_payloads[device]:
+                return cause
         return ""
 
-    def _explain_detour(self, turn: Turn, content: str) -> str:
-        """Say so if a payload that is delivered at once has not come straight from its sender."""
+    def _explain_delivery(self, turn: Turn, payload: str) -> str:
+        """Say what is notable about the delivery of a payload, or return an empty string."""
+        action = f"device {turn.actor} delivers {payload}"
+        cause = self._find_missing_cause(turn.actor, payload)
+        # With groups, a cause need not be addressed to this device.
+        if cause and not peek.has(turn.device, "groups"):
+            if self._senders.get(cause) == self._senders[payload]:
+                return f"{action} before {cause}, although that was sent first"
+            return f"{action} before its cause, {cause}"
+
+        earlier_payload = self._find_overtaken_payload(turn, payload)
+        if not earlier_payload:
+            return self._explain_detour(turn, payload)
+        if payload in self._causes.get(earlier_payload, ()):
+            return f"{action} first: it is the cause of {earlier_payload}, which has waited"
+        overtaking = f"{action} before {earlier_payload}, which came first"
+        if has_sequencer(turn.device):
+            return f"{overtaking}: the sequencer decides"
+        if _has_total_order(turn.device):
+            return f"{overtaking}: the votes decide"
+        return f"{overtaking} and had to wait"
+
+    def _find_overtaken_payload(self, turn: Turn, payload: str) -> str:
+        """Return a payload that arrived before this one and is still held back, if any."""
+        for earlier_payload in turn.before.held_back:
+            if earlier_payload == payload:
+                break
+            if earlier_payload not in self._delivered_payloads[turn.actor]:
+                return str(earlier_payload)
+        return ""
+
+    def _explain_detour(self, turn: Turn, payload: str) -> str:
+        """Say who has resent or relayed a payload that is delivered at once, if anybody has."""
         receipts = turn.received()
-        if len(receipts) != 1 or hold_back_queue(turn.device) is not None:
+        if len(receipts) != 1 or peek_hold_back_queue(turn.device) is not None:
             return ""
         envelope = receipts[0].envelope
-        sender = self._senders.get(content)
-        if sender is None or content not in envelope.carried():
+        author = self._senders.get(payload)
+        if author is None or payload not in envelope.carried():
             return ""
-        delivers = f"device {turn.actor} delivers {content}"
+        action = f"device {turn.actor} delivers {payload}"
         if envelope.is_a("Resend"):
-            return f"{delivers} after all: device {envelope.sender} has sent it again"
-        if sender not in (envelope.sender, turn.actor):
-            return f"{delivers} because device {envelope.sender} has relayed it"
+            return f"{action} after all: device {envelope.sender} has sent it again"
+        if author not in (envelope.sender, turn.actor):
+            return f"{action} because device {envelope.sender} has relayed it"
         return ""
 
     def _explain_waiting(self, turn: Turn) -> str:
-        """Say which cause a new payload in the queue of a causal multicast waits for."""
-        if not peek.has(turn.device, "n_vect"):
+        """Say which cause a newly held-back payload waits for, or return an empty string."""
+        if not _has_causal_order(turn.device):
             return ""
-        for content in turn.after.held_back:
-            cause = self._missing_cause(turn.actor, content)
-            if cause and content not in turn.before.held_back:
+        for payload in turn.after.held_back:
+            cause = self._find_missing_cause(turn.actor, payload)
+            if cause and payload not in turn.before.held_back:
                 status = "is held back too" if cause in turn.after.held_back else "has not arrived"
-                return f"device {turn.actor} holds back {content}: its cause, {cause}, {status}"
+                return f"device {turn.actor} holds back {payload}: its cause, {cause}, {status}"
         return ""

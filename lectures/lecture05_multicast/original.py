@@ -1,4 +1,7 @@
-"""What is special about files that rest on the original course or on an earlier release."""
+"""The allowances of lecture 5 for files that are based on the template of the original course.
+
+`EARLIER` also identifies the provided code of that course and of earlier releases, by fingerprints.
+"""
 
 from __future__ import annotations
 
@@ -11,8 +14,8 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared
 
 
-def _properties() -> Sequence[Declared]:
-    """Return the integrity of a course whose multicasts hand up more than the payload."""
+def _load_properties() -> Sequence[Declared]:
+    """Return a lenient integrity, since the original multicasts deliver more than the payload."""
     from emulators.api.lectures import multicast
 
     return (multicast.Integrity,)
@@ -35,5 +38,5 @@ EARLIER = EarlierTemplates(
         "ReliableIPMulticast.send": "7835cb6a",
         "COMulticast.send": "57455a5c",
     },
-    properties=_properties,
+    properties=_load_properties,
 )

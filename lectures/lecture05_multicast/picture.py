@@ -1,4 +1,4 @@
-"""The picture of multicast: what each device has delivered, in order, and what it holds back."""
+"""How a run of multicast is drawn: what each device has delivered, and what it holds back."""
 
 from __future__ import annotations
 
@@ -9,83 +9,114 @@ from typing import TYPE_CHECKING, Any
 from emulators.api.lectures import Picture, peek
 from lectures.lecture05_multicast.key_moments import (
     MulticastMoments,
-    contents_in,
-    history_of,
-    hold_back_queue,
+    extract_payloads,
+    has_sequencer,
+    peek_history,
+    peek_hold_back_queue,
 )
 
 if TYPE_CHECKING:
     from emulators.api.students import Device
 
 Marks = dict[str, Any]
+"""The annotations of a device, by their kind."""
+
+_MAX_DEVICES_IN_COLUMN = 12
 
 
-def _delivered(device: object) -> list[Any] | None:
-    history = history_of(device)
+# -- devices
+
+
+def _is_pair(value: Any) -> bool:
+    return type(value) is tuple and len(value) == 2
+
+
+def _list_delivered_payloads(device: object) -> list[Any] | None:
+    """Return what a device has delivered, in order, or None if its application has no history."""
+    history = peek_history(device)
     if history is None:
         return None
-    pairs = (entry for entry in history if type(entry) is tuple and len(entry) == 2)
-    return [content for event, content in pairs if event == "deliver"]
+    entries = [entry for entry in history if _is_pair(entry)]
+    return [payload for action, payload in entries if action == "deliver"]
 
 
-def _waits(key: object, counts: list[Any], index: int | None) -> bool:
-    """Return whether a (sender, number) of another device is beyond those delivered from it."""
-    if type(key) is not tuple or len(key) != 2 or None in map(peek.whole, (*key, *counts)):
+def _is_undelivered(message_id: Any, delivery_counts: list[Any], receiver: int | None) -> bool:
+    """Return whether a (sender, number) names another device's message that is not delivered yet.
+
+    `delivery_counts` says how many messages the device `receiver` has delivered from each sender.
+    """
+    if not _is_pair(message_id):
         return False
-    sender, number = key
-    return bool(sender != index and sender < len(counts) and number > counts[sender])
+    sender, number = message_id
+    if any(peek.whole(value) is None for value in (sender, number, *delivery_counts)):
+        return False
+    if sender == receiver or sender >= len(delivery_counts):
+        return False
+    return bool(number > delivery_counts[sender])
 
 
-def _held_back(device: object) -> list[str] | None:
-    """Return the payloads that have come and must wait; None if the device has no such queue."""
-    queue = hold_back_queue(device)
+def _list_held_back_payloads(device: object) -> list[str] | None:
+    """Return the payloads that have arrived and must wait, or None if they cannot be found."""
+    queue = peek_hold_back_queue(device)
     if queue is not None:
-        return contents_in(queue)
+        return extract_payloads(queue)
     # Over IP multicast, a device keeps all messages in one table, even those it has delivered.
-    received = peek.attribute(device, "received", dict)
-    counts = peek.attribute(device, "seq_numbers", list)
-    if received is None or not counts:
+    messages = peek.attribute(device, "received", dict)
+    delivery_counts = peek.attribute(device, "seq_numbers", list)
+    if messages is None or not delivery_counts:
         return None
     index = peek.index(device)
-    return contents_in([message for key, message in received.items() if _waits(key, counts, index)])
+    waiting_messages = [
+        message
+        for message_id, message in messages.items()
+        if _is_undelivered(message_id, delivery_counts, index)
+    ]
+    return extract_payloads(waiting_messages)
 
 
-def _role(device: object) -> str:
+def _describe_role(device: object) -> str:
+    """Return "sequencer" for the sequencer, and otherwise the names of a device's groups."""
     index = peek.index(device)
-    groups = peek.attribute(device, "groups", dict) or {}
-    if peek.has(device, "s_seq") and index == 0:
+    if has_sequencer(device) and index == 0:
         return "sequencer"
-    mine = (
-        name
-        for name, group in groups.items()
-        if isinstance(group, peek.COLLECTIONS) and index in group
-    )
-    return ", ".join(map(str, mine))
+    groups = peek.attribute(device, "groups", dict) or {}
+    group_names = [
+        str(name)
+        for name, members in groups.items()
+        if isinstance(members, peek.COLLECTIONS) and index in members
+    ]
+    return ", ".join(group_names)
 
 
-def _marks(device: object) -> Marks:
-    delivered = _delivered(device)
-    final = None if delivered is None else (delivered, len(delivered))
-    rows = {"delivered": final, "held back": _held_back(device)}
-    vector = peek.attribute(device, "n_vect", list)
-    return {
-        "role": _role(device),
-        "cells": {name: row for name, row in rows.items() if row is not None},
-        "values": {"V": _format_vector(vector)} if vector else {},
-    }
+def _annotate_device(device: object) -> Marks:
+    """Show a device's role, its delivered and its held-back payloads, and its vector timestamp."""
+    cells: dict[str, Any] = {}
+    delivered_payloads = _list_delivered_payloads(device)
+    if delivered_payloads is not None:
+        final_count = len(delivered_payloads)  # A delivery is never undone.
+        cells["delivered"] = (delivered_payloads, final_count)
+    held_back_payloads = _list_held_back_payloads(device)
+    if held_back_payloads is not None:
+        cells["held back"] = held_back_payloads
+
+    values = {}
+    if vector := peek.attribute(device, "n_vect", list):
+        values["V"] = _format_vector(vector)
+    return {"role": _describe_role(device), "cells": cells, "values": values}
 
 
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+def _arrange_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    """Return positions in a column, so that the deliveries line up, or none for many devices."""
     from emulators.api.lectures import layout
 
-    return layout.column(devices) if len(devices) <= 12 else ()
+    return layout.column(devices) if len(devices) <= _MAX_DEVICES_IN_COLUMN else ()
 
 
-# -- labels
+# -- labels of messages
 
 
 def _format_id(message_id: Any) -> str:
-    """Return the id ``(2, 1)`` as ``2#1``, which is how the application names its payloads."""
+    """Return the ID `(2, 1)` as `2#1`, which is how the application names its payloads."""
     sender, number = message_id
     if type(sender) is not int or type(number) is not int:
         raise TypeError("not the id of a message")
@@ -93,27 +124,32 @@ def _format_id(message_id: Any) -> str:
 
 
 def _format_vector(vector: Any) -> str:
-    return f"[{','.join(map(str, vector))}]"
+    entries = ",".join(map(str, vector))
+    return f"[{entries}]"
 
 
 def _format_content(content: Any) -> str:
-    """Return a payload with what the provided multicasts wrap around it: an id, vector or group."""
-    if isinstance(content, str):  # its letters must not be taken for the parts of a tuple
+    """Return a payload with what the provided multicasts wrap around it: an ID, vector or group."""
+    if isinstance(content, str):  # Its letters must not be taken for the parts of a tuple.
         return content
-    with suppress(LookupError, TypeError):
-        if len(content) == 2 and isinstance(content[1], str):
-            message_id = _format_id(content[0])
-            text = content[1]
-            return text if text == message_id else f"{text} (id {message_id})"
-        if len(content) == 3 and str(content[2]).startswith(f"{content[0]}#"):
-            return f"{content[2]} {_format_vector(content[1])}"
-        if len(content) == 3 and isinstance(content[0], str) and isinstance(content[2], str):
-            return f"{content[2]} ({content[0]} group)"
+    with suppress(LookupError, TypeError):  # A student's content may have any other form.
+        # A label gets only a view of a tuple, which a pattern would not match.
+        parts = [content[position] for position in range(len(content))]
+        match parts:
+            case (message_id, str() as payload):
+                id_text = _format_id(message_id)
+                return payload if payload == id_text else f"{payload} (id {id_text})"
+            case (sender, vector, payload) if str(payload).startswith(f"{sender}#"):
+                return f"{payload} {_format_vector(vector)}"
+            case (str() as group, _, str() as payload):
+                return f"{payload} ({group} group)"
     return str(content)
 
 
 def _label_multicast(message: Any) -> str | None:
-    if list(message) != ["content"]:  # the default shows the fields that a student has added
+    """Return the label of a `MulticastMessage`, or None if a student has added fields to it."""
+    field_names = list(message)
+    if field_names != ["content"]:
         return None
     if getattr(message.content, "class_name", "") == "Order":
         return str(message.content)
@@ -121,24 +157,33 @@ def _label_multicast(message: Any) -> str | None:
 
 
 def _label_resend(resend: Any) -> str | None:
-    return f"Resend {_format_content(resend.message)}" if list(resend) == ["message"] else None
+    """Return the label of a `Resend`, or None if a student has added fields to it."""
+    field_names = list(resend)
+    if field_names != ["message"]:
+        return None
+    return f"Resend {_format_content(resend.message)}"
 
 
 def _label_order(order: Any) -> str | None:
-    if set(order) != {"message_id", "order"}:
+    """Return the label of an `Order`, or None if a student has added fields to it."""
+    field_names = set(order)
+    if field_names != {"message_id", "order"}:
         return None
-    # ISIS may break ties with a pair of number and proposer, which textbooks write as 3.1.
-    place = order.order if isinstance(order.order, int) else ".".join(map(str, order.order))
-    return f"Order {place} for {_format_id(order.message_id)}"
+    position = order.order
+    if not isinstance(position, int):
+        # ISIS may break ties with a pair of number and proposer, which textbooks write as 3.1.
+        position = ".".join(map(str, position))
+    return f"Order {position} for {_format_id(order.message_id)}"
 
 
 def _label_vote(vote: Any) -> str:
-    return f"Vote {vote.order[0]} for {_format_id(vote.message_id)}"
+    proposed_number = vote.order[0]  # The rest is the proposer, which is the sender.
+    return f"Vote {proposed_number} for {_format_id(vote.message_id)}"
 
 
 PICTURE = Picture(
-    places=_places,
-    marks=_marks,
+    places=_arrange_devices,
+    marks=_annotate_device,
     final="delivered",
     sentences={
         "delivered": "{device} delivers {value}",

@@ -1,11 +1,18 @@
-"""The rule for the proposals of ISIS, judged at the step that breaks it."""
+"""The rule for the proposals of ISIS, checked at the step that breaks it."""
 
 from __future__ import annotations
 
 from collections.abc import Hashable
-from typing import Any, TypeGuard
+from typing import Any, NamedTuple, TypeGuard
 
 from emulators.api.lectures import Event, Property, about, frozen, multicast, words
+
+
+class _NumberedPayload(NamedTuple):
+    """A payload, with the largest number that was proposed for it."""
+
+    number: int
+    payload: Hashable
 
 
 def _is_pair(value: object) -> TypeGuard[tuple[Any, Any]]:
@@ -22,58 +29,80 @@ class RisingProposals(Property):
 
     name = "rising_proposals"
     sentence = "A device never proposes a number below that of a payload it has delivered."
-    vacuous = ("_votes", "no Vote is in the template's format")
+    vacuous = ("_vote_count", "no Vote is in the template's format")
     calls = multicast.CONTENTS.calls
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self.ids: dict[Hashable, Hashable] = {}  # by payload; None if it has several
-        self.largest: dict[Hashable, int] = {}  # proposal, by id
-        self.voters: set[tuple[int, Hashable]] = set()
-        self.delivered: dict[int, tuple[int, Hashable]] = {}  # the largest number, and its payload
-        self._deliveries: dict[int, Event] = {}
-        self._votes = 0
+        self.message_ids: dict[Hashable, Hashable] = {}  # by payload; None if it has several
+        self.largest_proposals: dict[Hashable, int] = {}  # by message ID
+        self.cast_votes: set[tuple[int, Hashable]] = set()  # the voter and the message ID
+        # By device: the delivered payload with the highest number, and the event of its delivery.
+        self.highest_deliveries: dict[int, _NumberedPayload] = {}
+        self._delivery_events: dict[int, Event] = {}
+        self._vote_count = 0
 
     def on_send(self, event: Event) -> None:
-        """Note the id of a payload, or judge a proposal."""
-        fields, device = event.envelope.fields, event.device
-        if _is_pair(carried := fields.get("_content")):
-            name: Hashable = frozen(carried[0])
-            content = frozen(carried[1])
-            if self.ids.setdefault(content, name) != name:
-                self.ids[content] = None
-        elif _is_pair(order := fields.get("_order")) and event.envelope.is_a("Vote"):
-            (number, proposer), name = order, frozen(fields.get("_message_id"))
-            if type(number) is int and proposer == device and (device, name) not in self.voters:
-                self.voters.add((device, name))
-                self.largest[name] = max(number, self.largest.get(name, number))
-                self._judge(number, event)
+        """Note the ID of a payload that is multicast, or check the proposal in a `Vote`."""
+        content = event.envelope.fields.get("_content")
+        order = event.envelope.fields.get("_order")
+        if _is_pair(content):
+            message_id, payload = content
+            self._note_message_id(frozen(payload), frozen(message_id))
+        elif _is_pair(order) and event.envelope.is_a("Vote"):
+            number, proposer = order
+            if type(number) is int and proposer == event.device:
+                self._note_vote(event, number)
 
-    def _judge(self, number: int, event: Event) -> None:
-        self._votes += 1
-        agreed, content = self.delivered.get(event.device, (number, None))
-        if number < agreed:
+    def _note_message_id(self, payload: Hashable, message_id: Hashable) -> None:
+        """Store the ID of a payload, or None if it has been sent with different IDs."""
+        known_id = self.message_ids.setdefault(payload, message_id)
+        if known_id != message_id:
+            self.message_ids[payload] = None
+
+    def _note_vote(self, vote: Event, number: int) -> None:
+        """Record and check the number that a device proposes, unless it has voted on it before."""
+        message_id = frozen(vote.envelope.fields.get("_message_id"))
+        if (vote.device, message_id) in self.cast_votes:
+            return
+        self.cast_votes.add((vote.device, message_id))
+        self._vote_count += 1
+        largest_number = self.largest_proposals.get(message_id, number)
+        self.largest_proposals[message_id] = max(number, largest_number)
+        self._check_proposal(vote, number)
+
+    def _check_proposal(self, vote: Event, number: int) -> None:
+        """Report a proposal that is below the number of a payload that the voter has delivered."""
+        delivery = self.highest_deliveries.get(vote.device)
+        if delivery is not None and number < delivery.number:
             self.violated(
-                f"device {event.device} proposes number {number} after delivering "
-                f"{words.format_value(content)}, for which {agreed} "
+                f"device {vote.device} proposes number {number} after delivering "
+                f"{words.format_value(delivery.payload)}, for which {delivery.number} "
                 "was proposed (rule 5: P = max(A, P) + 1)",
-                self._deliveries[event.device],
-                event,
+                self._delivery_events[vote.device],
+                vote,
                 hint="does an agreed number raise A (rule 7)? Or was that payload delivered too "
                 "early (rule 8)?",
-                about=about.message(event, "order"),
+                about=about.message(vote, "order"),
             )
 
     def on_call(self, event: Event) -> None:
-        """Note the number of a payload that is delivered."""
-        seen = multicast.seen_among(multicast.CONTENTS, event, self.ids)
-        if seen and seen[0] != "send" and (name := self.ids.get(seen[2])) in self.largest:
-            _, device, content = seen
-            if self.largest[name] > self.delivered.get(device, (0,))[0]:
-                self.delivered[device] = self.largest[name], content
-                self._deliveries[device] = event
+        """Note a delivered payload if its number is the highest that its device has delivered."""
+        observation = multicast.seen_among(multicast.CONTENTS, event, self.message_ids)
+        if observation is None:
+            return
+        action, device, payload = observation
+        message_id = self.message_ids.get(payload)
+        if action == "send" or message_id not in self.largest_proposals:
+            return
+        number = self.largest_proposals[message_id]
+        previous_delivery = self.highest_deliveries.get(device)
+        previous_number = 0 if previous_delivery is None else previous_delivery.number
+        if number > previous_number:
+            self.highest_deliveries[device] = _NumberedPayload(number, payload)
+            self._delivery_events[device] = event
 
     def looked_at(self) -> str:
         """Return how many proposals there were."""
-        return f"{self._votes:,} proposal{'s' * (self._votes > 1)}"
+        return words.plural(self._vote_count, "proposal")

@@ -1,31 +1,32 @@
-"""Workload of lecture 5: the payloads that an application multicasts."""
+"""The request with which a user makes a device multicast a payload in a live run."""
 
 from typing import Any
 
 from emulators.api.lectures import ClientRequest, Workload, attribute, index_of, live
 
 
-def _has_application(device: object) -> bool:
+def _can_multicast(device: object) -> bool:
     return attribute(device, "application") is not None and hasattr(device, "send")
 
 
-def _multicast(device: Any) -> None:
-    """Send a payload as the given application does, whose summary reads the numbers in it."""
+def _multicast_next_payload(device: Any) -> None:
+    """Send a payload just as the provided application does, whose summary parses its numbers."""
     application = attribute(device, "application")
-    application._mid = getattr(application, "_mid", 0) + 1
-    content = f"{index_of(device)}#{application._mid}"
+    application._mid = getattr(application, "_mid", 0) + 1  # its count of sent payloads
+    payload = f"{index_of(device)}#{application._mid}"
     if hasattr(application, "history"):
-        application.note("send", content)
-    device.send(content)
+        application.note("send", payload)
+    device.send(payload)
 
 
-def _stop(device: object) -> None:
+def _stop_application(device: object) -> None:
+    """End the thread in which a device's application sends payloads by itself."""
     live.end_threads(device, attribute(device, "application"))
 
 
-OF_MULTICAST = Workload(
-    {"multicast": ClientRequest(_multicast, to=_has_application, words="multicast a content")},
-    stop=_stop,
+_MULTICAST_REQUEST = ClientRequest(
+    _multicast_next_payload, to=_can_multicast, words="multicast a content"
 )
-# Only a later payload shows that one is lost, and a person need not send another.
-OVER_IP = OF_MULTICAST._replace(waives=("validity", "agreement"))
+MULTICAST_WORKLOAD = Workload({"multicast": _MULTICAST_REQUEST}, stop=_stop_application)
+# Only a later payload shows that one is lost, and the user need not send another.
+IP_MULTICAST_WORKLOAD = MULTICAST_WORKLOAD._replace(waives=("validity", "agreement"))

@@ -1,4 +1,7 @@
-"""Declaration of lecture 16, mutual exclusion with quorums."""
+"""The declaration of lecture 16: mutual exclusion with quorums, by Sanders' algorithm.
+
+Properties and the workload are imported late, since many commands need none of them.
+"""
 
 from __future__ import annotations
 
@@ -12,38 +15,47 @@ if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
 
 
-def _properties() -> Sequence[Declared]:
+def _load_properties() -> Sequence[Declared]:
     from emulators.api.lectures import PropertyFactory
     from lectures.lecture16_coteries.properties import IntersectingCoteries, OldestFirst
     from lectures.lecture16_coteries.rules import VoteRules
 
-    kinds = IntersectingCoteries, OldestFirst
-    return [*(PropertyFactory(kind, kind.of_program) for kind in kinds), VoteRules]
+    return [
+        PropertyFactory(IntersectingCoteries, IntersectingCoteries.create_for_program),
+        PropertyFactory(OldestFirst, OldestFirst.create_for_program),
+        VoteRules,
+    ]
 
 
-def _of_channel() -> Sequence[Declared]:
+def _load_channel_properties() -> Sequence[Declared]:
     from lectures.lecture16_coteries.rules import ChannelRules, VoteRulesOnChannel
 
     return ChannelRules, VoteRulesOnChannel
 
 
-def _workload() -> Workload:
+def _load_workload() -> Workload:
     from lectures.lecture16_coteries.workload import WORKLOAD
 
     return WORKLOAD
 
 
-def _late_now_and_then(constant: Constant) -> dict[str, Any]:
-    late = {
+def _build_network(constant: Constant) -> dict[str, Any]:
+    """Return the lecture's network, in which some messages take several rounds instead of one.
+
+    `constant(name, default)` reads a constant of the student's program.
+    """
+    latency = {
         "model": "sometimes",
         "delay": f"{constant('DELAY', 3)}r",
         "probability": constant("DELAY_PROBABILITY", 0.5),
         "otherwise": "1r",
     }
-    return {"latency": late, "delay_self": False}
+    return {"latency": latency, "delay_self": False}
 
 
-_RELINQUISHES = {
+_DEFAULT_REQUEST_PROBABILITY = 0.2
+_PUBLISHED_ROUNDS = 100
+_PUBLISHED_RELINQUISHES = {
     (25, 0.2): 11,
     (25, 0.5): 19,
     (25, 0.8): 31,
@@ -51,32 +63,39 @@ _RELINQUISHES = {
     (64, 0.5): 68,
     (64, 0.8): 88,
 }
-"""Relinquish events in 100 rounds, by devices and P: single runs of the lecture's model."""
+"""The relinquish events in single runs of the lecture's model, by the number of devices and `P`."""
 
 
-def _published(devices: int, rounds: int | None, settings: Mapping[str, Any]) -> dict[str, int]:
-    figure = _RELINQUISHES.get((devices, settings.get("P", 0.2)))
-    is_comparable = rounds == 100 and settings.keys() <= {"P"}
-    return {"relinquishes": figure} if figure is not None and is_comparable else {}
+def _find_published_figures(
+    devices: int, rounds: int | None, settings: Mapping[str, Any]
+) -> dict[str, int]:
+    """Return the published figures, by measure, with which a run of this kind can be compared."""
+    probability = settings.get("P", _DEFAULT_REQUEST_PROBABILITY)
+    relinquish_count = _PUBLISHED_RELINQUISHES.get((devices, probability))
+    has_other_settings = any(name != "P" for name in settings)
+    if relinquish_count is None or rounds != _PUBLISHED_ROUNDS or has_other_settings:
+        return {}
+    return {"relinquishes": relinquish_count}
 
 
-_ENTRY = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
+_MUTEX_PROMISES = ("mutual_exclusion", "deadlock", "everyone_enters", "fairness")
 
 LECTURE = Lecture(
     "Mutual exclusion with quorums (Sanders)",
     algorithms={
-        "Sanders": Algorithm(published=_published),
+        "Sanders": Algorithm(published=_find_published_figures),
         "Maekawa": Algorithm(breaks=("deadlock", "everyone_enters", "fairness", "oldest_first")),
-        "ReliableSanders": Algorithm(  # a channel hides what its voter knows, and repeats votes
-            (*_ENTRY, "coteries", "vote_rules", "channel_rules"),
+        # It does not promise `oldest_first`: a channel hides what a voter knows, and repeats votes.
+        "ReliableSanders": Algorithm(
+            (*_MUTEX_PROMISES, "coteries", "vote_rules", "channel_rules"),
             survives=("delay", "loss", "duplicate"),
-            properties=_of_channel,
+            properties=_load_channel_properties,
         ),
     },
-    promises=(*_ENTRY, "coteries", "oldest_first", "vote_rules"),
+    promises=(*_MUTEX_PROMISES, "coteries", "oldest_first", "vote_rules"),
     survives=("delay",),
     assumes=Assumptions(
-        longest_outage=1.0,  # a channel may wait longer and longer before it sends again
+        longest_outage=1.0,  # A channel may wait longer and longer before it sends again.
         devices=(3, 6),
         limits=Limits(rounds=100, time=10.0, messages=10_000),
         corners={
@@ -89,9 +108,9 @@ LECTURE = Lecture(
     ),
     devices=(2, 64),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
-    properties=_properties,
+    properties=_load_properties,
     reads=("Request", "Yes", "Release", "Received", "number"),
     picture=PICTURE,
-    workload=_workload,
-    network=_late_now_and_then,
+    workload=_load_workload,
+    network=_build_network,
 )

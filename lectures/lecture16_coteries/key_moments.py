@@ -1,4 +1,4 @@
-"""Key moments of lecture 16: a vote is asked back and moves on, and a quorum is complete."""
+"""The key moments of lecture 16: a voter asks for its vote back, moves it, and a device enters."""
 
 from __future__ import annotations
 
@@ -6,71 +6,83 @@ from collections.abc import Iterator
 from typing import Any
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
-
-_Request = tuple[int, int]
-"""A timestamp and the index of the device that has asked. The smaller request goes first."""
+from lectures.lecture16_coteries.protocol import StampedRequest
 
 
 class VoteMoments(KeyMoments):
-    """Follows the one vote of each device."""
+    """Follows the one vote of each device. A turn's `before` and `after` say who has that vote."""
 
-    def read(self, device: Any) -> _Request | None:
-        """Return the request that has a device's vote."""
-        return _as_request(peek.attribute(device, "candidate"))
+    def read(self, device: Any) -> StampedRequest | None:
+        """Return the request that has a device's vote, or None if the vote is free."""
+        return _parse_request(peek.attribute(device, "candidate"))
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report an Inquire, a vote that has come back for an older request, and an entry."""
-        yield from _inquiry(turn)
-        yield from _moved_vote(turn)
-        for event in turn.of_kind("enter"):
+        """Yield captions for an Inquire, a vote that moves to an older request, and an entry."""
+        yield from _describe_inquiry(turn)
+        yield from _describe_moved_vote(turn)
+        for entry in turn.of_kind("enter"):
             quorum = peek.attribute(turn.device, "coterie", list)
-            if quorum and all(self._votes_for(turn, member) for member in quorum):
+            if quorum and all(self._has_vote(turn, voter) for voter in quorum):
                 voters = words.devices(quorum)
-                yield event, f"device {turn.actor} enters: it has the votes of {voters}"
+                yield entry, f"device {turn.actor} enters: it has the votes of {voters}"
 
-    def _votes_for(self, turn: Turn, voter: object) -> bool:
+    def _has_vote(self, turn: Turn, voter: object) -> bool:
+        """Return whether `voter` is the index of a device that has voted for the turn's device."""
         if not isinstance(voter, int) or voter not in range(len(turn.devices)):
             return False
-        request = self.read(turn.devices[voter])
-        return request is not None and request[1] == turn.actor
+        candidate = self.read(turn.devices[voter])
+        return candidate is not None and candidate.device == turn.actor
 
 
-def _as_request(value: object) -> _Request | None:
+def _parse_request(value: object) -> StampedRequest | None:
+    """Return a program's (timestamp, index) pair as a request, or None for any other value."""
     match value:
         case (int() as timestamp, int() as index):
-            return timestamp, index
+            return StampedRequest(timestamp, index)
     return None
 
 
-def _precedence(first: _Request, second: _Request) -> str:
-    """Say why one request goes before another."""
-    return "is older" if first[0] < second[0] else "wins the tie"
+def _find_oldest_request(device: object) -> StampedRequest | None:
+    """Return the oldest request in the queue of a device, or None if there is none."""
+    queue = peek.attribute(device, "queue", list) or ()
+    requests = [_parse_request(item) for item in queue]
+    return min((request for request in requests if request is not None), default=None)
 
 
-def _inquiry(turn: Turn) -> Iterator[tuple[Event, str]]:
-    # Only the Inquire that answers a Request is news. A reliable channel sends it again later.
+def _describe_inquiry(turn: Turn) -> Iterator[tuple[Event, str]]:
+    """Yield a caption if a voter asks for its vote back, because an older request has arrived."""
+    candidate = turn.after
     inquiries = turn.sent("Inquire")
-    if not inquiries or not turn.received("Request") or turn.after is None:
+    # Without a Request in the same turn, the Inquire is only a copy from a reliable channel.
+    if candidate is None or not inquiries or not turn.received("Request"):
         return
-    queue = peek.attribute(turn.device, "queue", list) or ()
-    oldest = min(filter(None, map(_as_request, queue)), default=None)
-    candidate = turn.after[1]
-    if oldest is None or oldest >= turn.after or inquiries[-1].envelope.destination != candidate:
+    inquiry = inquiries[-1]
+    rival = _find_oldest_request(turn.device)
+    if rival is None or rival >= candidate or inquiry.envelope.destination != candidate.device:
         return
-    asks = f"device {turn.actor} asks device {candidate} for its vote back"
-    yield inquiries[-1], f"{asks}: device {oldest[1]}'s request {_precedence(oldest, turn.after)}"
+    action = f"device {turn.actor} asks device {candidate.device} for its vote back"
+    advantage = "is older" if rival.timestamp < candidate.timestamp else "wins the tie"
+    yield inquiry, f"{action}: device {rival.device}'s request {advantage}"
 
 
-def _moved_vote(turn: Turn) -> Iterator[tuple[Event, str]]:
-    old = turn.before
-    new = turn.after
-    if old is None or new is None or new >= old:
+def _describe_moved_vote(turn: Turn) -> Iterator[tuple[Event, str]]:
+    """Yield a caption if a voter gets its vote back, and gives it to an older request."""
+    loser = turn.before
+    winner = turn.after
+    if loser is None or winner is None or winner >= loser:
         return
-    returns = [event for event in turn.received("Relinquish") if event.envelope.sender == old[1]]
-    if not returns:
+    relinquishes = [
+        event for event in turn.received("Relinquish") if event.envelope.sender == loser.device
+    ]
+    if not relinquishes:
         return
-    votes = [event for event in turn.sent("Yes") if event.envelope.destination == new[1]]
-    event = votes[-1] if votes else returns[-1]  # a vote for itself is no message
-    moves = f"device {turn.actor} moves its vote from device {old[1]} to device {new[1]}"
-    reason = f"time {new[0]} beats {old[0]}" if new[0] < old[0] else "the lower index wins a tie"
-    yield event, f"{moves}: {reason}"
+    votes = [event for event in turn.sent("Yes") if event.envelope.destination == winner.device]
+    event = votes[-1] if votes else relinquishes[-1]  # A device votes for itself without a message.
+
+    action = (
+        f"device {turn.actor} moves its vote from device {loser.device} to device {winner.device}"
+    )
+    if winner.timestamp < loser.timestamp:
+        yield event, f"{action}: time {winner.timestamp} beats {loser.timestamp}"
+    else:
+        yield event, f"{action}: the lower index wins a tie"

@@ -1,4 +1,4 @@
-"""What is special about files that rest on the original course or on an earlier release."""
+"""Identifies the provided code of lecture 16 in earlier templates, by its fingerprint."""
 
 from emulators.api.lectures import EarlierTemplates
 

@@ -1,4 +1,4 @@
-"""Picture of lecture 16: the matrix of the quorums, the votes, and the queues of the voters."""
+"""How a run of lecture 16 is drawn: the grid of the quorums, the votes, and the voters' queues."""
 
 from __future__ import annotations
 
@@ -8,64 +8,81 @@ from typing import TYPE_CHECKING, Any
 from emulators.api.lectures import Picture, peek
 from lectures.lecture04_mutual_exclusion.picture import REQUEST_SENTENCE, explain_request_order
 from lectures.lecture16_coteries.key_moments import VoteMoments
+from lectures.lecture16_coteries.protocol import MESSAGE_KINDS
 
 if TYPE_CHECKING:
     from emulators.api.students import Device
 
 
-def _coterie(device: Device) -> Iterable[int] | None:
+def _get_coterie(device: Device) -> Iterable[int] | None:
     return peek.variables_of(device).get("coterie")
 
 
-def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+def _arrange_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
+    """Return positions on a grid, in which a device's row and column make up its quorum."""
     from emulators.api.lectures import layout
 
-    return layout.matrix(devices, _coterie)
+    return layout.matrix(devices, _get_coterie)
 
 
-def _marks(device: Device) -> dict[str, Any]:
-    votes = peek.attribute(device, "yes_votes", int)
-    coterie = peek.attribute(device, "coterie", peek.COLLECTIONS)
-    marks: dict[str, Any] = {}
+def _annotate_device(device: Device) -> dict[str, Any]:
+    """Show a device both as one that wants to enter, and as a voter."""
+    return _annotate_requester(device) | _annotate_voter(device)
+
+
+def _annotate_requester(device: Device) -> dict[str, Any]:
+    """Show that a device is idle, or how many of the votes of its quorum it has."""
     is_waiting = peek.attribute(device, "waiting")
     is_inside = peek.attribute(device, "inside")
-    if is_waiting is False and is_inside is False:
-        marks["role"] = "idle"  # the word for the template's green
-    if (is_waiting or is_inside) and votes is not None and coterie:
-        marks["pips"] = {"votes": (max(votes, 0), len(coterie))}  # an Inquire may overtake its Yes
-    candidate = _askers([peek.attribute(device, "candidate")])
-    if candidate and candidate != [peek.index(device)]:
-        marks["points"] = {"vote": candidate}
-    if deferred := _askers(peek.attribute(device, "queue", list) or ()):
-        marks["cells"] = {"queue": deferred}
+    if is_waiting is False and is_inside is False:  # None would mean that they are missing.
+        return {"role": "idle"}  # This names the state that the template draws in green.
+    vote_count = peek.attribute(device, "yes_votes", int)
+    coterie = peek.attribute(device, "coterie", peek.COLLECTIONS)
+    if (is_waiting or is_inside) and vote_count is not None and coterie:
+        # The count is negative for a while if an Inquire overtakes its Yes.
+        return {"pips": {"votes": (max(vote_count, 0), len(coterie))}}
+    return {}
+
+
+def _annotate_voter(device: Device) -> dict[str, Any]:
+    """Show which other device has the vote of a device, and which devices wait for it."""
+    marks: dict[str, Any] = {}
+    candidate = peek.attribute(device, "candidate")
+    if _is_request(candidate):
+        _, holder = candidate
+        if holder != peek.index(device):
+            marks["points"] = {"vote": [holder]}
+    queue = peek.attribute(device, "queue", list) or ()
+    requests = sorted(item for item in queue if _is_request(item))
+    if requests:
+        marks["cells"] = {"queue": [index for _, index in requests]}
     return marks
 
 
-def _askers(requests: Iterable[Any]) -> list[int]:
-    """Return whose requests (timestamp, index) these are, the oldest first."""
-    pairs = (request for request in requests if isinstance(request, tuple))
-    return [
-        index for _, index in sorted(pair for pair in pairs if list(map(type, pair)) == [int, int])
-    ]
+def _is_request(value: object) -> bool:
+    """Return whether a value is a (timestamp, index) pair, as the template stores a request."""
+    if not isinstance(value, tuple) or len(value) != 2:
+        return False
+    return all(type(part) is int for part in value)
 
 
-def _label(message: Any) -> str:
-    """Return the kind of a message, its timestamp, and the number that a channel gives it."""
-    text = str(message.class_name)
-    for name in message:
-        if name == "timestamp":
-            text += f" (time {message.timestamp})"
-        elif name == "number":
-            text += f" #{message.number}"
+def _label_message(message: Any) -> str:
+    """Return the kind of a message, its timestamp, its channel's number, and any other fields."""
+    label = str(message.class_name)
+    for field_name in message:
+        if field_name == "timestamp":
+            label += f" (time {message.timestamp})"
+        elif field_name == "number":
+            label += f" #{message.number}"
         else:
-            text += f", {name}={message[name]!r}"
-    return text
+            label += f", {field_name}={message[field_name]!r}"
+    return label
 
 
 PICTURE = Picture(
-    places=_places,
-    partners=_coterie,
-    marks=_marks,
+    places=_arrange_devices,
+    partners=_get_coterie,
+    marks=_annotate_device,
     sentences={
         "send:Request*": REQUEST_SENTENCE,
         "vote": "{device} votes for {value}",
@@ -73,9 +90,7 @@ PICTURE = Picture(
         "queue": "{device} queues the request from {devices}",
     },
     key_moments=VoteMoments,
-    labels=dict.fromkeys(
-        ("Request", "Yes", "Inquire", "Relinquish", "Release", "Received"), _label
-    ),
+    labels=dict.fromkeys(MESSAGE_KINDS, _label_message),
     reasons={
         "candidate is None": "it has not voted",
         "request < candidate": explain_request_order,

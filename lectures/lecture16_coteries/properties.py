@@ -1,6 +1,6 @@
-"""Properties of voting in quorums: they intersect, and a vote goes to the oldest request.
+"""The properties of voting in quorums: the quorums intersect, and the oldest request gets a vote.
 
-They look at the messages `Request(timestamp)`, `Yes` and `Release` of the lecture, by their names.
+They recognize the lecture's messages `Request(timestamp)`, `Yes` and `Release` by their names.
 """
 
 from __future__ import annotations
@@ -8,34 +8,37 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from emulators.api.lectures import Event, Missing, Property, about
+from emulators.api.lectures import Event, Missing, Property, about, words
+from lectures.lecture16_coteries.protocol import StampedRequest
 
-Request = tuple[int, int]
-"""A request: its timestamp and the device that asks. The smaller one is the older one."""
+_NO_TIME = -1
+"""Earlier than every timestamp, and than the time of every event."""
 
 
-class Voting(Property):
-    """Base class of properties that read `messages`, which the program has to have."""
+class VotingProperty(Property):
+    """The base class of properties that read certain messages, which the program has to define."""
 
     messages: tuple[str, ...] = ()
-    _lacking: tuple[str, ...] = ()
+    """The names of the message classes that the property reads."""
+    _missing_classes: tuple[str, ...] = ()
     events_only = True
 
     @classmethod
-    def of_program(cls, names: Mapping[str, Any]) -> Voting:
-        """Return the property for a program with these names."""
-        judge = cls()
-        judge._lacking = tuple(name for name in cls.messages if name not in names)
-        return judge
+    def create_for_program(cls, names: Mapping[str, Any]) -> VotingProperty:
+        """Create the property for a program whose global variables are `names`."""
+        instance = cls()
+        instance._missing_classes = tuple(name for name in cls.messages if name not in names)
+        return instance
 
     def begin(self, number_of_devices: int) -> None:
-        """Prepare for a run. Raises `Missing`."""
+        """Prepare for a run. Raises `Missing` if the program lacks one of the message classes."""
         super().begin(number_of_devices)
-        for name in self._lacking:
+        if self._missing_classes:
+            name = self._missing_classes[0]
             raise Missing("the program", name, f"class {name}")
 
 
-class IntersectingCoteries(Voting):
+class IntersectingCoteries(VotingProperty):
     """Property that the sets of devices asked for permission all intersect.
 
     The quorum of an entry consists of the device itself and the devices to which it has sent a
@@ -50,50 +53,59 @@ class IntersectingCoteries(Voting):
 
     def __init__(self) -> None:
         super().__init__()
-        self.asked: dict[int, frozenset[int]] = {}
-        self.coteries: dict[int, frozenset[int]] = {}
-        self._requests: dict[int, Event] = {}
+        # All of these are by device.
+        self.asked_voters: dict[int, frozenset[int]] = {}  # since its last entry
+        self.coteries: dict[int, frozenset[int]] = {}  # the quorum of its last entry
+        self._last_requests: dict[int, Event] = {}
 
     def on_send(self, event: Event) -> None:
         """Note which devices are asked for permission."""
         envelope = event.envelope
         if envelope.is_a("Request"):
-            asked = self.asked.get(event.device, frozenset())
-            self.asked[event.device] = asked | {envelope.destination}
-            self._requests[event.device] = event
+            voters = self.asked_voters.get(event.device, frozenset())
+            self.asked_voters[event.device] = voters | {envelope.destination}
+            self._last_requests[event.device] = event
 
     def on_enter(self, event: Event) -> None:
         """Report a quorum that does not intersect that of another device."""
+        if not self.asked_voters and not self.coteries:
+            return  # No Request was seen, so the requests may travel inside other messages.
         device = event.device
-        if not self.asked and not self.coteries:
-            return  # requests may travel inside other messages
-        coterie = self.asked.pop(device, frozenset()) | {device}
+        coterie = self.asked_voters.pop(device, frozenset()) | {device}
         self.coteries[device] = coterie
-        for other, theirs in sorted(self.coteries.items()):
-            if not coterie & theirs:
+        for other_device, other_coterie in sorted(self.coteries.items()):
+            if coterie.isdisjoint(other_coterie):
                 self.violated(
-                    f"device {device} entered after asking {_named(coterie)}, "
-                    f"device {other} after asking {_named(theirs)}: nobody was asked by both",
+                    f"device {device} entered after asking {_format_indices(coterie)}, "
+                    f"device {other_device} after asking {_format_indices(other_coterie)}: "
+                    "nobody was asked by both",
                     event,
                     hint="the row of one device must cross the column of the other",
-                    about=[
-                        about.message(self._requests[asker], "destination")
-                        if asker in self._requests
-                        else about.missing(asker, "Request")
-                        for asker in (device, other)
-                    ],
+                    about=[self._locate_request(device), self._locate_request(other_device)],
                 )
 
+    def _locate_request(self, device: int) -> about.Subject:
+        """Return what a report should point to: a device's last Request, or the lack of one."""
+        if device in self._last_requests:
+            return about.message(self._last_requests[device], "destination")
+        return about.missing(device, "Request")
+
     def not_judged(self) -> str:
-        """Return why there were no two quorums to compare."""
-        return "only one device has entered" if len(self.coteries) == 1 else super().not_judged()
+        """Return why there were no two quorums to compare, or an empty string if there were."""
+        if len(self.coteries) == 1:
+            return "only one device has entered"
+        return super().not_judged()
 
     def looked_at(self) -> str:
         """Return how many quorums were compared."""
         return f"the quorums of {len(self.coteries)} of {self.number_of_devices} devices"
 
 
-class OldestFirst(Voting):
+def _format_indices(indices: frozenset[int]) -> str:
+    return ", ".join(str(index) for index in sorted(indices))
+
+
+class OldestFirst(VotingProperty):
     """Property that each vote goes to the oldest request that a device has received.
 
     Requests are ordered by (timestamp, index), separately at each voter. A voter does not know of a
@@ -105,81 +117,108 @@ class OldestFirst(Voting):
     name = "oldest_first"
     needs_clock = True
     sentence = "A voter says Yes to the oldest request that it knows of."
-    vacuous = ("_votes", "no Yes was sent")
+    vacuous = ("_vote_count", "no Yes was sent")
     messages = ("Request", "Yes", "Release")
 
     def __init__(self) -> None:
         super().__init__()
-        self.newest: dict[tuple[int, int], int] = {}  # voter, asker -> latest timestamp received
-        self.open: dict[int, dict[int, tuple[int, ...]]] = {}  # voter -> asker -> timestamps
-        self.current: dict[int, int] = {}  # asker -> timestamp of its last request
-        self.left: dict[int, int] = {}  # asker -> timestamp of the last entry that is over
-        self._moment = -1
-        self._votes = 0
-        self.fresh: set[tuple[int, int, int]] = set()  # received at this moment
+        self.newest_timestamps: dict[tuple[int, int], int] = {}  # by voter and requester
+        # By voter, and then by requester: the timestamps of the requests that are not released.
+        self.open_requests: dict[int, dict[int, tuple[int, ...]]] = {}
+        # By requester: the timestamp of its last request, and of the last one that was served.
+        self.last_timestamps: dict[int, int] = {}
+        self.served_timestamps: dict[int, int] = {}
+        # The requests that have arrived at the time `_now`, each with its voter.
+        self.fresh_arrivals: set[tuple[int, StampedRequest]] = set()
+        self._now = _NO_TIME
+        self._vote_count = 0
 
     def looked_at(self) -> str:
-        """Return how many votes were judged."""
-        return f"{self._votes:,} vote{'s' * (self._votes > 1)}"
+        """Return how many votes were checked."""
+        return words.plural(self._vote_count, "vote")
 
     def on_leave(self, event: Event) -> None:
-        """Note which request is finished."""
-        self.left[event.device] = self.current.get(event.device, 0)
+        """Note that the last request of a device has been served."""
+        self.served_timestamps[event.device] = self.last_timestamps.get(event.device, 0)
 
     def on_receive(self, event: Event) -> None:
         """Note that a request or a release has arrived at a voter."""
-        voter, envelope = event.device, event.envelope
-        asker = envelope.sender
-        if envelope.is_a("Request"):
-            timestamp = envelope.required("timestamp")
-            if timestamp > self.newest.get((voter, asker), -1):  # else a second copy
-                self.newest[voter, asker] = timestamp
-                queue = self.open.setdefault(voter, {})
-                queue[asker] = (*queue.get(asker, ()), timestamp)
-                if event.time != self._moment:
-                    self._moment, self.fresh = event.time, set()
-                self.fresh.add((voter, asker, timestamp))
-        elif envelope.is_a("Release"):
-            queue, served = self.open.setdefault(voter, {}), self.left.get(asker, -1)
-            queue[asker] = tuple(time for time in queue.get(asker, ()) if time > served)
+        if event.envelope.is_a("Request"):
+            self._open_request(event)
+        elif event.envelope.is_a("Release"):
+            self._close_served_requests(event.device, event.envelope.sender)
+
+    def _open_request(self, receipt: Event) -> None:
+        """Add a received request to the voter's open ones, unless it is a second copy."""
+        voter = receipt.device
+        requester = receipt.envelope.sender
+        timestamp = receipt.envelope.required("timestamp")
+        if timestamp <= self.newest_timestamps.get((voter, requester), _NO_TIME):
+            return
+        self.newest_timestamps[voter, requester] = timestamp
+        queue = self.open_requests.setdefault(voter, {})
+        earlier_timestamps = queue.get(requester, ())
+        queue[requester] = (*earlier_timestamps, timestamp)
+        self._advance_to(receipt.time)
+        self.fresh_arrivals.add((voter, StampedRequest(timestamp, requester)))
+
+    def _close_served_requests(self, voter: int, requester: int) -> None:
+        """Forget a device's served requests. A newer one may have overtaken its Release."""
+        queue = self.open_requests.setdefault(voter, {})
+        served_timestamp = self.served_timestamps.get(requester, _NO_TIME)
+        timestamps = queue.get(requester, ())
+        queue[requester] = tuple(stamp for stamp in timestamps if stamp > served_timestamp)
+
+    def _advance_to(self, time: int) -> None:
+        """Set the current time. Requests that have arrived at another time are no longer fresh."""
+        if time != self._now:
+            self._now = time
+            self.fresh_arrivals = set()
 
     def on_send(self, event: Event) -> None:
-        """Report a vote for a request that is not the oldest."""
-        sender, envelope = event.device, event.envelope
-        if envelope.is_a("Request"):
-            self.current[sender] = envelope.required("timestamp")
-        elif envelope.is_a("Yes"):
-            self._votes += 1
-            self._judge(event, sender, envelope.destination)
+        """Note the timestamp of a request, or check a vote."""
+        if event.envelope.is_a("Request"):
+            self.last_timestamps[event.device] = event.envelope.required("timestamp")
+        elif event.envelope.is_a("Yes"):
+            self._vote_count += 1
+            self._advance_to(event.time)
+            self._check_vote(event)
 
-    def _judge(self, event: Event, voter: int, chosen: int) -> None:
-        if event.time != self._moment:
-            self.fresh = set()
-        queue = self.open.get(voter, {})
-        known = [(min(timestamps), asker) for asker, timestamps in queue.items() if timestamps]
-        mine = next((request for request in known if request[1] == chosen), None)
-        if mine is None:
+    def _collect_oldest_requests(self, voter: int) -> dict[int, StampedRequest]:
+        """Return the oldest open request of each device that has one at this voter."""
+        queue = self.open_requests.get(voter, {})
+        return {
+            requester: StampedRequest(min(timestamps), requester)
+            for requester, timestamps in queue.items()
+            if timestamps
+        }
+
+    def _check_vote(self, vote: Event) -> None:
+        """Report a Yes to a device that has no open request, or whose request is not the oldest."""
+        voter = vote.device
+        candidate = vote.envelope.destination
+        requests = self._collect_oldest_requests(voter)
+        if candidate not in requests:
             self.violated(
-                f"device {voter} said Yes to device {chosen}, "
+                f"device {voter} said Yes to device {candidate}, "
                 "which had not asked, or had already released the vote",
-                event,
-                about=about.message(event, "destination"),
+                vote,
+                about=about.message(vote, "destination"),
             )
             return
-        oldest = min(
-            (old for old in known if (voter, old[1], old[0]) not in self.fresh), default=mine
-        )
-        if oldest < mine:
+
+        chosen_request = requests[candidate]
+        known_requests = [
+            request for request in requests.values() if (voter, request) not in self.fresh_arrivals
+        ]
+        oldest_request = min(known_requests, default=chosen_request)
+        if oldest_request < chosen_request:
             self.violated(
-                f"device {voter} said Yes to the request of device {chosen} with timestamp "
-                f"{mine[0]}, although it knew the older one of device {oldest[1]} with timestamp "
-                f"{oldest[0]}",
-                event,
+                f"device {voter} said Yes to the request of device {candidate} with timestamp "
+                f"{chosen_request.timestamp}, although it knew the older one of device "
+                f"{oldest_request.device} with timestamp {oldest_request.timestamp}",
+                vote,
                 hint="the queue of a voter is ordered by (timestamp, index)",
-                notes=[f"passes over {oldest[1]}"],
-                about=[about.message(event, "destination"), about.value(voter, "queue")],
+                notes=[f"passes over {oldest_request.device}"],
+                about=[about.message(vote, "destination"), about.value(voter, "queue")],
             )
-
-
-def _named(devices: frozenset[int]) -> str:
-    return ", ".join(map(str, sorted(devices)))

@@ -1,63 +1,81 @@
-"""The rules of the votes and of the channel, each judged at the step that breaks it.
+"""The rules for the votes and for the reliable channel, each checked at the step that breaks it.
 
 Both read the messages of the template. A program that has others, or more fields in them, has a
-channel of its own design: from its first such message on, only the promises of the lock judge it.
+channel of its own design. From its first such message on, only the promises of the lock apply.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from typing import NamedTuple
 
-from emulators.api.lectures import ROUND, Event, Property, about
+from emulators.api.lectures import ROUND, Envelope, Event, Property, about, words
+from lectures.lecture16_coteries.protocol import MESSAGE_KINDS
 
-Name = tuple[int, int, int]
-"""What the copies of a message have in common: sender, receiver and number."""
-
-_KINDS = ("Request", "Yes", "Inquire", "Relinquish", "Release", "Received")
-_FIELDS = frozenset({"_source", "_destination", "timestamp", "number"})
-_OF_OWN_DESIGN = "the program uses its own messages, fields or numbering"
-_LATEST_ANSWER = 20 * ROUND
-"""Time for which a receiver may collect copies, to answer them together."""
-_LATEST_COPY = 2 * ROUND
-"""Time after its answer in which a copy may still leave, from a queue of the sender."""
+_TEMPLATE_FIELDS = frozenset({"_source", "_destination", "timestamp", "number"})
+_MAX_ACK_DELAY = 20 * ROUND
+"""The time for which a receiver may collect copies, to acknowledge them together."""
+_MAX_UNACKNOWLEDGED_COPIES = 3
+"""The number of copies that may go unacknowledged for even longer than that."""
+_MAX_RESEND_LAG = 2 * ROUND
+"""The time after its acknowledgment in which a copy may still leave, from the sender's queue."""
 
 
-class _Rules(Property):
-    """Base class of rules, which judge as long as all messages are those of the template."""
+class _TemplateRules(Property):
+    """The base class of rules that apply as long as all messages are those of the template."""
 
     events_only = True
     is_numbered = True
+    """Whether every message is expected to have the field `number`, or else none is."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.is_readable = True
-        self._kinds: dict[type, str] = {}
-        self._judged = 0
+        self.follows_template = True
+        self._kinds_by_class: dict[type, str] = {}
+        self._checked_count = 0
 
-    def kind(self, event: Event) -> str:
-        """Return the class of a message between two devices; an empty text if none is judged."""
-        sent = event.envelope
-        if not self.is_readable or sent.sender == sent.destination:
+    def _classify_message(self, event: Event) -> str:
+        """Return the kind of an event's message, or an empty string if it is not to be checked.
+
+        A message to the sender itself is skipped. One that is not the template's ends all checking.
+        """
+        envelope = event.envelope
+        if not self.follows_template or envelope.sender == envelope.destination:
             return ""
-        if sent.cls not in self._kinds:
-            self._kinds[sent.cls] = next(filter(sent.is_a, _KINDS), "")
-        kind, has_number = self._kinds[sent.cls], type(sent.fields.get("number")) is int
-        if not kind or has_number != self.is_numbered or not _FIELDS.issuperset(sent.fields):
-            self.is_readable = False
-        return kind if self.is_readable else ""
+        if envelope.cls not in self._kinds_by_class:
+            self._kinds_by_class[envelope.cls] = _find_kind(envelope)
+        kind = self._kinds_by_class[envelope.cls]
+        has_number = type(envelope.fields.get("number")) is int
+        if kind and has_number == self.is_numbered and _TEMPLATE_FIELDS.issuperset(envelope.fields):
+            return kind
+        self.follows_template = False
+        return ""
 
     def not_judged(self) -> str:
-        """Return why no message was judged."""
-        if not self.is_readable:
-            return _OF_OWN_DESIGN
-        return "" if self._judged else "no message was answered"
+        """Return why the run had nothing to check, or an empty string if it had."""
+        if not self.follows_template:
+            return "the program uses its own messages, fields or numbering"
+        if self._checked_count == 0:
+            return "no message was answered"
+        return ""
 
     def looked_at(self) -> str:
-        """Return how many messages were judged."""
-        return f"{self._judged:,} message{'s' * (self._judged > 1)}"
+        """Return how many messages were checked."""
+        return words.plural(self._checked_count, "message")
 
 
-class VoteRules(_Rules):
+def _find_kind(envelope: Envelope) -> str:
+    """Return the name of the provided class that a message belongs to, or an empty string."""
+    for kind in MESSAGE_KINDS:
+        if envelope.is_a(kind):
+            return kind
+    return ""
+
+
+# -- the votes
+
+
+class VoteRules(_TemplateRules):
     """Property that each message of the algorithm counts once, as its receiver's answers show.
 
     The check stops at the first message whose class or fields are not in the template.
@@ -70,83 +88,115 @@ class VoteRules(_Rules):
 
     def __init__(self) -> None:
         super().__init__()
-        # By device and partner:
-        self.wanted: Counter[tuple[int, int]] = Counter()  # requests that wait for its Yes
-        self.inquiries: Counter[tuple[int, int]] = Counter()  # those that it has not answered
-        self.votes: dict[tuple[int, int], int] = {}  # those that it has not used or given back
-        self.given: Counter[int] = Counter()  # by voter: 1 while another device has its vote
-        self.seen: set[tuple[object, ...]] = set()
-        self._copies: dict[int, Event] = {}  # by device: the last second copy that it has received
-        self._last_yes: dict[int, Event] = {}
+        # What a device has received from another, and has not answered or used yet, by the pair.
+        self.open_requests: Counter[tuple[int, int]] = Counter()
+        self.open_inquiries: Counter[tuple[int, int]] = Counter()
+        self.unused_votes: Counter[tuple[int, int]] = Counter()
+        self.lent_votes: Counter[int] = Counter()  # by voter: 1 while another device has its vote
+        self.event_keys: set[tuple[object, ...]] = set()  # to recognize a second copy
+        self._last_duplicates: dict[int, Event] = {}  # by device: its last receipt of such a copy
+        self._last_votes: dict[int, Event] = {}  # by voter
 
-    def _first_kind(self, event: Event) -> str:
-        """Return the class of a message, or an empty text for a second copy."""
-        kind, sent = self.kind(event), event.envelope
+    def _classify_first_copy(self, event: Event) -> str:
+        """Return the kind of a message the first time that it is sent, and that it is received.
+
+        Returns an empty string for a further copy, an acknowledgment, or a message that is skipped.
+        """
+        kind = self._classify_message(event)
         if not kind or kind == "Received":
             return ""
-        number = sent.fields["number"] if self.is_numbered else sent.original
-        name = (event.kind, sent.sender, sent.destination, kind, number, sent.field("timestamp"))
-        if name in self.seen:
-            if event.kind == "receive":
-                self._copies[event.device] = event
-            return ""
-        self.seen.add(name)
-        return kind
+        envelope = event.envelope
+        number = envelope.fields["number"] if self.is_numbered else envelope.original
+        timestamp = envelope.field("timestamp")
+        key = (event.kind, envelope.sender, envelope.destination, kind, number, timestamp)
+        if key not in self.event_keys:
+            self.event_keys.add(key)
+            return kind
+        if event.kind == "receive":
+            self._last_duplicates[event.device] = event
+        return ""
 
     def on_receive(self, event: Event) -> None:
         """Note what a message allows its receiver to do."""
-        kind, pair = self._first_kind(event), (event.device, event.envelope.sender)
-        if kind == "Yes":
-            self.votes[pair] = self.votes.get(pair, 0) + 1
+        kind = self._classify_first_copy(event)
+        receiver = event.device
+        sender = event.envelope.sender
+        if kind == "Request":
+            self.open_requests[receiver, sender] += 1
+        elif kind == "Yes":
+            self.unused_votes[receiver, sender] += 1
         elif kind == "Inquire":
-            self.inquiries[pair] += 1
-        self.wanted[pair] += kind in ("Request", "Relinquish")
-        self.given[event.device] -= kind in ("Release", "Relinquish")
+            self.open_inquiries[receiver, sender] += 1
+        elif kind == "Relinquish":  # The vote comes back, and the request waits for it again.
+            self.lent_votes[receiver] -= 1
+            self.open_requests[receiver, sender] += 1
+        elif kind == "Release":
+            self.lent_votes[receiver] -= 1
 
     def on_send(self, event: Event) -> None:
         """Report a Yes or a Relinquish that no message has allowed."""
-        kind, device, other = self._first_kind(event), event.device, event.envelope.destination
-        pair = device, other
-        self._judged += bool(kind)
-        if kind == "Request":
-            self.votes.setdefault(pair, 0)
+        kind = self._classify_first_copy(event)
+        if not kind:
+            return
+        self._checked_count += 1
+        if kind == "Request":  # From now on, the sender needs this vote to enter.
+            self.unused_votes.setdefault((event.device, event.envelope.destination), 0)
         elif kind == "Yes":
-            self.wanted[pair] -= 1
-            self.given[device] += 1
-            if self.given[device] > 1:
-                before = self._last_yes[device]
-                holder = before.envelope.destination
-                does = f"says Yes to device {other} while device {holder} has its vote"
-                self._report(does, "the rule for Request: a voter has one vote", before, event)
-            elif self.wanted[pair] < 0:
-                does = f"says Yes to device {other}, which has no open request"
-                self._report(does, "the rule for Request: one Yes per request", event)
-            self._last_yes[device] = event
+            self._check_vote(event)
         elif kind == "Relinquish":
-            self.inquiries[pair] -= 1
-            self.votes[pair] = self.votes.get(pair, 0) - 1
-            if self.inquiries[pair] < 0:
-                does = f"gives device {other} its vote back more often than it was asked to"
-                self._report(does, "the rule for Inquire: one Relinquish per Inquire", event)
+            self._check_relinquish(event)
+
+    def _check_vote(self, send: Event) -> None:
+        """Count a Yes, and report it if the vote was not free or was not asked for."""
+        voter = send.device
+        candidate = send.envelope.destination
+        self.open_requests[voter, candidate] -= 1
+        self.lent_votes[voter] += 1
+        if self.lent_votes[voter] > 1:
+            previous_vote = self._last_votes[voter]
+            holder = previous_vote.envelope.destination
+            action = f"says Yes to device {candidate} while device {holder} has its vote"
+            self._report(action, "the rule for Request: a voter has one vote", previous_vote, send)
+        elif self.open_requests[voter, candidate] < 0:
+            action = f"says Yes to device {candidate}, which has no open request"
+            self._report(action, "the rule for Request: one Yes per request", send)
+        self._last_votes[voter] = send
+
+    def _check_relinquish(self, send: Event) -> None:
+        """Count a Relinquish, and report it if no Inquire has asked for it."""
+        device = send.device
+        voter = send.envelope.destination
+        self.open_inquiries[device, voter] -= 1
+        self.unused_votes[device, voter] -= 1
+        if self.open_inquiries[device, voter] < 0:
+            action = f"gives device {voter} its vote back more often than it was asked to"
+            self._report(action, "the rule for Inquire: one Relinquish per Inquire", send)
 
     def on_enter(self, event: Event) -> None:
-        """Report a device that enters without the vote of one that it has asked."""
-        for device, voter in self.votes if self.is_readable else ():
+        """Use up the votes of a device that enters, and report one that it has not received."""
+        if not self.follows_template:
+            return
+        for device, voter in self.unused_votes:
             if device == event.device:
-                self.votes[device, voter] -= 1
-                if self.votes[device, voter] < 0:
-                    does = f"enters without the vote of device {voter}"
-                    self._report(does, "the rule for Yes: the whole quorum must vote", event)
+                self.unused_votes[device, voter] -= 1
+                if self.unused_votes[device, voter] < 0:
+                    action = f"enters without the vote of device {voter}"
+                    self._report(action, "the rule for Yes: the whole quorum must vote", event)
 
-    def _report(self, does: str, rule: str, *events: Event) -> None:
-        step = events[-1]
-        copies = [self._copies[step.device]] if step.device in self._copies else []
-        subject = about.message(step) if step.kind == "send" else about.event(step)
+    def _report(self, action: str, rule: str, *events: Event) -> None:
+        """Report that a device breaks a rule with the last of `events`, which `action` describes.
+
+        The last duplicate that the device has received is shown too, since it is a likely cause.
+        """
+        offense = events[-1]
+        evidence = list(events)
+        subjects = [about.message(offense) if offense.kind == "send" else about.event(offense)]
+        if duplicate := self._last_duplicates.get(offense.device):
+            evidence.insert(0, duplicate)
+            subjects.insert(0, about.ignored(duplicate))
+        evidence.sort(key=lambda event: event.time)
         self.violated(
-            f"device {step.device} {does} ({rule})",
-            *sorted([*copies, *events], key=lambda event: event.time),
-            hint=self.hint,
-            about=[*map(about.ignored, copies), subject],
+            f"device {offense.device} {action} ({rule})", *evidence, hint=self.hint, about=subjects
         )
 
 
@@ -162,7 +212,33 @@ class VoteRulesOnChannel(VoteRules):
     hint = "rules 1 and 4: a copy keeps its number, and a message is handled only once"
 
 
-class ChannelRules(_Rules):
+# -- the channel
+
+
+class _ChannelKey(NamedTuple):
+    """What all copies of a message have in common."""
+
+    sender: int
+    receiver: int
+    number: int
+
+
+def _identify_message(envelope: Envelope) -> _ChannelKey:
+    return _ChannelKey(envelope.sender, envelope.destination, envelope.fields["number"])
+
+
+def _identify_acknowledged_message(ack: Envelope) -> _ChannelKey:
+    """Return the key of the message that a `Received` answers, which went the other way."""
+    return _ChannelKey(ack.destination, ack.sender, ack.fields["number"])
+
+
+def _is_same_message(first: Envelope, second: Envelope) -> bool:
+    """Return whether two messages have the same class and the same timestamp, if any."""
+    has_same_timestamp = first.fields.get("timestamp") == second.fields.get("timestamp")
+    return first.cls == second.cls and has_same_timestamp
+
+
+class ChannelRules(_TemplateRules):
     """Property that a number names one message, whose copies are answered, and then stop.
 
     You may design your own channel. The check stops at the first message whose class or fields are
@@ -177,65 +253,80 @@ class ChannelRules(_Rules):
 
     def __init__(self) -> None:
         super().__init__()
-        self._first: dict[Name, Event] = {}  # the first sending
-        self._waiting: dict[Name, list[Event]] = {}  # the copies that came since the last answer
-        self._copies: Counter[Name] = Counter()  # received, less those that were answered
-        self._answered: set[Name] = set()
-        self._answers: dict[Name, Event] = {}  # the first that has come back
+        self._first_sends: dict[_ChannelKey, Event] = {}
+        self._receipts_since_ack: dict[_ChannelKey, list[Event]] = {}
+        self._owed_acks: Counter[_ChannelKey] = Counter()  # receipts minus acknowledgments
+        self._acknowledged_keys: set[_ChannelKey] = set()  # A `Received` was sent for these.
+        self._first_ack_receipts: dict[_ChannelKey, Event] = {}
 
     def on_send(self, event: Event) -> None:
-        """Note an answer, or judge a message by the others that have its number."""
-        kind, sent = self.kind(event), event.envelope
+        """Note an acknowledgment, or compare a message with the others that have its number."""
+        kind = self._classify_message(event)
         if kind == "Received":
-            name = (sent.destination, sent.sender, sent.fields["number"])
-            self.is_readable = self._copies[name] > 0
-            self._copies[name] -= 1
-            self._waiting.pop(name, None)
-            self._answered.add(name)
-            self._judged += 1
+            self._note_ack(_identify_acknowledged_message(event.envelope))
         elif kind:
-            self._judge_sending((sent.sender, sent.destination, sent.fields["number"]), event)
+            self._check_send(event)
 
-    def _judge_sending(self, name: Name, event: Event) -> None:
-        device, other, number = name
-        first, answer = self._first.setdefault(name, event), self._answers.get(name, event)
-        old, new = first.envelope, event.envelope
-        if (old.cls, old.fields.get("timestamp")) != (new.cls, new.fields.get("timestamp")):
-            if self._answered:  # else an answer may turn out to name more than the number
+    def _note_ack(self, key: _ChannelKey) -> None:
+        """Note that a message is acknowledged. If that was not due, the design is another one."""
+        if self._owed_acks[key] <= 0:
+            self.follows_template = False
+        self._owed_acks[key] -= 1
+        self._receipts_since_ack.pop(key, None)
+        self._acknowledged_keys.add(key)
+        self._checked_count += 1
+
+    def _check_send(self, send: Event) -> None:
+        """Report a number that is used twice, or a copy that is sent after its acknowledgment."""
+        key = _identify_message(send.envelope)
+        first_send = self._first_sends.setdefault(key, send)
+        if not _is_same_message(first_send.envelope, send.envelope):
+            # Before the first acknowledgment, it may yet turn out to name more than the number.
+            if self._acknowledged_keys:
                 self.violated(
-                    f"device {device} sends device {other} two messages with number {number} "
-                    "(rule 1: each message has a unique number)",
-                    first,
-                    event,
-                    about=about.message(event, "number"),
+                    f"device {key.sender} sends device {key.receiver} two messages with number "
+                    f"{key.number} (rule 1: each message has a unique number)",
+                    first_send,
+                    send,
+                    about=about.message(send, "number"),
                 )
-        elif event.time - answer.time > _LATEST_COPY and not self.has_own_clocks:
+            return
+
+        ack = self._first_ack_receipts.get(key)
+        if ack is not None and send.time - ack.time > _MAX_RESEND_LAG and not self.has_own_clocks:
             self.violated(
-                f"device {device} sends number {number} to device {other} again, "
+                f"device {key.sender} sends number {key.number} to device {key.receiver} again, "
                 "although it was acknowledged (rule 2: resend only until it is acknowledged)",
-                answer,
-                event,
-                about=[about.ignored(answer), about.message(event)],
+                ack,
+                send,
+                about=[about.ignored(ack), about.message(send)],
             )
 
     def on_receive(self, event: Event) -> None:
-        """Note an answer, or report copies that get none, although the first one did."""
-        kind, sent = self.kind(event), event.envelope
+        """Note an acknowledgment that arrives, or check that further copies get one too."""
+        kind = self._classify_message(event)
         if kind == "Received":
-            self._answers.setdefault((sent.destination, sent.sender, sent.fields["number"]), event)
+            key = _identify_acknowledged_message(event.envelope)
+            self._first_ack_receipts.setdefault(key, event)
         elif kind:
-            name = (sent.sender, sent.destination, sent.fields["number"])
-            self._copies[name] += 1
-            waiting = self._waiting.setdefault(name, [])
-            waiting.append(event)
-            is_late = event.time - waiting[0].time > _LATEST_ANSWER and not self.has_own_clocks
-            if is_late and len(waiting) > 3 and name in self._answered:
-                self.violated(
-                    f"device {event.device} does not acknowledge {len(waiting) - 1} further copies "
-                    f"of number {name[2]} from device {sent.sender} "
-                    "(rule 3: each copy is acknowledged)",
-                    waiting[0],
-                    event,
-                    hint="the first acknowledgment may have been lost",
-                    about=[about.ignored(waiting[0]), about.missing(event.device, "Received")],
-                )
+            self._check_receipt(event)
+
+    def _check_receipt(self, receipt: Event) -> None:
+        """Report copies that get no acknowledgment for a long time, although an earlier one did."""
+        key = _identify_message(receipt.envelope)
+        self._owed_acks[key] += 1
+        receipts = self._receipts_since_ack.setdefault(key, [])
+        receipts.append(receipt)
+        if key not in self._acknowledged_keys or len(receipts) <= _MAX_UNACKNOWLEDGED_COPIES:
+            return
+        first_receipt = receipts[0]
+        if receipt.time - first_receipt.time > _MAX_ACK_DELAY and not self.has_own_clocks:
+            self.violated(
+                f"device {receipt.device} does not acknowledge {len(receipts) - 1} further copies "
+                f"of number {key.number} from device {key.sender} "
+                "(rule 3: each copy is acknowledged)",
+                first_receipt,
+                receipt,
+                hint="the first acknowledgment may have been lost",
+                about=[about.ignored(first_receipt), about.missing(receipt.device, "Received")],
+            )

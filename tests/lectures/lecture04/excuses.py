@@ -1,0 +1,55 @@
+"""Spares a provided algorithm of lecture 4 that fails a case only because of timing."""
+
+from contextlib import contextmanager
+from dataclasses import replace
+
+from emulators.api.lectures import textbook
+from emulators.api.suites import Failed, NotAsked, NotYetImplemented
+from tests.lectures.lecture04.checks import everyone_works, late_messages_undo_nothing
+from tests.lectures.lecture04.ring import RING, choose_ring_class
+from tests.lectures.lecture04.runs import ASYNC
+
+LIVENESS_SENTENCES = (
+    textbook.EveryoneEnters.sentence,
+    textbook.Fairness.sentence,
+    everyone_works.__doc__,
+    late_messages_undo_nothing.__doc__,
+)
+"""What a failure says was expected, if a device has merely waited too long."""
+
+
+@contextmanager
+def excuse_timing_failures(submission):
+    """Turn a failure in the block into a milder outcome if timing explains it.
+
+    That is so for an unchanged class that something else slows down, and for a `TokenRing` to which
+    heartbeats were added, because no timeout is right for every delay.
+    """
+    try:
+        yield
+    except Failed as failure:
+        if failure.expected in LIVENESS_SENTENCES and is_only_slow(submission):
+            raise NotYetImplemented(
+                f"{submission.algorithm} is unchanged, but too slow to check: does it sleep?"
+            ) from None
+        if is_token_ring_with_heartbeats(submission):
+            raise NotAsked(
+                f"this TokenRing has heartbeats, and task 5 checks it; here, {failure.happened}"
+            ) from None
+        raise
+
+
+def is_only_slow(submission):
+    """Return whether the class is unchanged, and every device gets in if there is enough time."""
+    if not submission.is_as_given(submission.algorithm):
+        return False
+    runs = submission.with_seeds(1).runs(types=ASYNC, devices=(3,), max_time=600)
+    return runs.passes(everyone_works)
+
+
+def is_token_ring_with_heartbeats(submission):
+    """Return whether the case tests `TokenRing`, and task 5 was solved in that class."""
+    if submission.algorithm != "TokenRing":
+        return False
+    ring_submission = replace(submission, algorithm=RING)
+    return choose_ring_class(ring_submission) is not ring_submission

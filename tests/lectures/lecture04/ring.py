@@ -1,0 +1,218 @@
+"""The checks and the steps for task 5 of lecture 4: a token ring that survives failures."""
+
+from dataclasses import replace
+from functools import partial
+from itertools import pairwise
+
+from emulators.api.lectures import Limits, about, ticks
+from emulators.api.suites import Failed, NotPassed, graded_run
+from lectures.lecture04_mutual_exclusion import original
+from lectures.lecture04_mutual_exclusion.properties import REPAIR
+from tests.lectures.lecture04.runs import ALL_LOST, BOTH_TYPES, SYNC, crash_at
+
+RING = "HeartbeatTokenRing"
+ONE_MINUTE = Limits(time=60, messages=100_000)
+ADDRESS_FIELDS = ("_source", "_destination")
+
+MIN_HANDOVERS = 4
+"""With fewer handovers than this, devices that get no messages do not count as taking turns."""
+SUSPICIOUS_PACE = 0.8
+"""A real ring cannot keep up this share of its handovers when all messages are lost."""
+
+
+# -- checks
+
+
+def those_that_live_go_on(run):
+    """Every device that has not failed keeps working."""
+    size = run.config.devices
+    last_changes = {event.device: event for event in run.trace.of("crash", "restart", "end")}
+    returns = [event for event in last_changes.values() if event.kind == "end"]
+    if 2 * len(returns) > size and not run.is_original:
+        reason = f"{len(returns)} of {size} devices return from `run`; at most half may"
+        return run.wrong(reason, *returns, about=about.device(returns[0].device))
+    for event in returns:
+        run.exempt(event.device, "its run returns, which counts as a failure")
+    return check_survivors_enter(run, last_changes.values())
+
+
+def check_survivors_enter(run, last_changes):
+    """Return a violation if a device that is up does not enter after the time for a repair.
+
+    `last_changes` has the last crash, restart or end of each device that has had one.
+    """
+    failed_devices = sorted(event.device for event in last_changes if event.kind != "restart")
+    survivors = [index for index in range(run.config.devices) if index not in failed_devices]
+    if not survivors:
+        return run.nothing_to_judge("all devices have failed or ended")
+
+    last_entries = {event.device: event for event in run.trace.of("enter")}
+    for index in survivors:
+        last_entry = last_entries.get(index)
+        if last_entry is not None and last_entry.time > ticks(REPAIR):
+            continue
+        reason = f"device {index} does not enter again after {REPAIR} s"
+        if failed_devices:
+            reason += f"; failed: {failed_devices}"
+        events = list(last_changes)
+        if last_entry is not None:
+            events.append(last_entry)
+        events.sort(key=lambda event: event.time)
+        return run.wrong(reason, *events, at_end=True, about=about.device(index))
+    return None
+
+
+def devices_say_that_they_live(run):
+    """Devices tell each other that they are alive, even while the token is somewhere else."""
+    # There is only one token, so if two different messages are in transit, one is a heartbeat.
+    in_transit = {}  # the contents of each message, by its serial number
+    for event in run.trace.of("send", "receive"):
+        if event.kind == "receive":
+            in_transit.pop(event.envelope.serial, None)
+            continue
+        contents = summarize_message(event)
+        if any(other_contents != contents for other_contents in in_transit.values()):
+            return None
+        in_transit[event.envelope.serial] = contents
+    reason = "only the token is sent, so no device can notice that another has failed"
+    return run.wrong(reason, about=about.device(0))
+
+
+def summarize_message(event):
+    """Return a value that is equal for messages that differ only in their sender and receiver."""
+    fields = vars(event.message)
+    payload = {name: value for name, value in fields.items() if name not in ADDRESS_FIELDS}
+    return event.envelope.cls, str(payload)
+
+
+# -- running the ring
+
+
+def choose_ring_class(submission):
+    """Return the submission, with `TokenRing` standing in if the heartbeats were added to it."""
+    for network_type in ("async", "sync"):
+        submission = submission.or_improved(
+            "TokenRing",
+            devices_say_that_they_live,
+            types=(network_type,),
+            devices=(3,),
+            seeds=1,
+            max_time=10,
+        )
+    return submission
+
+
+def check_ring(submission, *checks, **options):
+    """Run the ring for a minute with `options` for `runs`, and fail unless the checks hold.
+
+    The original course asks for only one type of network, so its files may fail in the other.
+    """
+    build_runs = partial(choose_ring_class(submission).runs, limits=ONE_MINUTE, **options)
+    if submission.is_original:
+        original.satisfy_in_one_type(build_runs, *checks)
+    else:
+        build_runs().satisfy(*checks, each=True)
+
+
+def stress_ring(submission, *checks, runs):
+    """Check the ring against the adversary, which a file from the original course is spared."""
+    if not submission.is_original:
+        choose_ring_class(submission).stress(runs=runs, types=BOTH_TYPES).satisfy(*checks)
+
+
+def has_own_late_joiner(submission):
+    """Return whether this is a file from the original course that starts a device late itself."""
+    if not submission.is_original:
+        return False
+    ring = choose_ring_class(submission)
+    return original.stages_late_join(partial(ring.runs, devices=(5,), seeds=2, limits=ONE_MINUTE))
+
+
+# -- heartbeats
+
+
+def require_heartbeats(submission):
+    """Fail a ring without heartbeats. If it survives failures anyway, it only breaks a rule."""
+    try:
+        require_sending_when_alone(choose_ring_class(submission))
+    except Failed:
+        if not survives_failures(submission):
+            raise
+        with submission.only_a_rule():
+            raise
+
+
+def require_sending_when_alone(submission):
+    """Fail unless some device keeps sending when all others are down, as no provided class does."""
+    size = 3
+    for survivor in range(size):
+        crashes = [{"device": index, "at": "0s"} for index in range(size) if index != survivor]
+        runs = submission.with_seeds(1).runs(
+            devices=(size,), network={"crash": crashes}, max_time=REPAIR, max_messages=200
+        )
+        for config in runs.configs:
+            run = graded_run(config)  # It does not matter here whether the lone device fails.
+            if sends_repeatedly(run, survivor):
+                return
+
+    # The last run serves as the example.
+    violation = run.wrong(
+        "a device that hears nothing from the others sends no heartbeats",
+        hint="a heartbeat is sent because time has passed, not because a message has arrived",
+        about=about.device(survivor),
+    )
+    sentence = "Devices tell each other regularly that they are alive."
+    raise runs.blame(run, "as in all others", replace(violation, sentence=sentence))
+
+
+def sends_repeatedly(run, survivor):
+    """Return whether `survivor`, the only device that is up, sends to others at several times."""
+    sends = run.trace.of("send")
+    send_times = {send.time for send in sends if send.envelope.destination != survivor}
+    return len(send_times) > 1
+
+
+def survives_failures(submission):
+    """Return whether the ring goes on after a crash in a few runs, however it notices the crash."""
+    probe = replace(submission.aside().quietly(), until_failure=True)
+    try:
+        check_ring(probe, those_that_live_go_on, devices=(3,), seeds=3, network=crash_at(2))
+    except NotPassed:
+        return False
+    return True
+
+
+# -- taking turns by the clock
+
+
+def require_use_of_messages(submission):
+    """Fail devices that take turns by the clock, and so do just as well without any messages.
+
+    When nothing arrives, the devices of a real ring wait for timeouts, or each creates a token and
+    they get in each other's way. Both are allowed here.
+    """
+    ring = choose_ring_class(submission).with_seeds(1)
+    ring = ring.with_defaults(devices=(3,), limits=Limits(rounds=300, time=REPAIR))
+    network_types = BOTH_TYPES if submission.is_original else SYNC
+    for network_type in network_types:
+        silent_runs = ring.runs(types=(network_type,), network=ALL_LOST, max_messages=5_000)
+        silent_run = silent_runs.observe()
+        handovers = list_handovers(silent_run)
+        if silent_run.failures or len(handovers) < MIN_HANDOVERS:
+            continue
+        normal_run = ring.runs(types=(network_type,), max_messages=50_000).observe()
+        keeps_pace = len(handovers) >= SUSPICIOUS_PACE * len(list_handovers(normal_run))
+        if keeps_pace and not normal_run.failures:
+            violation = silent_run.wrong(
+                "all messages are lost, but the devices take turns as quickly as with messages",
+                *handovers[:3],
+                hint="only the token lets a device enter, and the clock does not",
+                about=about.event(handovers[0]),
+            )
+            raise silent_runs.blame(silent_run, "the run without messages", violation)
+
+
+def list_handovers(run):
+    """Return the entries into the critical section by another device than the previous one."""
+    pairs = pairwise(run.trace.of("enter"))
+    return [entry for previous_entry, entry in pairs if entry.device != previous_entry.device]

@@ -1,0 +1,199 @@
+"""The checks and the steps for task 6 of lecture 4: a thread does the work while `run` goes on.
+
+Any algorithm would pass the checks for mutual exclusion, so further checks make sure that each
+class is still the algorithm that it is named after.
+"""
+
+from collections import defaultdict
+from dataclasses import replace
+
+from emulators.api.lectures import about
+from emulators.api.suites import WorkBeside, graded_run
+from tests.lectures.lecture04.runs import ALL_LOST, LONG, SHORT, SYNC
+
+DOWN_DEVICE = 2
+ONE_DEVICE_DOWN = {"crash": [{"device": DOWN_DEVICE, "at": "0r"}]}
+MIN_STAR_SIZE = 4
+"""Fewer devices than this may have a center by chance."""
+
+
+# -- checks that recognize an algorithm
+
+
+def nobody_enters_unheard(run):
+    """Without messages, only a device that has the right from the start can enter."""
+    entries = run.trace.of("enter")
+    first_entry = next(entries, None)
+    for entry in entries:
+        if entry.device != first_entry.device:
+            reason = (
+                f"devices {first_entry.device} and {entry.device} enter, "
+                "although all messages are lost"
+            )
+            return run.wrong(reason, first_entry, entry, about=about.event(entry))
+    return None
+
+
+def has_no_coordinator(run):
+    """The devices agree among themselves, as in the given algorithm, without a coordinator."""
+    links = [
+        {send.device, send.envelope.destination}
+        for send in run.trace.of("send")
+        if send.device != send.envelope.destination
+    ]
+    linked_devices = set().union(*links)
+    if len(linked_devices) < MIN_STAR_SIZE:
+        return None
+    centers = set.intersection(*links)
+    if not centers:
+        return None
+    [center] = centers
+    reason = f"every message comes from device {center} or goes to it"
+    return run.wrong(reason, at_end=True, about=about.device(center))
+
+
+def needs_every_permission(run):
+    """As in RicartAgrawala, a device enters only with the permission of all others."""
+    entry = next(run.trace.of("enter"), None)
+    if entry is None:
+        return None
+    reason = (
+        f"device {entry.device} enters without the permission of device {DOWN_DEVICE}, "
+        "which is down"
+    )
+    return run.wrong(reason, entry, about=about.event(entry))
+
+
+def needs_no_idle_device(run):
+    """As in the given algorithm, nobody waits for a device that has no part in a request."""
+    entries = list(run.trace.of("enter"))
+    # A token ring gets fewer entries than this before its token reaches the device that is down.
+    if len(entries) > run.config.devices:
+        return None
+    reason = (
+        f"the devices stop entering because device {DOWN_DEVICE} is down, "
+        "although it has never asked"
+    )
+    return run.wrong(reason, at_end=True, about=about.device(DOWN_DEVICE))
+
+
+def forms_a_ring(run):
+    """As in TokenRing, a device sends only to its neighbors."""
+    receivers_by_sender = defaultdict(set)
+    for send in run.trace.of("send"):
+        receivers = receivers_by_sender[send.device]
+        if send.envelope.destination != send.device:
+            receivers.add(send.envelope.destination)
+        if len(receivers) > 2:
+            reason = f"device {send.device} sends to devices {sorted(receivers)}"
+            return run.wrong(f"{reason}, but on a ring it has only two neighbors", send)
+    return None
+
+
+def uses_no_quorum(run):
+    """As in the given algorithm, a requester or a coordinator sends to all other devices."""
+    links = {(send.device, send.envelope.destination) for send in run.trace.of("send")}
+    devices = range(run.config.devices)
+    for sender in devices:
+        if all((sender, receiver) in links for receiver in devices if receiver != sender):
+            return None
+    return run.wrong("no device sends to all the others", at_end=True, about=about.device(0))
+
+
+CHECKS_WITH_ONE_DEVICE_DOWN = {
+    "AsyncCentralised": needs_no_idle_device,
+    "AsyncRicartAgrawala": needs_every_permission,
+    "AsyncSuzukiKasami": needs_no_idle_device,
+}
+
+
+def require_named_algorithm(submission):
+    """Fail a class in which devices get in by the clock, or by another algorithm than its own."""
+    algorithm = submission.algorithm
+    check_one_run(submission, nobody_enters_unheard, network=ALL_LOST)
+    if algorithm != "AsyncCentralised":
+        check_one_run(submission, has_no_coordinator)
+    if algorithm in CHECKS_WITH_ONE_DEVICE_DOWN:
+        check_one_run(submission, CHECKS_WITH_ONE_DEVICE_DOWN[algorithm], network=ONE_DEVICE_DOWN)
+
+
+def check_one_run(submission, check, network=None):
+    """Apply a check to one short run. Unlike `satisfy`, accept a run in which nothing is sent."""
+    runs = submission.with_seeds(1).runs(types=SYNC, devices=(4,), network=network, max_rounds=80)
+    for run in runs:
+        if violation := check(run):
+            raise runs.blame(run, violation=replace(violation, sentence=check.__doc__))
+
+
+# -- who does the work
+
+
+def build_short_runs(submission):
+    """Return one short run in each type of network."""
+    return submission.with_seeds(1).runs(devices=(3,), limits=SHORT)
+
+
+def watch_work(submission):
+    """Return a `WorkBeside` observer that has seen enough runs to tell how the work is done."""
+    watcher = WorkBeside()
+    for config in build_short_runs(submission).configs:
+        graded_run(config, observers=[watcher], repair=watcher.attach_to)
+        if has_worker_thread(watcher):
+            break
+    return watcher
+
+
+def has_worker_thread(watcher):
+    """Return whether the watcher has seen a thread do the work while `run` goes on."""
+    return watcher.in_thread and watcher.goes_on
+
+
+def is_responsive(watcher):
+    """Return whether a device can handle messages while it is inside, with a thread or without."""
+    return watcher.listens or has_worker_thread(watcher)
+
+
+def choose_threaded_class(submission):
+    """Return the submission, with the provided class standing in if the task was solved in it."""
+    candidate = submission.or_improved(submission.algorithm.removeprefix("Async"))
+    if candidate is not submission and is_responsive(watch_work(candidate)):
+        return candidate
+    return submission
+
+
+def require_responsiveness(submission):
+    """Fail a class that cannot handle messages while it is inside."""
+    watcher = watch_work(submission)
+    if not is_responsive(watcher):
+        raise blame_missing_thread(submission, watcher)
+
+
+def require_worker_thread(submission):
+    """Fail a class without a worker thread. If it is responsive anyway, it only breaks a rule."""
+    watcher = watch_work(submission)
+    if has_worker_thread(watcher):
+        return
+    if not is_responsive(watcher):
+        raise blame_missing_thread(submission, watcher)
+    with submission.only_a_rule():
+        raise blame_missing_thread(submission, watcher)
+    # Quorum algorithms are responsive without a thread too, so make sure that this is none of them.
+    check = forms_a_ring if submission.algorithm == "AsyncTokenRing" else uses_no_quorum
+    submission.runs(devices=(9,), seeds=1, mix=(), limits=LONG).satisfy(check)
+
+
+def blame_missing_thread(submission, watcher):
+    """Return the failure for a class in which no thread does the work while `run` goes on."""
+    if watcher.in_thread:
+        reason = "`run` is blocked until the thread has done the work"
+    else:
+        reason = "no thread does the work: `run` itself enters and leaves the critical section"
+    hint = "do_work() should start a thread and return immediately"
+
+    runs = build_short_runs(submission)
+    run = runs.observe()
+    if entry := next(run.trace.of("enter"), None):
+        violation = run.wrong(reason, entry, hint=hint, about=about.call(entry.device, "do_work"))
+    else:
+        violation = run.wrong(reason, hint=hint, about=())
+    return runs.blame(run, "as in all others", violation)

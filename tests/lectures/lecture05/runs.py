@@ -1,0 +1,134 @@
+"""Chooses the runs for the suite of lecture 5, and has the steps that several cases share."""
+
+from emulators.api.lectures import Limits, multicast, textbook
+from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented
+from tests.lectures.lecture05.checks import (
+    AgreementInProvidedGroups,
+    AllHaveAVote,
+    MostIsDelivered,
+    NoSequencer,
+    NothingHeldBack,
+    OrderOfArrival,
+)
+
+ASYNC = ("async",)
+RELIABILITY = ("integrity", "validity", "agreement")
+SHORT = Limits(rounds=60, time=6)
+
+OVERTAKING = {"types": ASYNC, "latency": (0, 0.3)}
+"""Options for runs in which messages overtake each other now and then."""
+LATE = {"types": ASYNC, "latency": (0, 1), "limits": Limits(time=12)}
+"""Options for runs in which messages overtake each other so often that a wrong order shows."""
+PATIENT = {"types": ASYNC, "limits": Limits(time=60, messages=1_000)}
+"""Options for runs that are long enough for an application that seldom sends."""
+FEW_PAYLOADS = [{"seeds": 8, "settings": {"CONTENTS": count, "PAUSE": 0.02}} for count in (2, 3)]
+"""Smaller runs, which a report can show instead of a long one."""
+
+
+# -- runs
+
+
+def slow_down_one_link(devices, seed):
+    """Return a scenario in which messages are slow on one link, which the seed chooses."""
+    slow_link = {"from": seed % devices, "to": (seed + 1) % devices, "latency": "0s:1s"}
+    return {"latency": "0s:0.1s", "link": [slow_link]}
+
+
+def has_payload_limit(submission):
+    """Return whether the applications can be told how many payloads to send."""
+    return submission.constant("CONTENTS", usual=-1) >= 0
+
+
+def add_two_digit_runs(runs, submission):
+    """Return `runs` plus one run with two-digit payload numbers and one with two-digit indices.
+
+    They expose a program that compares these as text, but need a limit on the number of payloads.
+    """
+    if not has_payload_limit(submission):
+        return runs
+    submission = submission.with_defaults(seeds=1, max_time=6, **OVERTAKING)
+    many_payloads = submission.runs(devices=(3,), mix=("long_backlog",))
+    many_devices = submission.runs(devices=(11,), settings={"CONTENTS": 2}, mix=())
+    return runs + many_payloads + many_devices
+
+
+# -- steps of several cases
+
+
+def require_some_delivery(submission, size):
+    """Fail early if one run with `size` devices delivers nothing, or does so unreliably."""
+    runs = submission.runs(devices=(size,), seeds=1, smaller=FEW_PAYLOADS, **PATIENT)
+    runs.satisfy(*RELIABILITY, multicast.Delivered)
+
+
+def require_reliability(submission, devices, agreement="agreement"):
+    """Fail unless every payload is delivered exactly once, without waiting for a later one.
+
+    `agreement` is the check of that property for the first series, which may be a stricter one.
+    """
+    short_runs = submission.runs(devices=devices, seeds=2, limits=SHORT)
+    add_two_digit_runs(short_runs, submission).satisfy("integrity", "validity", agreement)
+
+    # Without a last payload, it takes more runs for the network to become quiet by chance.
+    seeds = 1 if has_payload_limit(submission) else 10
+    options = {"devices": (2, 3), "seeds": seeds, "mix": ()}
+    submission.runs(smaller=FEW_PAYLOADS, **options, **PATIENT).satisfy(NothingHeldBack)
+    overtaking_runs = submission.runs(smaller=FEW_PAYLOADS, max_time=30, **options, **OVERTAKING)
+    overtaking_runs.satisfy(NothingHeldBack)
+
+    submission.stress(runs=26).satisfy(*RELIABILITY)
+
+
+def require_order(submission, order, *, devices=(3, 5), rules=(), delivery=MostIsDelivered):
+    """Fail unless the property `order` holds with fast and slow messages, and rare payloads.
+
+    `devices` are the sizes of the runs with late messages. `delivery` checks first that enough is
+    delivered for an order to mean something; otherwise the case is not tested.
+    """
+    try:
+        submission.runs(devices=(3,), seeds=2, mix=(), **LATE).satisfy(delivery)
+    except Failed as failure:
+        raise CouldNotRun(f"there is no order to judge: {failure.happened}") from None
+
+    runs = submission.runs(devices=(2, 4), seeds=1, limits=SHORT)
+    runs += submission.runs(devices=devices, seeds=2, **LATE)
+    runs = add_two_digit_runs(runs, submission)
+    runs += submission.runs(devices=(3,), seeds=3, latency=(0, 8), mix=(), **PATIENT)
+    runs.satisfy(order, rules=rules)
+    submission.stress(runs=40).satisfy(order, rules=rules)
+
+
+# -- steps of one task
+
+
+def require_attempt_at_fifo(submission):
+    """End the case as not implemented yet if the class still acts like the provided sequencer.
+
+    That is so if it delivers in the order of arrival, and thereby breaks FIFO order. Any other
+    problem is left for the case itself to report.
+    """
+    try:
+        runs = submission.runs(devices=(3,), seeds=8, mix=(), **LATE)
+        if runs.passes(OrderOfArrival, until_failure=True):
+            runs.satisfy("fifo")
+    except CouldNotRun:
+        return
+    except Failed as failure:
+        if failure.expected == textbook.Fifo.sentence:
+            raise NotYetImplemented(
+                f"{submission.name_of('FifoTOSEQMulticast')} numbers payloads in the order they "
+                "arrive, like the given TOSEQMulticast, and that is not FIFO order: "
+                f"{failure.happened}"
+            ) from None
+
+
+def choose_group_agreement(submission):
+    """Return the check of agreement in groups. The original course provides no groups to go by."""
+    if submission.is_original:
+        return "agreement"
+    return AgreementInProvidedGroups(members=multicast.ADDRESSED)
+
+
+def require_voting(submission):
+    """Fail a class that orders payloads without asking all devices, or ignores their votes."""
+    submission.runs(devices=(4,), seeds=1, **LATE).satisfy(AllHaveAVote, NoSequencer)
