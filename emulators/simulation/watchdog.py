@@ -140,6 +140,12 @@ def notify_run_started() -> None:
         _monitor.suite.timer.start_run()
 
 
+def notify_simulation_created() -> None:
+    """Record that the current test case, if any, runs something, even if not through the grader."""
+    if _monitor.suite is not None:
+        _monitor.suite.timer.has_started_run = True
+
+
 def forget_endless_loops() -> None:
     """Forget which loops were endless, because the program may have been edited."""
     global _proof_delay

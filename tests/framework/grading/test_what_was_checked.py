@@ -2,6 +2,7 @@
 
 import pytest
 
+from emulators.api.scripts import in_steps
 from emulators.api.suites import graded_run
 from emulators.grading import case
 from emulators.grading.cases.case import get_cases
@@ -111,6 +112,12 @@ def test_a_case_that_forgets_satisfy_is_a_suite_error(tmp_path, method, until_fa
     assert verdict.happened.endswith("checks nothing: call .satisfy() on the result")
 
 
+def step_through(config):
+    _, stepper = in_steps(config)
+    stepper.go_to(3)
+    stepper.close()
+
+
 @pytest.mark.parametrize(
     "body",
     [
@@ -118,8 +125,9 @@ def test_a_case_that_forgets_satisfy_is_a_suite_error(tmp_path, method, until_fa
         lambda submission: submission.runs().first_run(),
         lambda submission: submission.runs().observe(),
         lambda submission: graded_run(submission.runs().configs[0]),
+        lambda submission: step_through(submission.runs().configs[0]),
     ],
-    ids=["no runs", "iteration", "observe", "graded_run"],
+    ids=["no runs", "iteration", "observe", "graded_run", "in_steps"],
 )
 def test_a_case_may_check_without_satisfy(tmp_path, body):
     assert grade_body(handed_in(tmp_path), body).outcome is Outcome.PASSED
