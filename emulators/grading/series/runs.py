@@ -56,7 +56,8 @@ class Runs:
     `Failed` for one in which a device fails. If your comparison fails, raise `blame`.
 
     `first + second` joins two series into one, so that a check needs something to check in only one
-    of them. Neither may have a story or an adversary.
+    of them. Neither may have a story or an adversary, and both must have the same `with_checks`.
+    The `judged_apart` and `smaller` of the first apply to all runs.
     """
 
     configs: list[RunConfig]
@@ -100,6 +101,8 @@ class Runs:
     def __add__(self, other: Runs) -> Runs:
         if self.adversary is not None or other.adversary is not None:
             raise ValueError("runs with a story or an adversary cannot be joined")
+        if self.always != other.always:
+            raise ValueError("runs with different checks cannot be joined: call with_checks last")
         return replace(self, configs=self.configs + other.configs)
 
     def with_limits(self, limits: Budget) -> Runs:

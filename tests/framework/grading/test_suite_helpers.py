@@ -91,6 +91,8 @@ def test_runs_can_be_joined_and_given_other_limits(submit):
     assert {limits_of(config) for config in runs.configs} == {Limits(30, 9, 50)}
     with pytest.raises(ValueError, match="cannot be joined"):
         runs + submission.runs(story=lambda story: None)
+    with pytest.raises(ValueError, match="different checks"):
+        runs + submission.runs().with_checks("termination")
 
 
 def test_a_case_can_insist_on_its_seeds(submit):
