@@ -92,7 +92,7 @@ def prepare_suite_imports(suite: str) -> None:
     package = _import_suites_package()
     package.__path__ = folders
 
-    versions = [version for folder in folders for version in _list_helper_versions(folder)]
+    versions = [version for folder in folders for version in _iter_helper_versions(folder)]
     if versions != _helper_versions:
         _helper_versions = versions
         _forget_helpers(package)
@@ -105,7 +105,7 @@ def _import_suites_package() -> ModuleType:
         return sys.modules.setdefault(_SUITES_PACKAGE, ModuleType(_SUITES_PACKAGE))
 
 
-def _list_helper_versions(folder: str) -> Iterator[tuple[str, int, int]]:
+def _iter_helper_versions(folder: str) -> Iterator[tuple[str, int, int]]:
     """Yield the path, modification time and size of each module below a folder of suites."""
     for parent, _, names in os.walk(folder):
         for name in names:

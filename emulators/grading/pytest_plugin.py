@@ -20,10 +20,10 @@ def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
             pluginmanager.register(hooks)
 
 
-def _is_registered() -> None:
-    """Do nothing: `pytest_addoption` has registered the hook that a `conftest.py` imports here."""
+def _placeholder_hook() -> None:
+    """Stand in for a hook that a `conftest.py` imports. `pytest_addoption` adds the real one."""
 
 
-pytest_generate_tests = pytest_ignore_collect = pytest_make_collect_report = _is_registered
-pytest_pyfunc_call = pytest_report_header = pytest_report_teststatus = _is_registered
+pytest_generate_tests = pytest_ignore_collect = pytest_make_collect_report = _placeholder_hook
+pytest_pyfunc_call = pytest_report_header = pytest_report_teststatus = _placeholder_hook
 submission = collection.submission

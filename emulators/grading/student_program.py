@@ -41,7 +41,7 @@ class StudentProgram:
     names: tuple[tuple[str, str], ...] = ()
     """Pairs of a published name and the student's name for that class, as the user gave them."""
     stand_ins: tuple[tuple[str, str], ...] = ()
-    """Such pairs as the grader has found them."""
+    """Pairs of a published name and the class that the grader has chosen in its place."""
     ungraded_classes: tuple[str, ...] = ()
     """The student's classes that stand for nothing, although a published one is still missing."""
     rests_on: str = field(default="", kw_only=True)
@@ -147,7 +147,10 @@ class StudentProgram:
         return replace(self, names=tuple(names.items()))
 
     def with_stand_ins(self, stand_ins: Mapping[str, str], ungraded: Sequence[str]) -> Self:
-        """Return a copy with a class for each published name in `stand_ins`, and the leftovers."""
+        """Return a copy in which `stand_ins` maps published algorithms to the student's classes.
+
+        `ungraded` are the student's classes that stand in for no algorithm.
+        """
         return replace(self, stand_ins=tuple(stand_ins.items()), ungraded_classes=tuple(ungraded))
 
     def with_best_fits(

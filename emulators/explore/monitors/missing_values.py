@@ -37,7 +37,7 @@ class MissingValues:
         self._has_had_value = False
         self._found_attributes: set[str] = set()
         self._owners: dict[str, Any] = {}
-        """For each missing attribute, an object that lacked it: a placeholder only if all were."""
+        """For each missing attribute, an object that lacked it, preferably not a placeholder."""
         self._last_failure: Evaluation | None = None
 
     def add(self, evaluation: Evaluation) -> None:
@@ -70,7 +70,8 @@ class MissingValues:
             names = sorted(self.unknown_attributes)
             # An attribute that a placeholder lacks must not hide one that is misspelled.
             typos = [name for name in names if not is_placeholder(self._owners[name])]
-            return self._explain_attribute(typos[0] if typos else names[0], devices)
+            name = typos[0] if typos else names[0]
+            return self._explain_attribute(name, devices)
         if self._has_had_value or self._last_failure is None:
             return None
         node = self._last_failure.missing_node

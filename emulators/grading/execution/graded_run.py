@@ -210,7 +210,7 @@ class GradedRun:
 
     @property
     def length(self) -> int:
-        """The number of events up to the first violation, or of all events if that has no place."""
+        """The number of events up to the first violation, or of all events if that names none."""
         if not self.violations or not self.violations[0].events:
             return len(self.trace)
         proof = {event_key(event) for event in self.violations[0].events}

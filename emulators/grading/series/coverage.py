@@ -104,7 +104,8 @@ def explain_lack_of_checks(
     """Return why a series of runs has checked too little to pass, or None if it has checked enough.
 
     `judged` names the checks that had something to check in some run. `unjudged` has a reason for
-    those that had nothing in some run. One busy check is enough, unless `each` has to be busy.
+    those that had nothing in some run. One name in `judged` is enough, unless `each` is true: then
+    every check has to be in it.
     """
     if judged and not each:
         return None

@@ -322,9 +322,10 @@ class Runs:
         self._get_passed_runs(judgements).extend(tally.runs)
 
     def _find_credited_checks(self, judgements: Sequence[Judgement]) -> set[str]:
-        """Return the names of the checks that need nothing to check in this series.
+        """Return the names of those `judgements` that count as applied before this series begins.
 
-        Provided code may be stuck by design in some series, so for it, earlier series count too.
+        Provided code may be stuck by design in some series. For it, it is therefore enough that an
+        earlier series of the case has given a check something to examine.
         """
         if self.case is None or not self.case.given:
             return set()

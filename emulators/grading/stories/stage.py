@@ -42,7 +42,7 @@ class Stage:
     The report builds its sentences from your strings, so write each one as **a clause in the
     present tense**, without a capital letter or a period: `"a leader is elected"`.
 
-    - The run lasts as long as the story, and at most 600 seconds unless you set `max_time`.
+    - The run lasts as long as the story, and at most 600 seconds unless you set another limit.
       Properties that can be decided only at the end of a run, such as `termination`, are therefore
       not checked. Check them in the story instead.
     - A violated property or a failing device ends the story. If a run with more than 40 messages

@@ -122,7 +122,10 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
 
 
 def _build_verdict_after_return(case: Case, submission: Submission, has_run: bool) -> Verdict:
-    """Return the verdict on a case whose function has returned, after some run if `has_run`."""
+    """Return the verdict on a case whose function has returned without an exception.
+
+    `has_run` says whether the case has performed any run or search.
+    """
     if broken_rule := submission.coverage.rules.broken:
         return _build_harmless_rule_verdict(case, broken_rule)
     has_unused_runs = submission.coverage.has_planned_runs and not has_run
